@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// corrupt changes one register in a node's memory, where no checksum detects it.
+// corrupt changes one register in a node's state, where no checksum detects it.
 func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 	t.Helper()
 	rogue := outsider
@@ -28,13 +28,11 @@ func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 			Site: rogue.Site, Agent: rogue.Name, Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{wrong},
 		}},
 	}
-	done, err := h.State().Prepare(entry) // blocks the node from applying log entries meanwhile
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer done()
 	result := h.State().Apply(h.State().Index()+1, entry)
-	if result.Skipped || len(result.Commands[0].Ops) != 1 || result.Commands[0].Ops[0].Outcome != state.OutcomeApplied {
+	for result.Skipped { // the node has applied an entry meanwhile
+		result = h.State().Apply(h.State().Index()+1, entry)
+	}
+	if len(result.Commands[0].Ops) != 1 || result.Commands[0].Ops[0].Outcome != state.OutcomeApplied {
 		t.Fatalf("%+v", result)
 	}
 }

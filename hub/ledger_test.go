@@ -243,7 +243,7 @@ func TestErasureRemovesDataFromDisk(t *testing.T) {
 	write("tickets", 1, erased)
 	write("other", 1, kept)
 	for _, n := range c.Nodes() {
-		hubtest.Eventually(t, "the token in the log, a page file and the history", func() bool { return len(filesWith(t, n.Dir, erased)) >= 3 })
+		hubtest.Eventually(t, "the token in the log and in the store", func() bool { return len(filesWith(t, n.Dir, erased)) >= 2 })
 	}
 	write("tickets", 101, erased)
 
@@ -322,7 +322,7 @@ func TestErasedRecordLeavesAFollowerThatWasDown(t *testing.T) {
 	write(1, "title", value.Text(token))
 	write(2, "title", value.Text(token+" again"))
 	for _, n := range c.Nodes() {
-		hubtest.Eventually(t, "the token in the log, a page file and the history", func() bool { return len(filesWith(t, n.Dir, token)) >= 3 })
+		hubtest.Eventually(t, "the token in the log and in the store", func() bool { return len(filesWith(t, n.Dir, token)) >= 2 })
 	}
 	follower.Kill()
 	write(3, crdt.TombstoneField(acme.Site, acme.Name), value.Bool(false))

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -227,15 +226,14 @@ func (r *run) network(f Fault, nodes []*cluster.Node) error {
 	return nil
 }
 
-// immutableFiles returns the files that are written once: sealed log segments, database tables and
-// page files.
+// immutableFiles returns the files that are written once: sealed log segments and database tables.
 func immutableFiles(n *cluster.Node) []disk.File {
 	var segments, out []disk.File
 	for _, f := range n.Disk().Files() {
 		switch {
 		case strings.HasSuffix(f.Path, ".wal"):
 			segments = append(segments, f)
-		case strings.HasSuffix(f.Path, ".sst"), strings.HasPrefix(filepath.Base(f.Path), "pages-"):
+		case strings.HasSuffix(f.Path, ".sst"):
 			out = append(out, f)
 		}
 	}

@@ -179,10 +179,7 @@ func (h *hub) feed(cursor crdt.Position, maxEntries int) (state.FeedBatch, []*st
 	if err != nil {
 		return batch, nil, err
 	}
-	entries, err := batch.Decode()
-	if err != nil {
-		return batch, nil, err
-	}
+	entries := batch.Registers()
 	last := cursor.Offset
 	for _, e := range entries {
 		cur, err := h.machine.Get(e.Register.Op.Key)

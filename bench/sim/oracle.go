@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/state/statetest"
 )
 
 // finalState is the state of a drained world. Its check methods form the oracle, which compares it
@@ -41,7 +42,10 @@ func (w *world) readFinalState() *finalState {
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
 		links: map[*system]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*system]map[sharedField]holds.Hold{},
 	}
-	stored := w.hub.machine.Image().Registers
+	stored, err := statetest.Registers(w.hub.machine)
+	if err != nil {
+		w.fail("hub", nil, "read the registers: %v", err)
+	}
 	if w.secondPact != nil {
 		w.secondPact.check(stored)
 	}

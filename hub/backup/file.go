@@ -28,7 +28,7 @@ func createFile(path string, h Header, recipients []age.Recipient, body func(io.
 	if err != nil {
 		return Report{}, err
 	}
-	report, err := checkFile(partial, keys.identities)
+	report, err := VerifyFile(partial, keys.identities)
 	if err == nil {
 		err = report.Header.checkSame(&h)
 	}
@@ -54,8 +54,8 @@ func Copy(path string, r io.Reader, identities []age.Identity, recipients []age.
 	})
 }
 
-// checkFile runs Check on a file.
-func checkFile(path string, identities []age.Identity) (Report, error) {
+// VerifyFile runs Check on a file.
+func VerifyFile(path string, identities []age.Identity) (Report, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return Report{}, err

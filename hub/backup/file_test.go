@@ -22,7 +22,7 @@ func TestCreate(t *testing.T) {
 		if err != nil || report.Registers != 10 {
 			t.Fatalf("%+v, %v", report, err)
 		}
-		again, err := checkFile(path, []age.Identity{id})
+		again, err := VerifyFile(path, []age.Identity{id})
 		if err != nil || again.SHA256 != report.SHA256 || again.Bytes != report.Bytes {
 			t.Fatalf("%+v, %v, want %+v", again, err, report)
 		}

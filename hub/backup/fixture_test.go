@@ -88,8 +88,25 @@ func headerOf(m *state.Machine) Header {
 	}
 }
 
+// load reads the state in a backup into memory.
+func load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error) {
+	f, err := newReader(r, identities)
+	if err != nil {
+		return Header{}, nil, err
+	}
+	img, err := state.ReadImage(store.SnapshotRows(f.body))
+	if err != nil {
+		return Header{}, nil, f.classify(err)
+	}
+	if err := f.header.checkMatches(&img.Meta); err != nil {
+		return Header{}, nil, err
+	}
+	m := state.New()
+	return f.header, m, f.classify(m.Restore(img))
+}
+
 func bodyOf(m *state.Machine) func(io.Writer) error {
-	return func(w io.Writer) error { return store.WriteSnapshot(w, m.Image()) }
+	return func(w io.Writer) error { return store.WriteSnapshot(w, m.Export) }
 }
 
 func encode(t testing.TB, m *state.Machine, recipients ...age.Recipient) []byte {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash"
 	"io"
-	"os"
 
 	"filippo.io/age"
 
@@ -18,7 +17,7 @@ import (
 // Report is the result of Check.
 type Report struct {
 	Header
-	store.Summary
+	state.Summary
 	// Bytes and SHA256 describe the whole file as stored.
 	Bytes  int64
 	SHA256 [sha256.Size]byte
@@ -35,7 +34,7 @@ func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta
 		}
 		return Header{}, nil, err
 	}
-	m, err := store.SnapshotMeta(f.body)
+	m, err := state.ReadMeta(store.SnapshotRows(f.body))
 	if err == nil {
 		err = f.header.checkMatches(&m)
 	}
@@ -46,15 +45,14 @@ func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta
 }
 
 // Check verifies a backup without loading it: the header, every checksum, the authenticated
-// encryption and each pact's digest. See store.CheckSnapshot for the one defect that only load
-// detects.
+// encryption and each pact's digest.
 func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	hashed := &hashingReader{r: r, sum: sha256.New()}
 	f, err := newReader(hashed, identities)
 	if err != nil {
 		return Report{}, err
 	}
-	checked, err := store.CheckSnapshot(f.body)
+	checked, err := state.Verify(store.SnapshotRows(f.body), nil)
 	if err == nil {
 		err = f.header.checkMatches(&checked.Meta)
 	}
@@ -64,39 +62,16 @@ func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	return Report{Header: f.header, Summary: checked, Bytes: hashed.n, SHA256: [sha256.Size]byte(hashed.sum.Sum(nil))}, nil
 }
 
-// load reads a backup into memory and verifies all of it.
-func load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error) {
-	f, err := newReader(r, identities)
-	if err != nil {
-		return Header{}, nil, err
-	}
-	img, err := store.ReadSnapshot(f.body)
-	if err == nil {
-		err = f.header.checkMatches(&img.Meta)
-	}
+// load verifies the state in a backup and copies it to s.
+func (f *reader) load(s *store.Store) (*state.Machine, error) {
 	m := state.New()
-	if err == nil {
-		err = m.Restore(img)
+	if err := s.Restore(store.SnapshotRows(f.body), m); errors.Is(err, store.ErrBadSnapshot) {
+		return nil, f.classify(err)
+	} else if err != nil {
+		return nil, fmt.Errorf("backup: %w", err)
 	}
-	if err != nil {
-		return Header{}, nil, f.classify(err)
-	}
-	return f.header, m, nil
-}
-
-// VerifyFile runs both Check and load on a file. It needs enough memory for the state.
-func VerifyFile(path string, identities []age.Identity) (Report, error) {
-	report, err := checkFile(path, identities)
-	if err != nil {
-		return Report{}, err
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return Report{}, err
-	}
-	defer f.Close()
-	_, _, err = load(f, identities)
-	return report, err
+	hub, epoch := m.Hub()
+	return m, f.header.checkMatches(&state.Meta{Hub: hub, Epoch: epoch, Index: m.Index()})
 }
 
 // checkMatches returns CodeDamaged if h does not describe the snapshot whose metadata is m.

@@ -109,15 +109,16 @@ func (o *RecoverOptions) recover(s *recovery.Survivor) (RecoverResult, error) {
 	if err := o.checkPeers(m.Membership(), s.Members); err != nil {
 		return out, err
 	}
-	o.removePeers(m, s.Members)
-	image := m.Image()
-	out.NewIndex, out.Pacts = image.Meta.Index, image.Meta.Pacts
+	if err := o.removePeers(m, s.Members); err != nil {
+		return out, fmt.Errorf("recover: %w", err)
+	}
+	out.NewIndex, out.Pacts = m.Digests()
 	if o.DryRun {
 		out.NewEpoch, out.NewIndex = 0, 0
 		return out, nil
 	}
 	out.ArchiveDir = "lost-" + out.Epoch.String()
-	return out, s.Replace(recovery.SeedOptions{Node: o.Node, State: image, Term: s.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes}, out.ArchiveDir)
+	return out, s.Replace(recovery.SeedOptions{Node: o.Node, State: m, Term: s.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes}, out.ArchiveDir)
 }
 
 // replayBootstrap applies log entries until the hub has an ID, in case the checkpoint predates it.
@@ -139,12 +140,9 @@ func replayBootstrap(s *recovery.Survivor, m *state.Machine) (index uint64, err 
 }
 
 func apply(m *state.Machine, index uint64, e command.Entry) error {
-	done, err := m.Prepare(e)
-	if err != nil {
+	if err := m.Apply(index, e).Err; err != nil {
 		return fmt.Errorf("entry %d: %w", index, err)
 	}
-	m.Apply(index, e)
-	done()
 	return nil
 }
 
@@ -198,7 +196,7 @@ func (o *RecoverOptions) replay(s *recovery.Survivor, m *state.Machine, bootstra
 
 func fork(m *state.Machine, index uint64, parent, child crdt.Epoch) error {
 	result := m.Apply(index, command.Entry{Commands: []command.Command{&command.Fork{Parent: parent, Child: child}}})
-	if result.Skipped || result.Commands[0].Reason != "" {
+	if result.Err != nil || result.Skipped || result.Commands[0].Reason != "" {
 		return fmt.Errorf("cannot fork the state: %+v", result)
 	}
 	return nil
@@ -244,12 +242,12 @@ func (o *RecoverOptions) checkPeers(membership *state.Membership, members []reco
 }
 
 // removePeers removes the other members permanently. One that returns is refused and exits.
-func (o *RecoverOptions) removePeers(m *state.Machine, members []recovery.Member) {
+func (o *RecoverOptions) removePeers(m *state.Machine, members []recovery.Member) error {
 	e := command.Entry{TimeMillis: o.Now().UnixMilli()}
 	for _, other := range members {
 		if other.Node != o.Node {
 			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: o.Reason})
 		}
 	}
-	m.Apply(m.Index()+1, e)
+	return apply(m, m.Index()+1, e)
 }

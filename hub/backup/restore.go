@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/store"
 )
 
 // RestoreOptions configures Restore.
@@ -46,17 +47,32 @@ type RestoreResult struct {
 }
 
 // Restore creates a node's directory from a backup, which it verifies completely before it writes
-// anything. The node starts as the hub's only member; others can then join.
+// there. It needs room for a copy of the state in the system's temporary directory. The node starts as the hub's only member; others can then join.
 //
 // The stored state has already forked to a new epoch. So the restored hub never serves the old
 // epoch, and the fork happens exactly once, whichever node leads later. After a crash no node
 // starts on the directory, and Restore can be run again.
 func Restore(r io.Reader, o RestoreOptions) (RestoreResult, error) {
-	h, m, err := load(r, o.Identities)
+	f, err := newReader(r, o.Identities)
 	if err != nil {
 		return RestoreResult{}, err
 	}
-	if err := o.validate(&h); err != nil {
+	if err := o.validate(&f.header); err != nil {
+		return RestoreResult{}, err
+	}
+	temp, err := store.OpenTemp(store.Options{MemTableBytes: o.MemTableBytes})
+	if err != nil {
+		return RestoreResult{}, fmt.Errorf("backup: restore: %w", err)
+	}
+	result, err := o.restore(f, temp)
+	return result, errors.Join(err, temp.Close())
+}
+
+// restore loads the backup into temp, forks it there, and copies the result to the node's directory.
+func (o *RestoreOptions) restore(f *reader, temp *store.Store) (RestoreResult, error) {
+	h := f.header
+	m, err := f.load(temp)
+	if err != nil {
 		return RestoreResult{}, err
 	}
 	if err := o.checkPeers(m.Membership()); err != nil {
@@ -66,16 +82,12 @@ func Restore(r io.Reader, o RestoreOptions) (RestoreResult, error) {
 	if err != nil {
 		return RestoreResult{}, err
 	}
-	index := h.Index + 1
-	result := m.Apply(index, command.Entry{Commands: []command.Command{&command.Fork{Parent: h.Epoch, Child: child}}})
-	if result.Skipped || result.Commands[0].Reason != "" {
-		return RestoreResult{}, fmt.Errorf("backup: cannot fork the state: %+v", result)
+	if err := fork(m, h.Index+1, h.Epoch, child); err != nil {
+		return RestoreResult{}, fmt.Errorf("backup: %w", err)
 	}
-	img := m.Image()
-	img.Meta.Hub = o.Hub
-	img.Membership, img.Meta.MembershipDigest = m.Membership().AfterRestore()
+	m.Adopt(o.Hub)
 	err = recovery.Seed(recovery.SeedOptions{
-		Dir: o.Dir, Node: o.Node, State: img, Term: h.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes,
+		Dir: o.Dir, Node: o.Node, State: m, Term: h.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes,
 	})
 	if errors.Is(err, recovery.ErrNotEmpty) {
 		return RestoreResult{}, newError(CodeNotEmpty, err)
@@ -83,7 +95,8 @@ func Restore(r io.Reader, o RestoreOptions) (RestoreResult, error) {
 	if err != nil {
 		return RestoreResult{}, fmt.Errorf("backup: restore: %w", err)
 	}
-	return RestoreResult{Header: h, NewEpoch: child, NewIndex: index, Pacts: img.Meta.Pacts}, nil
+	index, pacts := m.Digests()
+	return RestoreResult{Header: h, NewEpoch: child, NewIndex: index, Pacts: pacts}, nil
 }
 
 // validate rejects a backup that does not fit this node.

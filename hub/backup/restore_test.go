@@ -33,12 +33,11 @@ func loadRestored(t testing.TB, opts RestoreOptions) *state.Machine {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	img, err := s.Load()
-	if err != nil {
+	m := state.New()
+	if err := s.LoadInto(m); err != nil {
 		t.Fatal(err)
 	}
-	m := state.New()
-	if err := m.Restore(img); err != nil {
+	if err := m.Restore(m.Image()); err != nil { // a copy that outlives the store
 		t.Fatal(err)
 	}
 	return m
@@ -171,7 +170,7 @@ func TestRestoreHistory(t *testing.T) {
 	}
 	defer s.Close()
 	restored := state.New()
-	if err := s.LoadInto(restored, s); err != nil {
+	if err := s.LoadInto(restored); err != nil {
 		t.Fatal(err)
 	}
 	at := state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: first.Key.Record, Millis: now + 4000, Limit: 9, MaxBytes: 1 << 20}

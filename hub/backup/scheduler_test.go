@@ -36,7 +36,7 @@ func newScheduler(t testing.TB, schedule backup.Schedule) *backup.Scheduler {
 	}
 	return &backup.Scheduler{Schedule: schedule, Hub: backup.HubID, Source: func() (backup.Header, io.ReadCloser, error) {
 		var b bytes.Buffer
-		err := store.WriteSnapshot(&b, m.Image())
+		err := store.WriteSnapshot(&b, m.Export)
 		return backup.HeaderOf(m), io.NopCloser(&b), err
 	}}
 }

@@ -74,6 +74,9 @@ func (r *Reader) Byte() byte {
 	return 0
 }
 
+// Bool reads a byte that must be 0 or 1.
+func (r *Reader) Bool() bool { return r.Uvarint(1) == 1 }
+
 // Fixed64 reads eight big-endian bytes.
 func (r *Reader) Fixed64() uint64 {
 	if b := r.Take(8); b != nil {

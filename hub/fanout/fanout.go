@@ -124,13 +124,13 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 			}
 			sub.progressMillis.Store(time.Now().UnixMilli())
 			heartbeat.Reset(f.cfg.Heartbeat)
-			sendEmpty, cursor, sentFull = false, batch.Cursor, batch.Full
+			sendEmpty, sentFull = false, batch.Full
 		}
-		sub.setSent(batch.Cursor.Offset)
+		cursor = batch.Cursor
+		sub.setSent(cursor.Offset)
 		if batch.Cursor.Offset < batch.Head {
 			continue // more is available
 		}
-		cursor = batch.Cursor
 		select {
 		case <-changed: // the pact advanced during send
 			continue

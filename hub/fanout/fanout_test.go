@@ -42,7 +42,7 @@ func (feed *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) 
 	s.Cursor.Epoch = 1
 	for s.Cursor.Offset < feed.head && len(s.Versions) < maxEntries {
 		s.Cursor.Offset++
-		s.Versions = append(s.Versions, state.EncodedRegister{Op: crdt.EncodeOp(new(crdt.Op)), Offset: s.Cursor.Offset})
+		s.Versions = append(s.Versions, state.FeedVersion{Offset: s.Cursor.Offset})
 	}
 	return s, nil
 }

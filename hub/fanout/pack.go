@@ -8,13 +8,10 @@ import (
 
 // sendBatch sends one batch. lineage is nil unless it changed.
 func sendBatch(s *state.FeedBatch, lineage crdt.Lineage, send func(wire.FeedBatch) error) error {
-	versions, err := s.Decode()
-	if err != nil {
-		return err
-	}
-	entries := make([]wire.Entry, len(versions))
-	for i, v := range versions {
-		entries[i] = wire.Entry{Offset: v.Offset, Register: v.Register}
+	entries := make([]wire.Entry, len(s.Versions))
+	for i := range s.Versions {
+		v := &s.Versions[i]
+		entries[i] = wire.Entry{Offset: v.Offset, Register: crdt.DecodedRegister(&v.Op, v.Origin)}
 	}
 	return send(wire.FeedBatch{Entries: entries, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: lineage, Full: s.Full})
 }

@@ -31,11 +31,11 @@ func concurrentEdit(seq crdt.Seq) *command.Publish {
 
 // When the leader cannot read a version that an op needs, it returns no result and stops with
 // instructions for the operator. The other nodes apply the entry.
-func TestUnreadablePageStopsLeader(t *testing.T) {
+func TestUnreadableRowStopsLeader(t *testing.T) {
 	const ops = 400
 	c := newCluster(t, 3, nil)
 	c.bootstrap()
-	long := crdt.Plain(value.Text(strings.Repeat("sentinel ", 2000))) // fills a page
+	long := crdt.Plain(value.Text(strings.Repeat("sentinel ", 2000)))
 	for seq := crdt.Seq(1); seq <= ops; seq += 8 {
 		batch := publishBatch(seq, 8)
 		for i := range batch.Ops {
@@ -45,13 +45,12 @@ func TestUnreadablePageStopsLeader(t *testing.T) {
 	}
 	c.waitConverged(ops)
 	for _, r := range c.running() {
-		r.State().SetPageCacheSize(0)
 		if err := r.Checkpoint(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	old := c.leader()
-	files, err := filepath.Glob(filepath.Join(c.dirs[old.cfg.Node], "state", "state-*", "pages-*"))
+	files, err := filepath.Glob(filepath.Join(c.dirs[old.cfg.Node], "state", "state-*", "*.sst"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%d files, %v", len(files), err)
 	}
@@ -101,7 +100,6 @@ func TestPartialApplyStopsNode(t *testing.T) {
 	c.bootstrap()
 	c.publish(1, 2)
 	r := c.leader()
-	r.State().SetPageCacheSize(0)
 	if err := r.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}

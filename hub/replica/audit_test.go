@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// corruptState adds a register to one node's memory only, like a fault that no checksum detects.
+// corruptState adds a register to one node's state only, like a fault that no checksum detects.
 func corruptState(t *testing.T, r *Replica) {
 	t.Helper()
 	rogue := crdt.Author{Site: "globex", Agent: "rogue", Incarnation: 1}
@@ -25,14 +25,12 @@ func corruptState(t *testing.T, r *Replica) {
 			Site: rogue.Site, Agent: rogue.Agent, Pact: "tickets", Epoch: testEpoch, Ops: []crdt.Op{op},
 		}},
 	}
-	done, err := r.State().Prepare(entry) // blocks the node's own applies until done
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer done()
 	before, _ := r.State().Pact("tickets")
 	result := r.State().Apply(r.State().Index()+1, entry)
-	if result.Skipped || result.Commands[0].Ops[0].Outcome != state.OutcomeApplied {
+	for result.Skipped { // the node has applied an entry meanwhile
+		result = r.State().Apply(r.State().Index()+1, entry)
+	}
+	if result.Commands[0].Ops[0].Outcome != state.OutcomeApplied {
 		t.Fatalf("%+v", result)
 	}
 	if after, _ := r.State().Pact("tickets"); after.Digest == before.Digest {

@@ -27,13 +27,11 @@ func (r *Replica) checkpointLoop() {
 	})
 }
 
-// Checkpoint writes the current state to the store and then truncates the log, keeping
+// Checkpoint makes the current state durable and then truncates the log, keeping
 // TrailingBytes of it for lagging followers.
 func (r *Replica) Checkpoint() error {
 	r.checkpointMu.Lock()
 	defer r.checkpointMu.Unlock()
-	// Decide now whether to truncate. Only a checkpoint that was read back and verified may
-	// truncate the log, however much the log grows while the checkpoint is written.
 	if r.log.Bytes() > r.cfg.TrailingBytes {
 		return r.checkpoint(max(1, r.log.EntriesWithin(r.cfg.TrailingBytes)))
 	}
@@ -43,10 +41,9 @@ func (r *Replica) Checkpoint() error {
 // checkpoint writes a checkpoint, and keeps the given number of log entries. The caller must hold
 // checkpointMu.
 func (r *Replica) checkpoint(keep uint64) error {
-	if err := r.volume.CheckFits(r.volume.CheckpointBytes(r.fsm.DirtyBytes(), r.fsm.State.CompactionBytes())); err != nil {
+	if err := r.volume.CheckFits(r.volume.CheckpointBytes()); err != nil {
 		return err
 	}
-	r.fsm.SetVerify(keep != keepWholeLog)
 	config := r.raft.ReloadableConfig()
 	config.TrailingLogs = keep
 	if err := r.raft.ReloadConfig(config); err != nil {

@@ -50,7 +50,7 @@ func (r *Replica) Export() (*Export, error) {
 		}
 	}
 	var prefix bytes.Buffer
-	if e.Meta, err = store.SnapshotMeta(io.TeeReader(data, &prefix)); err != nil {
+	if e.Meta, err = state.ReadMeta(store.SnapshotRows(io.TeeReader(data, &prefix))); err != nil {
 		return nil, errors.Join(err, data.Close())
 	}
 	e.Body = io.MultiReader(&prefix, data)

@@ -17,8 +17,8 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// exportedImage returns the state of a cluster that holds ops 1..seq.
-func exportedImage(t *testing.T, seq int) (img *state.Image, term uint64) {
+// exportedState returns the state of a cluster that holds ops 1..seq.
+func exportedState(t *testing.T, seq int) (m *state.Machine, term uint64) {
 	t.Helper()
 	c := newCluster(t, 1, nil)
 	c.bootstrap()
@@ -28,21 +28,26 @@ func exportedImage(t *testing.T, seq int) (img *state.Image, term uint64) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	if img, err = store.ReadSnapshot(e.Body); err != nil {
+	img, err := state.ReadImage(store.SnapshotRows(e.Body))
+	if err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Equal(e.Voters, []string{"n1"}) || e.Meta.Index != img.Meta.Index || e.Meta.Hub != (command.HubID{1}) {
 		t.Fatalf("export has meta %+v, its image %+v", e.Meta, img.Meta)
 	}
-	return img, e.Term
+	m = state.New()
+	if err := m.Restore(img); err != nil {
+		t.Fatal(err)
+	}
+	return m, e.Term
 }
 
 // A seeded directory starts as a one-node cluster that continues from the seeded index and term.
 func TestSeededNodeStarts(t *testing.T) {
 	t.Parallel()
-	img, term := exportedImage(t, 20)
+	m, term := exportedState(t, 20)
 	c := prepareCluster(t, 1, nil)
-	o := recovery.SeedOptions{Dir: c.dirs["n1"], Node: "n1", State: img, Term: term + 100, MemTableBytes: 1 << 20}
+	o := recovery.SeedOptions{Dir: c.dirs["n1"], Node: "n1", State: m, Term: term + 100, MemTableBytes: 1 << 20}
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -61,8 +66,8 @@ func TestSeededNodeStarts(t *testing.T) {
 	c.publish(21, 5)
 	c.waitConverged(25)
 	status := c.leader().Status()
-	if status.Term <= term+100 || status.AppliedIndex <= img.Meta.Index {
-		t.Errorf("status %+v, want it past entry %d and term %d", status, img.Meta.Index, term+100)
+	if status.Term <= term+100 || status.AppliedIndex <= m.Index() {
+		t.Errorf("status %+v, want it past entry %d and term %d", status, m.Index(), term+100)
 	}
 	c.stop("n1")
 	if err := c.start("n1"); err != nil {
@@ -95,14 +100,11 @@ func TestExport(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			img, err := store.ReadSnapshot(e.Body)
-			if err == nil {
-				err = state.New().Restore(img)
-			}
+			summary, err := state.Verify(store.SnapshotRows(e.Body), nil)
 			if err := errors.Join(err, e.Close()); err != nil {
 				t.Fatal(err)
 			}
-			if got := len(img.Registers); got != 10*(round+1) || len(e.Voters) != 3 || e.Term == 0 {
+			if got := int(summary.Registers); got != 10*(round+1) || len(e.Voters) != 3 || e.Term == 0 {
 				t.Errorf("round %d: %d registers, voters %v, term %d", round, got, e.Voters, e.Term)
 			}
 		}

@@ -82,9 +82,7 @@ func (r *Replica) purge() error {
 	if err := r.volume.CheckFits(r.volume.StateBytes()); err != nil {
 		return err
 	}
-	if err = r.fsm.Store.Rewrite(); err == nil {
-		err = r.fsm.Store.Verify()
-	}
+	err = r.fsm.Store.Rewrite(r.state)
 	if errors.Is(err, store.ErrDamaged) {
 		return r.latch.Trip(err)
 	}

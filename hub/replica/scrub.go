@@ -18,7 +18,7 @@ var errScrubFailed = errors.New("the scrub found damaged data on this node's dis
 
 var errClosing = errors.New("the replica is closing")
 
-// scrubStepBytes is how much a scrub reads at once. Checkpoints wait for one step.
+// scrubStepBytes is how much a scrub reads at once.
 const scrubStepBytes = 1 << 20
 
 // scrubber slowly rereads the checkpoint and the log. Otherwise damage to rarely read
@@ -60,24 +60,10 @@ func (s *scrubber) update(change func()) {
 }
 
 func (s *scrubber) scrubStore() error {
-	scrub, err := s.store.BeginScrub()
-	if err != nil {
-		return err
-	}
-	defer scrub.End()
-	for {
-		rows, bytes, done, err := scrub.Step(scrubStepBytes)
+	return s.store.Scrub(scrubStepBytes, func(rows, bytes int) error {
 		s.update(func() { s.rows += uint64(rows) })
-		if err != nil {
-			return err
-		}
-		if done {
-			return nil
-		}
-		if err := s.throttle(bytes); err != nil {
-			return err
-		}
-	}
+		return s.throttle(bytes)
+	})
 }
 
 // scrubLog verifies every entry, skipping those that are truncated meanwhile.

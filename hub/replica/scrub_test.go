@@ -38,7 +38,7 @@ func TestScrubPassesIntactNode(t *testing.T) {
 	}
 }
 
-// When bits flip in a running node's page files, the scrub stops the node.
+// When bits flip in a running node's tables, the scrub stops the node.
 func TestScrubStopsDamagedNode(t *testing.T) {
 	c := newCluster(t, 1, withFastScrubs)
 	c.bootstrap()
@@ -57,7 +57,7 @@ func TestScrubStopsDamagedNode(t *testing.T) {
 	part := int64(1)
 	eventually(t, "exit of the node", func() bool {
 		part++
-		files, _ := filepath.Glob(filepath.Join(c.dirs["n1"], "state", "state-*", "pages-*"))
+		files, _ := filepath.Glob(filepath.Join(c.dirs["n1"], "state", "state-*", "*.sst"))
 		for _, file := range files {
 			flipBit(file, part)
 		}

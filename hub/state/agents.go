@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"crypto/sha256"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
@@ -108,21 +107,17 @@ func (ms *Membership) findAgent(site crdt.Site, name crdt.AgentName) (int, bool)
 	return slices.BinarySearchFunc(ms.Agents, AgentState{Site: site, Name: name}, compareAgents)
 }
 
-// AfterRestore returns the part of the membership that a restored hub keeps, or nil if there is none,
-// and its digest. Nodes are dropped, because the restored node is the only member. Tokens are
-// dropped, because they may have been used since the backup. So are fingerprints, which would make
-// any newer keys count as replaced.
-func (ms *Membership) AfterRestore() (*Membership, [sha256.Size]byte) {
+// AfterRestore returns the part of the membership that a restored hub keeps. Nodes are dropped, so that
+// they can rejoin under their old names. Tokens are dropped, because they may have been used since the
+// backup. So are fingerprints, which would make any newer keys count as replaced.
+func (ms *Membership) AfterRestore() *Membership {
 	next := &Membership{Agents: slices.Clone(ms.Agents)}
 	for i := range next.Agents {
 		next.Agents[i].clearToken()
 		next.Agents[i].Fingerprint = [32]byte{}
 	}
 	next.pruneAgents(0)
-	if next.isEmpty() {
-		return nil, next.sum()
-	}
-	return next, next.sum()
+	return next
 }
 
 func (m *Machine) applyAgent(c *command.Agent, nowMillis int64) Reason {

@@ -108,7 +108,7 @@ func TestReplacedKeysStayRevoked(t *testing.T) {
 	l.apply(10, command.Agent{Action: command.AgentRevoke, Site: "acme"}, "")
 	join(2, fresh)
 	want("after joining with new keys", l.m.Membership(), true, false)
-	restored, _ := l.m.Membership().AfterRestore()
+	restored := l.m.Membership().AfterRestore()
 	want("after a restore", restored, false, false)
 	redeem(2, old)
 	want("after a retry with other keys", l.m.Membership(), false, true)

@@ -1,7 +1,7 @@
 package state
 
 import (
-	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -10,11 +10,15 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
+// ErrPartialApply means that Apply stopped within an entry, because the store has failed. The last
+// saved state is not affected, but the Machine must not be used.
+var ErrPartialApply = errors.New("log entry was only partly applied")
+
 // Apply applies one log entry and returns the result of each command. Entries must come in
 // ascending order of index. An entry at or below the applied index is skipped, so the log can be
 // replayed from any point. Refusals are part of the result and are the same on every replica; see
 // Result.Err for the only failure. Apply does not retain the entry.
-func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
+func (m *Machine) Apply(index uint64, e command.Entry) Result {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
@@ -23,30 +27,26 @@ func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
 	case index <= m.index:
 		return Result{Skipped: true}
 	}
-	defer func() {
-		if r := recover(); r != nil {
-			u, ok := r.(notPreloaded)
-			if !ok {
-				panic(r)
-			}
-			m.applyErr = fmt.Errorf("%w: %w", ErrPartialApply, u.err)
-			res = Result{Err: m.applyErr}
-		}
-	}()
 	m.index = index
 	m.beginEntry(e.TimeMillis)
-	res = Result{Commands: make([]CommandResult, len(e.Commands))}
+	pruneHistories(m, e.Commands)
+	res := Result{Commands: make([]CommandResult, len(e.Commands))}
 	for _, s := range m.ledgers.expiring(e.TimeMillis) {
 		m.setLedger(s.Name, s.withoutExpired(e.TimeMillis), &res)
 	}
 	for i, c := range e.Commands {
 		res.Commands[i] = m.applyCommand(c, &e, &res)
 	}
-	recordErasures(m)
+	if m.merger.needsPurge {
+		m.erasures, m.merger.needsPurge = m.erasures+1, false
+	}
 	releaseFullSites(m, &e, &res)
 	slices.Sort(res.Advanced)
 	res.Advanced = slices.Compact(res.Advanced)
-	res.HistoryBytes = m.merger.historyBytes
+	if err := m.merger.end(); err != nil {
+		m.applyErr = fmt.Errorf("%w: %w", ErrPartialApply, err)
+		return Result{Err: m.applyErr}
+	}
 	return res
 }
 
@@ -110,22 +110,22 @@ func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 	}
 	for name, p := range m.pacts {
 		recent := p.lineage[max(0, len(p.lineage)-maxLineage+1):] // drop the oldest forks; edits based on their parent epochs may then cause extra conflicts
-		p.lineage = append(slices.Clip(recent), crdt.Fork{Child: c.Child, Parent: c.Parent, At: p.table.Head()})
+		p.lineage = append(slices.Clip(recent), crdt.Fork{Child: c.Child, Parent: c.Parent, At: p.head})
 		m.advance(name, res)
 	}
 	m.epoch = c.Child
 	return ""
 }
 
-func (m *Machine) installPact(next *pact.Pact, document []byte, res *Result) {
+func (m *Machine) installPact(next *pact.Pact, res *Result) {
 	p, known := m.pacts[next.Name]
 	if !known {
 		p = newPactState()
 		m.pacts[next.Name] = p
 	}
 	m.configureHistory(p, next.Limits.HistoryDays)
-	p.pact, p.document = next, bytes.Clone(document)
-	p.updateRequired()
+	p.pact = next
+	m.beginMerge().updateRequired(p)
 	p.expireHistory(m.clock, &m.dirty)
 	m.advance(next.Name, res)
 }

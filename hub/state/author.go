@@ -4,22 +4,36 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // maxRefusedRanges limits the memory that one author can use on every replica.
 const maxRefusedRanges = 4096
+
+// AuthorState is the hub's progress on the ops of one author in one pact.
+type AuthorState struct {
+	Author   crdt.Author
+	Seen     crdt.Seq // highest seq that was applied or refused
+	Applied  crdt.Seq // highest seq that was applied
+	Reseeded crdt.Seq // highest seq among reseeded ops
+}
+
+// refusedRange is a range of seqs that were refused for the same reason.
+type refusedRange struct {
+	From, To crdt.Seq // inclusive
+	Reason   Reason
+}
 
 // author is the hub's progress on the ops of one incarnation of an agent; see AuthorState for seen
 // and applied. It holds enough to repeat the result of every processed sequence number (seq), in
 // bounded space.
 type author struct {
 	name     crdt.Author
-	id       table.AuthorID
+	number   int    // index in pactState.authorList
+	usage    *usage // of its site
 	seen     crdt.Seq
 	applied  crdt.Seq
 	reseeded crdt.Seq // highest seq among reseeded ops; may exceed seen
-	refused  []RefusedRange
+	refused  []refusedRange
 	// superseded is set once an op of a newer incarnation of the same agent has been processed.
 	superseded bool
 	dirty      bool // listed in Machine.dirty
@@ -31,7 +45,7 @@ func (a *author) state() AuthorState {
 
 // refusal returns the reason why seq was refused, or "" if it was applied.
 func (a *author) refusal(seq crdt.Seq) Reason {
-	i, _ := slices.BinarySearchFunc(a.refused, seq, func(r RefusedRange, seq crdt.Seq) int {
+	i, _ := slices.BinarySearchFunc(a.refused, seq, func(r refusedRange, seq crdt.Seq) int {
 		if r.To < seq {
 			return -1
 		}
@@ -60,7 +74,7 @@ func (a *author) refuse(reason Reason) uint64 {
 		a.refused[1].From = a.refused[0].From
 		a.refused = slices.Delete(a.refused, 0, 1)
 	}
-	a.refused = append(a.refused, RefusedRange{From: a.seen, To: a.seen, Reason: reason})
+	a.refused = append(a.refused, refusedRange{From: a.seen, To: a.seen, Reason: reason})
 	return added
 }
 
@@ -70,8 +84,4 @@ func (a *author) numRefused() (n uint64) {
 		n += uint64(r.To-r.From) + 1
 	}
 	return n
-}
-
-func (a *author) row(pact crdt.Pact) AuthorRow {
-	return AuthorRow{Pact: pact, State: a.state(), Refused: slices.Clone(a.refused)}
 }

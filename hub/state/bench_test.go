@@ -69,7 +69,6 @@ func bench(b *testing.B, decode bool) {
 	for i := range (b.N + benchOps - 1) / benchOps {
 		if i%ahead == 0 {
 			b.StopTimer()
-			l.m.TakeChanges()
 			for j := range entries {
 				entries[j] = g.next()
 				raw[j] = entries[j].Encode()

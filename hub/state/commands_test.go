@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -180,26 +181,27 @@ func TestRestoreRejectsDamagedImage(t *testing.T) {
 	for i := range 5 {
 		l.publish(epochOne, crdt.OpID{}, edit(author("acme", uint64(i+1)), 1, key(1, "title"), int64(i), "x"))
 	}
-	for name, damage := range map[string]func(*state.Image){
-		"register missing": func(i *state.Image) { i.Registers = i.Registers[1:] },
-		"register twice":   func(i *state.Image) { i.Registers = append(i.Registers, i.Registers[0]) },
-		"register changed": func(i *state.Image) {
-			s := *i.Registers[0]
-			s.Register.Digest[3] ^= 1
-			i.Registers[0] = &s
-		},
-		"offset twice": func(i *state.Image) {
-			s := *i.Registers[1]
-			s.Offset = i.Registers[0].Offset
-			i.Registers[1] = &s
-		},
-		"author missing": func(i *state.Image) { i.Authors = i.Authors[1:] },
-		"author twice":   func(i *state.Image) { i.Authors = append(i.Authors, i.Authors[0]) },
-		"author stale":   func(i *state.Image) { i.Authors[0].State.Seen++ },
-		"pact missing":   func(i *state.Image) { i.Pacts = nil },
+	earlier := l.m.Image()
+	l.publish(epochOne, crdt.OpID{}, edit(author("acme", 5), 2, key(1, "title"), 9, "x"))
+	damages := map[string]func(*state.Image){
 		"pact unknown":   func(i *state.Image) { i.Meta.Pacts = nil },
-		"pact renamed":   func(i *state.Image) { i.Pacts[0].Pact = "other" },
-	} {
+		"pact renamed":   func(i *state.Image) { i.Meta.Pacts[0].Pact = "other" },
+		"head differs":   func(i *state.Image) { i.Meta.Pacts[0].Head++ },
+		"digest differs": func(i *state.Image) { i.Meta.Pacts[0].Registers.Add(crdt.Digest{1}) },
+		"rows reversed":  func(i *state.Image) { slices.Reverse(i.Rows) },
+	}
+	for n, row := range l.m.Image().Rows {
+		damages[fmt.Sprint("row missing ", n)] = func(i *state.Image) { i.Rows = slices.Delete(i.Rows, n, n+1) }
+		damages[fmt.Sprint("row twice ", n)] = func(i *state.Image) { i.Rows = slices.Insert(i.Rows, n, row) }
+		damages[fmt.Sprint("row changed ", n)] = func(i *state.Image) { i.Rows[n].Value[0] ^= 1 }
+		damages[fmt.Sprint("row moved ", n)] = func(i *state.Image) { i.Rows[n].Key[len(row.Key)-1] ^= 0x40 }
+		for _, old := range earlier.Rows {
+			if bytes.Equal(old.Key, row.Key) && !bytes.Equal(old.Value, row.Value) {
+				damages[fmt.Sprint("row stale ", n)] = func(i *state.Image) { i.Rows[n] = old }
+			}
+		}
+	}
+	for name, damage := range damages {
 		img := l.m.Image()
 		damage(img)
 		m := state.New()
@@ -320,4 +322,31 @@ func TestLargestConflict(t *testing.T) {
 	if r := l.publish(epochOne, crdt.OpID{}, long)[0]; r.Reason != state.ReasonMalformed {
 		t.Fatalf("field name too long for a conflict record: %+v", r)
 	}
+}
+
+// FuzzRow checks that a state with any content in one row is refused, or can be read and changed without a
+// panic.
+func FuzzRow(f *testing.F) {
+	l := newHistoryLog(f)
+	for i, site := range []crdt.Site{"acme", "globex", "initech"} {
+		l.publish(epochOne, crdt.OpID{}, edit(author(site, 1), 1, key(1, "title"), int64(i), "x"))
+	}
+	for n, row := range l.m.Image().Rows {
+		f.Add(uint8(n), row.Value[:len(row.Value)-4])
+	}
+	f.Fuzz(func(t *testing.T, n uint8, content []byte) {
+		img := l.m.Image()
+		row := &img.Rows[int(n)%len(img.Rows)]
+		*row = resealed(*row, content)
+		loaded := &log{m: state.New(), index: l.index}
+		if err := loaded.m.Restore(img); err != nil {
+			if !errors.Is(err, state.ErrDamaged) {
+				t.Fatalf("untyped error: %v", err)
+			}
+			return
+		}
+		op := edit(author("acme", 1), 2, key(1, "title"), 9, "x")
+		loaded.apply(&command.Publish{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}})
+		_, _ = loaded.m.Feed(tickets, crdt.Position{}, 100, 1<<20) // may report damage
+	})
 }

@@ -1,10 +1,13 @@
 package state_test
 
 import (
+	"encoding/binary"
+	"slices"
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
@@ -51,7 +54,6 @@ type tb interface {
 // log applies entries at ascending indexes and records them.
 type log struct {
 	m       *state.Machine
-	disk    *disk // nil if the whole state is in memory
 	index   uint64
 	entries []command.Entry
 }
@@ -86,16 +88,42 @@ func (l *log) apply(cs ...command.Command) state.Result {
 	}
 	l.index++
 	l.entries = append(l.entries, decoded)
-	done, err := l.m.Prepare(decoded)
-	if err != nil {
-		panic(err)
-	}
-	defer done()
-	if l.disk != nil && !l.disk.shared {
-		l.disk.readsForbidden = true // Apply must not do I/O
-		defer func() { l.disk.readsForbidden = false }()
-	}
 	return l.m.Apply(l.index, decoded)
+}
+
+// reload replaces the machine by one that is loaded from its rows.
+func (l *log) reload(t tb) {
+	t.Helper()
+	loaded := state.New()
+	check(t, loaded.Restore(l.m.Image()))
+	l.m = loaded
+}
+
+func check(t tb, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// resealed returns a row with other content and a valid checksum.
+func resealed(row state.Row, content []byte) state.Row {
+	return state.Row{Key: row.Key, Value: binary.BigEndian.AppendUint32(slices.Clone(content), codec.Checksum(row.Key, content))}
+}
+
+// tampered returns a row with a changed byte and a valid checksum.
+func tampered(row state.Row, at int) state.Row {
+	content := slices.Clone(row.Value[:len(row.Value)-4])
+	content[at] ^= 1
+	return resealed(row, content)
+}
+
+// registersOf returns the current versions of all pacts.
+func registersOf(t tb, m *state.Machine) []*state.StoredRegister {
+	t.Helper()
+	all, err := statetest.Registers(m)
+	check(t, err)
+	return all
 }
 
 // get reads one register.
@@ -155,9 +183,7 @@ func feedAll(t tb, m *state.Machine, after crdt.Position, n int) []*state.Stored
 		if err != nil {
 			t.Fatal(err)
 		}
-		entries, err := s.Decode()
-		check(t, err)
-		out = append(out, entries...)
+		out = append(out, s.Registers()...)
 		if after = s.Cursor; after.Offset == s.Head {
 			return out
 		}

@@ -1,12 +1,13 @@
 package state
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/proto/quota"
 )
 
 // Errors returned by History and AsOf.
@@ -19,7 +20,7 @@ var (
 type TimedVersion struct {
 	StoredRegister
 	// Millis is the log time at which the version became current, or 0 if that was before the
-	// history started. Log time never decreases.
+	// history started or the register has no history. Log time never decreases.
 	Millis   int64
 	Replaced crdt.Offset // offset of the previous version; 0 if there is none or Millis is 0
 }
@@ -54,59 +55,70 @@ type HistoryPage struct {
 // not changed since the history started, it returns the current version. It returns ErrPactUnknown,
 // ErrNoHistory, ErrBeforeHistory or a read error.
 func (m *Machine) History(q HistoryQuery) (HistoryPage, error) {
-	return retryIfPageGone(func() (HistoryPage, error) { return m.history(&q) })
+	t, err := m.openTimeline(q.Key.Pact, q.From)
+	if err != nil {
+		return HistoryPage{}, err
+	}
+	defer t.view.Close()
+	page, err := t.history(&q)
+	return page, m.reportDamage(err)
 }
 
-func (m *Machine) history(q *HistoryQuery) (HistoryPage, error) {
-	key := q.Key
-	all, err := m.timelines(key.Pact, q.From, func(p *pactState) []crdt.Key { return []crdt.Key{key} })
+func (t *timeline) history(q *HistoryQuery) (HistoryPage, error) {
+	out := HistoryPage{HistoryBounds: t.HistoryBounds}
+	rec, err := readRecord(t.view, &q.Key)
 	if err != nil {
 		return HistoryPage{}, err
 	}
-	out := HistoryPage{HistoryBounds: all.HistoryBounds}
-	if len(all.registers) == 0 {
+	reg, err := rec.readRegister(t.view, q.Key.Field)
+	if err != nil {
+		return HistoryPage{}, err
+	}
+	if reg == nil || reg.at.offset <= q.After {
 		return out, nil
 	}
-	tl := &all.registers[0]
-	first, ok, err := tl.currentAt(&all.reader, max(q.From, all.Horizon))
+	if !t.covers(rec, reg) {
+		v, err := t.readUntimed(reg.at)
+		out.Versions = []TimedVersion{v}
+		return out, err
+	}
+	refs, err := t.oldestVersions(reg.at, q)
 	if err != nil {
 		return HistoryPage{}, err
 	}
-	from := max(q.After+1, first.Offset)
-	if !ok && q.After == 0 {
-		unchanged, err := tl.unchanged(&all.reader)
+	var bytes int64
+	for n, ref := range refs {
+		v, err := t.readTimed(ref)
 		if err != nil {
 			return HistoryPage{}, err
 		}
-		if unchanged {
-			v, err := tl.readCurrent(&all.reader)
-			out.Versions = []TimedVersion{v}
-			return out, err
+		if bytes += quota.Size(&v.Register.Op); n > 0 && (n >= q.Limit || bytes > int64(q.MaxBytes)) {
+			out.Next = out.Versions[n-1].Offset
+			break
 		}
+		out.Versions = append(out.Versions, v)
 	}
-	return out, tl.fillPage(&all.reader, q, from, &out)
+	return out, nil
 }
 
-// fillPage appends the versions starting at from to out, within the limits of the query.
-func (tl *timeline) fillPage(r *reader, q *HistoryQuery, from crdt.Offset, out *HistoryPage) error {
-	bytes := 0
-	return tl.each(r, from, func(hv *HistoryVersion) (bool, error) {
-		if q.To > 0 && hv.Millis > q.To {
-			return false, nil
+// oldestVersions returns the first versions that q selects, one more than fit in a page. ref is the
+// current version.
+func (t *timeline) oldestVersions(ref versionRef, q *HistoryQuery) (refs []versionRef, err error) {
+	for ref.offset > max(q.After, t.start) {
+		millis, replaced, err := t.readLink(ref)
+		if err != nil {
+			return nil, err
 		}
-		n := len(out.Versions)
-		if n > 0 && (n >= q.Limit || bytes+len(hv.op) > q.MaxBytes) {
-			out.Next = out.Versions[n-1].Offset
-			return false, nil
+		if q.To == 0 || millis <= q.To {
+			refs = append(refs[max(0, len(refs)-max(q.Limit, 1)):], ref)
 		}
-		bytes += len(hv.op)
-		hv.op = slices.Clone(hv.op)
-		v, err := tl.decode(hv)
-		if err == nil {
-			out.Versions = append(out.Versions, v)
+		if millis <= max(q.From, t.Horizon) {
+			break
 		}
-		return true, err
-	})
+		ref = replaced
+	}
+	slices.Reverse(refs)
+	return refs, nil
 }
 
 // AsOfQuery selects a record, or one of its registers, at a point in time.
@@ -135,239 +147,152 @@ type AsOfPage struct {
 // did not exist yet are omitted. For a time at or after Clock it returns the current versions.
 // Errors are as for History.
 func (m *Machine) AsOf(q AsOfQuery) (AsOfPage, error) {
-	return retryIfPageGone(func() (AsOfPage, error) { return m.asOf(&q) })
-}
-
-func (m *Machine) asOf(q *AsOfQuery) (AsOfPage, error) {
-	var more bool
-	all, err := m.timelines(q.Pact, max(q.Millis, 1), func(p *pactState) (keys []crdt.Key) {
-		keys, more = p.keysOf(q)
-		return keys
-	})
+	t, err := m.openTimeline(q.Pact, max(q.Millis, 1))
 	if err != nil {
 		return AsOfPage{}, err
 	}
-	out := AsOfPage{HistoryBounds: all.HistoryBounds}
+	defer t.view.Close()
+	page, err := t.asOf(&q)
+	return page, m.reportDamage(err)
+}
+
+func (t *timeline) asOf(q *AsOfQuery) (AsOfPage, error) {
+	rec, err := readRecord(t.view, &crdt.Key{Pact: q.Pact, Type: q.Type, Record: q.Record})
+	if err != nil {
+		return AsOfPage{}, err
+	}
+	registers, err := t.selectRegisters(rec, q)
+	if err != nil {
+		return AsOfPage{}, err
+	}
+	out := AsOfPage{HistoryBounds: t.HistoryBounds}
 	bytes := 0
-	for i := range all.registers {
-		tl := &all.registers[i]
-		v, found, err := tl.asOf(&all.reader, q.Millis)
+	for i, reg := range registers {
+		if i == max(q.Limit, 1) {
+			out.Next = registers[i-1].field
+			break
+		}
+		v, found, err := t.versionAt(rec, reg, q.Millis)
 		switch {
 		case errors.Is(err, errPredatesHistory):
-			out.Unknown = append(out.Unknown, tl.key.Field)
+			out.Unknown = append(out.Unknown, reg.field)
 		case err != nil:
 			return AsOfPage{}, err
 		case found:
 			if bytes += len(v.Register.Op.Value); i > 0 && bytes > q.MaxBytes {
-				out.Next = all.registers[i-1].key.Field
+				out.Next = registers[i-1].field
 				return out, nil
 			}
 			out.Versions = append(out.Versions, v)
 		}
-		if more && i == len(all.registers)-1 {
-			out.Next = tl.key.Field
-		}
 	}
 	return out, nil
 }
 
-// keysOf returns the keys for one page of the query, sorted by field.
-func (p *pactState) keysOf(q *AsOfQuery) (keys []crdt.Key, more bool) {
+// selectRegisters returns the registers that q asks for, sorted by field.
+func (t *timeline) selectRegisters(rec *record, q *AsOfQuery) ([]*register, error) {
 	if q.Field != "" {
-		return []crdt.Key{{Pact: q.Pact, Type: q.Type, Record: q.Record, Field: q.Field}}, false
-	}
-	rec := p.table.Locate(&crdt.Key{Type: q.Type, Record: q.Record}).Record
-	if rec == 0 {
-		return nil, false
-	}
-	for field := range p.table.Registers(rec) {
-		if field > q.After {
-			keys = append(keys, crdt.Key{Pact: q.Pact, Type: q.Type, Record: q.Record, Field: field})
+		reg, err := rec.readRegister(t.view, q.Field)
+		if reg == nil {
+			return nil, err
 		}
+		return []*register{reg}, nil
 	}
-	slices.SortFunc(keys, func(a, b crdt.Key) int { return a.Compare(b) })
-	limit := max(q.Limit, 1)
-	return keys[:min(limit, len(keys))], len(keys) > limit
-}
-
-// timelines holds the histories of some registers of a pact at one index, for reading without the
-// lock.
-type timelines struct {
-	HistoryBounds
-	reader
-	registers []timeline
-}
-
-// timeline is the history of one register.
-type timeline struct {
-	key     crdt.Key
-	start   crdt.Offset    // lower offsets in the source belong to an earlier, discarded history
-	pending []historyEntry // not yet in the source, ascending
-	current table.EntryRef
-}
-
-// timelines captures the histories of the existing registers among those that pick returns. from is
-// the earliest time queried, or 0 to skip the horizon check.
-func (m *Machine) timelines(pact crdt.Pact, from int64, pick func(p *pactState) []crdt.Key) (*timelines, error) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	p, ok := m.pacts[pact]
-	switch {
-	case !ok:
-		return nil, ErrPactUnknown
-	case p.history == nil:
-		return nil, ErrNoHistory
+	all, err := rec.readRegisters(t.view)
+	if err != nil {
+		return nil, err
 	}
-	bounds := HistoryBounds{Horizon: p.history.horizon(m.clock), Clock: m.clock, Head: p.table.Head()}
-	if from != 0 && from < bounds.Horizon {
-		return nil, fmt.Errorf("%w (earliest: %d)", ErrBeforeHistory, bounds.Horizon)
-	}
-	out := &timelines{HistoryBounds: bounds, reader: m.reader(pact)}
-	for _, key := range pick(p) {
-		loc := p.table.Locate(&key)
-		if row := loc.Row; row != 0 && p.table.Erased(loc.Record) { // the source has its history until the next checkpoint
-			out.registers = append(out.registers, timeline{key: key, start: p.table.Head() + 1, current: p.table.Ref(row)})
-		} else if row != 0 {
-			out.registers = append(out.registers, timeline{
-				key: key, start: p.history.head + 1, pending: p.history.pending(row), current: p.table.Ref(row),
-			})
-		}
-	}
-	return out, nil
-}
-
-// pending returns the versions of a register that are not yet persisted, ascending.
-func (h *history) pending(row table.RowID) (out []historyEntry) {
-	for i := len(h.taken); i >= 0; i-- {
-		s := h.current
-		if i < len(h.taken) {
-			s = h.taken[i]
-		}
-		for n := s.newest[row]; n != 0; n = s.versions[n-1].prev {
-			out = append(out, s.versions[n-1])
-		}
-	}
-	slices.Reverse(out)
-	return out
-}
-
-// each calls visit with the versions starting at from, ascending, until visit returns false.
-func (tl *timeline) each(r *reader, from crdt.Offset, visit func(hv *HistoryVersion) (bool, error)) error {
-	stopped := false
-	from = max(from, tl.start)
-	if r.source != nil && (len(tl.pending) == 0 || from < tl.pending[0].offset) {
-		err := r.source.ScanHistory(&tl.key, from, r.index, func(message []byte) (bool, error) {
-			hv, err := DecodeHistoryVersion(message)
-			if err != nil {
-				return false, err
-			}
-			more, err := visit(&hv)
-			stopped = !more
-			return more, err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	for i := 0; i < len(tl.pending) && !stopped; i++ {
-		if tl.pending[i].offset < from {
-			continue
-		}
-		hv, err := DecodeHistoryVersion(tl.pending[i].append(nil))
-		if err != nil {
-			return err
-		}
-		more, err := visit(&hv)
-		if err != nil || !more {
-			return err
-		}
-	}
-	return nil
-}
-
-// firstFrom returns the first version at or after an offset.
-func (tl *timeline) firstFrom(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
-	err = tl.each(r, offset, func(hv *HistoryVersion) (bool, error) {
-		found, ok = *hv, true
-		found.op = slices.Clone(hv.op)
-		return false, nil
-	})
-	return found, ok, err
-}
-
-// currentAt returns the newest version that became current no later than millis. Time increases with
-// offset, so it uses binary search.
-func (tl *timeline) currentAt(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
-	if n := len(tl.pending); n > 0 && tl.pending[n-1].millis <= millis {
-		best, err := DecodeHistoryVersion(tl.pending[n-1].append(nil))
-		return best, true, err
-	}
-	lo, hi := tl.start, tl.current.Offset+1
-	for lo < hi {
-		mid := lo + (hi-lo)/2
-		hv, found, err := tl.firstFrom(r, mid)
-		switch {
-		case err != nil:
-			return best, false, err
-		case !found, hv.Millis > millis:
-			hi = mid
-		default:
-			best, ok, lo = hv, true, hv.Offset+1
-		}
-	}
-	return best, ok, nil
+	all = slices.DeleteFunc(all, func(reg *register) bool { return reg.field <= q.After })
+	slices.SortFunc(all, func(a, b *register) int { return cmp.Compare(a.field, b.field) })
+	return all, nil
 }
 
 // errPredatesHistory means that the requested version predates the history and has since been replaced.
 var errPredatesHistory = errors.New("version predates the history")
 
-// asOf returns the version that was current at a time, which must not be before the horizon.
-func (tl *timeline) asOf(r *reader, millis int64) (v TimedVersion, found bool, err error) {
-	hv, ok, err := tl.currentAt(r, millis)
-	if err != nil {
-		return v, false, err
-	}
-	if ok {
-		v, err = tl.decode(&hv)
+// versionAt returns the version that was current at a time, which must not be before the horizon.
+func (t *timeline) versionAt(rec *record, reg *register, at int64) (v TimedVersion, found bool, err error) {
+	if !t.covers(rec, reg) {
+		v, err = t.readUntimed(reg.at)
 		return v, true, err
 	}
-	first, ok, err := tl.firstFrom(r, 1)
-	switch {
-	case err != nil:
-		return v, false, err
-	case !ok:
-		v, err = tl.readCurrent(r)
-		return v, true, err
-	case first.Replaced != 0:
-		return v, false, errPredatesHistory
+	for ref := reg.at; ref.offset != 0; {
+		if ref.offset <= t.start {
+			return v, false, errPredatesHistory
+		}
+		millis, replaced, err := t.readLink(ref)
+		if err != nil {
+			return v, false, err
+		}
+		if millis <= at {
+			v, err = t.readTimed(ref)
+			return v, true, err
+		}
+		ref = replaced
 	}
 	return v, false, nil
 }
 
-// unchanged reports whether the register has not been written since the history started.
-func (tl *timeline) unchanged(r *reader) (bool, error) {
-	_, ok, err := tl.firstFrom(r, 1)
-	return !ok, err
+// timeline is the history of one pact at one log index, for reading without the lock.
+type timeline struct {
+	HistoryBounds
+	reader
+	start crdt.Offset // see history.head
 }
 
-// readCurrent reads the current version of a register that is unchanged.
-func (tl *timeline) readCurrent(r *reader) (v TimedVersion, err error) {
-	stored, err := r.readRegister(tl.current)
+// openTimeline returns the history of a pact. from is the earliest time queried, or 0 to skip the
+// horizon check. The caller must close the view.
+func (m *Machine) openTimeline(name crdt.Pact, from int64) (*timeline, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	p, err := m.readablePact(name)
 	if err != nil {
-		return v, err
+		return nil, err
 	}
-	return TimedVersion{StoredRegister: *stored}, nil
+	if p.history == nil {
+		return nil, ErrNoHistory
+	}
+	bounds := HistoryBounds{Horizon: p.history.horizon(m.clock), Clock: m.clock, Head: p.head}
+	if from != 0 && from < bounds.Horizon {
+		return nil, fmt.Errorf("%w (earliest: %d)", ErrBeforeHistory, bounds.Horizon)
+	}
+	return &timeline{bounds, reader{view: m.store.View(), pact: name}, p.history.head}, nil
 }
 
-// decode decodes hv and verifies that it belongs to this register.
-func (tl *timeline) decode(hv *HistoryVersion) (v TimedVersion, err error) {
-	if err := hv.DecodeOp(&v.Register.Op, nil); err != nil {
-		return v, err
+// covers reports whether the history has the current version of a register.
+func (t *timeline) covers(rec *record, reg *register) bool {
+	key := rec.key.Sibling(reg.field)
+	return reg.at.offset > t.start && rec.hasHistory(&key)
+}
+
+// readLink returns the time at which a version became current, and the version that it replaced.
+func (t *timeline) readLink(ref versionRef) (millis int64, replaced versionRef, err error) {
+	c, err := t.change(ref.change)
+	if err != nil {
+		return 0, versionRef{}, err
 	}
-	if v.Register.Op.Key != tl.key {
-		return v, fmt.Errorf("%w: history version at offset %d belongs to another register", ErrDamaged, hv.Offset)
+	i, err := c.find(ref.offset)
+	if err != nil {
+		return 0, versionRef{}, err
 	}
-	v.Register.Digest, v.Register.Origin, v.Offset = v.Register.Op.DigestFrom(hv.op), hv.origin, hv.Offset
-	v.Millis, v.Replaced = hv.Millis, hv.Replaced
-	return v, nil
+	return c.millis, c.versions[i].replaced, nil
+}
+
+// readUntimed reads a version that the history does not cover.
+func (t *timeline) readUntimed(ref versionRef) (TimedVersion, error) {
+	v, err := t.version(ref)
+	if err != nil {
+		return TimedVersion{}, err
+	}
+	return TimedVersion{StoredRegister: *v.register()}, nil
+}
+
+func (t *timeline) readTimed(ref versionRef) (TimedVersion, error) {
+	v, err := t.readUntimed(ref)
+	if err != nil {
+		return TimedVersion{}, err
+	}
+	millis, replaced, err := t.readLink(ref)
+	v.Millis, v.Replaced = millis, replaced.offset
+	return v, err
 }

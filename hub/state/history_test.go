@@ -2,82 +2,52 @@ package state_test
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
 )
 
-// historyMessages returns all history messages of m in hex, sorted.
-func historyMessages(t *testing.T, m *state.Machine) (out []string) {
+// replacedVersions verifies the state, and returns how many replaced versions it keeps.
+func replacedVersions(t tb, m *state.Machine) uint64 {
 	t.Helper()
-	f := m.Snapshot()
-	defer f.Close()
-	check(t, f.ScanHistory(func(message []byte) error { out = append(out, fmt.Sprintf("%x", message)); return nil }))
-	slices.Sort(out)
-	return out
+	summary, err := state.Verify(m.Export, nil)
+	check(t, err)
+	return summary.History
 }
 
-// Each history version in an image (a complete copy of the state) appears exactly once after a
-// restore, and after the image is stored and loaded again.
-func TestRestoredHistoryAppearsOnce(t *testing.T) {
-	l := newLog(t)
-	p := testPact(2)
+func newHistoryLog(t tb) *log {
+	t.Helper()
+	p := testPact(1)
 	p.Limits.HistoryDays = 5
-	l.apply(statetest.Activate(l.m, p))
-	var last crdt.OpID
-	for i := range crdt.Seq(3) {
-		op := withBase(edit(author("acme", 1), i+1, key(1, "title"), int64(i), "text"), last, 0)
-		l.publish(epochOne, crdt.OpID{}, op)
-		last = op.ID()
-	}
-	want := historyMessages(t, l.m)
-	if len(want) != 3 {
-		t.Fatalf("%d versions", len(want))
-	}
-	f := l.m.Snapshot()
-	img, err := f.Image()
-	f.Close()
-	check(t, err)
-	check(t, l.m.Restore(img))
-	same := func(when string) {
-		t.Helper()
-		if got := historyMessages(t, l.m); !slices.Equal(got, want) {
-			t.Errorf("%s: %d versions, want %d", when, len(got), len(want))
-		}
-	}
-	same("restored")
-	changes, err := state.FullChanges(img)
-	check(t, err)
-	l.disk = newDisk()
-	l.disk.write(t, changes)
-	l.m = l.disk.load(t)
-	same("stored and loaded")
-	l.apply(&command.Audit{})
-	l.disk.checkpoint(t, l.m)
-	same("at the next checkpoint")
+	return newLogWith(t, statetest.Found(p))
 }
 
-func TestHistoryOmitsHeads(t *testing.T) {
-	l := newLog(t)
-	p := testPact(2)
-	p.Limits.HistoryDays = 5
-	l.apply(statetest.Activate(l.m, p))
-	by, head := author("acme", 1), key(1, crdt.HeadField("acme", "main"))
+// The ops are in one change, so the history must keep a part of its row.
+func TestHistoryOmitsHeadsAndCheckpoints(t *testing.T) {
+	l := newHistoryLog(t)
+	head, link, title := key(1, crdt.HeadField("acme", "main")), key(1, crdt.LinkField("acme", "desk")), key(1, "title")
 	head.Record = crdt.LeaseRecord()
-	var last crdt.OpID
-	for i := range crdt.Seq(3) {
-		op := withBase(edit(by, i+1, head, int64(i), "head"), last, 0)
-		l.publish(epochOne, crdt.OpID{}, op)
-		last = op.ID()
+	var seq crdt.Seq
+	last := map[crdt.Key]crdt.OpID{}
+	for i := range int64(3) {
+		var ops []crdt.Op
+		for _, k := range []crdt.Key{head, link, title} {
+			seq++
+			op := withBase(edit(author("acme", 1), seq, k, i, fmt.Sprint(k.Field, " ", i)), last[k], 0)
+			ops, last[k] = append(ops, op), op.ID()
+		}
+		l.publish(epochOne, crdt.OpID{}, ops...)
 	}
-	if current, err := l.m.Get(head); err != nil || current == nil || current.Register.Op.ID() != last {
-		t.Fatalf("the newest head is not current: %v, %v", current, err)
+	l.reload(t)
+	if n := replacedVersions(t, l.m); n != 2 {
+		t.Errorf("%d replaced versions are kept, want only the two titles", n)
 	}
-	if n := len(historyMessages(t, l.m)); n != 0 {
-		t.Errorf("the history has %d heads", n)
+	for k, wantMillis := range map[crdt.Key]int64{head: 0, link: 0, title: now} {
+		page, err := l.m.History(state.HistoryQuery{Key: k, Limit: 10, MaxBytes: 1 << 20})
+		if err != nil || len(page.Versions) != 1 || page.Versions[0].Register.Op.ID() != last[k] || page.Versions[0].Millis != wantMillis {
+			t.Errorf("%s: %+v, %v; want the newest version, with time %d", k.Field, page.Versions, err, wantMillis)
+		}
 	}
 }

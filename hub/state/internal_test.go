@@ -4,26 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
 )
-
-// A feed batch respects the byte limit, but always contains at least one version.
-func TestFeedBatchByteLimit(t *testing.T) {
-	tab := table.New()
-	op := crdt.EncodeOp(&crdt.Op{Value: make([]byte, 100)})
-	for i := range byte(5) {
-		loc := tab.Ensure(&crdt.Key{Type: "ticket", Record: crdt.RecordID{i}, Field: "title"}, table.Location{})
-		tab.Append(loc, table.Version{Register: &crdt.Register{}, Offset: tab.Head() + 1}, op)
-	}
-	size := len(op)
-	for maxBytes, want := range map[int]int{0: 1, size - 1: 1, 2 * size: 2, 3*size - 1: 2, 10 * size: 5} {
-		b := FeedBatch{Cursor: crdt.Position{Offset: tab.Head()}}
-		err := b.fill(&reader{}, tab.Views(0, 100), 0, 100, maxBytes)
-		if err != nil || len(b.Versions) != want || b.Cursor.Offset != crdt.Offset(want) {
-			t.Errorf("limit %d: %d versions, cursor %d, %v; want %d", maxBytes, len(b.Versions), b.Cursor.Offset, err, want)
-		}
-	}
-}
 
 // However many ops of an author are refused, the ranges stay bounded, ordered and correctly
 // counted.

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -45,10 +44,7 @@ func (s *LedgerState) finish(entries []ledger.Entry) {
 	for _, inv := range s.Invitations {
 		s.expiry = min(s.expiry, inv.ExpiresMillis)
 	}
-	s.digest = [sha256.Size]byte{}
-	for _, row := range s.encode(entries) {
-		row.AddTo(&s.digest)
-	}
+	s.digest = sha256.Sum256(s.encode(entries))
 }
 
 func entryBytes(entries []ledger.Entry) (n int) {
@@ -123,37 +119,8 @@ func (ls *Ledgers) with(name crdt.Pact, s *LedgerState) *Ledgers {
 	return newLedgers(byName)
 }
 
-// ledgerPartBytes limits LedgerRow.Data, so that a row fits the store's limits.
-const ledgerPartBytes = 128 << 10
-
-// LedgerRow is one part of an encoded LedgerState. See docs/develop/formats.md.
-type LedgerRow struct {
-	Pact crdt.Pact
-	Part uint32 // counted from 0
-	Data []byte
-}
-
-// AddTo adds the row to the digest of its ledger, which is the XOR of the hashes of all parts.
-func (r *LedgerRow) AddTo(digest *[sha256.Size]byte) {
-	h := sha256.New()
-	h.Write(codec.AppendFixed64(nil, uint64(r.Part)))
-	h.Write(r.Data)
-	for i, b := range h.Sum(nil) {
-		digest[i] ^= b
-	}
-}
-
-// rows returns the rows of those named ledgers that exist.
-func (ls *Ledgers) rows(names []crdt.Pact) (rows []LedgerRow) {
-	for _, name := range names {
-		if s := ls.Get(name); s != nil {
-			rows = append(rows, s.encode(s.Entries())...)
-		}
-	}
-	return rows
-}
-
-func (s *LedgerState) encode(entries []ledger.Entry) (rows []LedgerRow) {
+// encode returns the stored form of the ledger. See docs/develop/formats.md.
+func (s *LedgerState) encode(entries []ledger.Entry) []byte {
 	b := make([]byte, 0, s.bytes+4*len(entries)+256)
 	b = codec.AppendFixed64(codec.AppendBytes(append(b, boolByte(s.Erased)), s.creator), uint64(s.invitedIn))
 	b = codec.AppendUvarint(b, uint64(len(s.charges)))
@@ -163,30 +130,7 @@ func (s *LedgerState) encode(entries []ledger.Entry) (rows []LedgerRow) {
 	for _, e := range entries {
 		b = codec.AppendBytes(b, e)
 	}
-	for data := range slices.Chunk(b, ledgerPartBytes) {
-		rows = append(rows, LedgerRow{Pact: s.Name, Part: uint32(len(rows)), Data: data})
-	}
-	return rows
-}
-
-// decodeLedgers decodes and verifies the rows of all ledgers, which may be in any order.
-func decodeLedgers(rows []LedgerRow) (*Ledgers, error) {
-	encoded := map[crdt.Pact][]byte{}
-	for _, row := range slices.SortedFunc(slices.Values(rows), func(a, b LedgerRow) int { return cmp.Compare(a.Part, b.Part) }) {
-		if uint64(len(encoded[row.Pact])) != uint64(row.Part)*ledgerPartBytes {
-			return nil, fmt.Errorf("%w: part %d of the ledger of pact %s is out of order", ErrDamaged, row.Part, row.Pact)
-		}
-		encoded[row.Pact] = append(encoded[row.Pact], row.Data...)
-	}
-	byName := make(map[crdt.Pact]*LedgerState, len(encoded))
-	for name, b := range encoded {
-		s, err := decodeLedger(name, b)
-		if err != nil {
-			return nil, err
-		}
-		byName[name] = s
-	}
-	return newLedgers(byName), nil
+	return b
 }
 
 func decodeLedger(name crdt.Pact, b []byte) (*LedgerState, error) {

@@ -243,11 +243,10 @@ func (m *Machine) setLedger(name crdt.Pact, s *LedgerState, res *Result) {
 	case s.Erased:
 		m.configureHistory(p, 0)
 		delete(m.pacts, name)
-		m.dirty.markErased(name)
 		res.Advanced = append(res.Advanced, name)
 	default:
 		if p == nil || p.ledger.Active() != s.Active() {
-			m.installPact(s.Active().Pact, s.Active().Document, res)
+			m.installPact(s.Active().Pact, res)
 		}
 		m.pacts[name].ledger = s.Ledger
 	}

@@ -53,7 +53,7 @@ func (l *log) add(t *testing.T, want state.Reason, site crdt.Site, entries ...le
 	}
 	restarted := state.New()
 	check(t, restarted.Restore(l.m.Image()))
-	if !reflect.DeepEqual(restarted.Image().Ledgers, l.m.Image().Ledgers) {
+	if !reflect.DeepEqual(restarted.Image(), l.m.Image()) {
 		t.Fatal("the ledgers differ after a restart")
 	}
 }
@@ -124,7 +124,7 @@ func TestLedgerDecidesWhoPublishes(t *testing.T) {
 	l.add(t, "ledger.signature", "globex", l.ledger().Erase(keysOf("globex"), now))
 	l.add(t, "", "initech", l.ledger().Erase(keysOf("initech"), now))
 	l.wantPublish(t, "acme", "main", state.ReasonPactErased)
-	if img := l.m.Image(); len(img.Registers)+len(img.Authors)+len(img.Pacts) > 0 || len(img.Ledgers) != 1 {
+	if img := l.m.Image(); len(img.Rows) != 1 { // the ledger
 		t.Errorf("the state after the erasure is %+v", img)
 	}
 	again, _ := invite(tickets, 2, now+1000)
@@ -236,11 +236,11 @@ func TestInvitationsExpire(t *testing.T) {
 	if _, refused := l.m.Registry().CheckAppend(answer, now+1); refused == nil || refused.Reason != state.ReasonInviteExpired {
 		t.Errorf("a late reply: %+v", refused)
 	}
-	l.m.TakeChanges()
+	l.m.Image() // saves the ledger
 	r := l.m.Apply(l.index+1, command.Entry{TimeMillis: now + 1, Commands: []command.Command{answer}}).Commands[0]
-	c := l.m.TakeChanges()
-	if r.Reason == "" || len(l.m.Registry().Ledgers.Names()) > 0 || len(c.ChangedLedgers) != 1 || len(c.Ledgers) > 0 {
-		t.Errorf("result %+v, changes %+v", r, c)
+	rows := l.m.Image().Rows
+	if r.Reason == "" || len(l.m.Registry().Ledgers.Names()) > 0 || len(rows) > 0 {
+		t.Errorf("result %+v, %d rows", r, len(rows))
 	}
 }
 
@@ -306,14 +306,14 @@ func TestOperatorErasesOnlyUnusedPacts(t *testing.T) {
 func TestDamagedLedgerIsDetected(t *testing.T) {
 	l := newEmptyLog()
 	l.pair(t)
-	for name, damage := range map[string]func([]state.LedgerRow) []state.LedgerRow{
-		"missing":    func([]state.LedgerRow) []state.LedgerRow { return nil },
-		"duplicated": func(rows []state.LedgerRow) []state.LedgerRow { return slices.Concat(rows, rows) },
-		"truncated":  func(rows []state.LedgerRow) []state.LedgerRow { rows[0].Data = rows[0].Data[:99]; return rows },
-		"changed":    func(rows []state.LedgerRow) []state.LedgerRow { rows[0].Data[3] ^= 1; return rows },
+	for name, damage := range map[string]func(rows []state.Row) []state.Row{ // the ledger is the first row
+		"missing":    func(rows []state.Row) []state.Row { return rows[1:] },
+		"duplicated": func(rows []state.Row) []state.Row { return slices.Concat(rows[:1], rows) },
+		"truncated":  func(rows []state.Row) []state.Row { rows[0] = resealed(rows[0], rows[0].Value[:99]); return rows },
+		"changed":    func(rows []state.Row) []state.Row { rows[0] = tampered(rows[0], 3); return rows },
 	} {
 		img := l.m.Image()
-		img.Ledgers = damage(img.Ledgers)
+		img.Rows = damage(img.Rows)
 		if err := state.New().Restore(img); !errors.Is(err, state.ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}

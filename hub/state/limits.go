@@ -2,7 +2,6 @@ package state
 
 import (
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // These limits affect the result of Apply, so they must be the same on every replica.
@@ -49,16 +48,12 @@ func (p *pactState) maxRegisters() uint64 {
 }
 
 // checkQuota refuses an op that would create a record or register beyond the limits.
-func (p *pactState) checkQuota(op *crdt.Op, maxRegisters uint64) Reason {
-	registersFull := p.table.NumRegisters() >= maxRegisters
-	recordsFull := p.pact.Limits.Records > 0 && p.table.NumRecords() >= p.pact.Limits.Records
-	if !registersFull && !recordsFull {
-		return ""
-	}
-	switch loc := p.table.Locate(&op.Key); {
-	case recordsFull && loc.Record == 0:
+func (mg *merger) checkQuota(rec *record, op *crdt.Op, maxRegisters uint64) Reason {
+	switch p, field := rec.pact, op.Key.Field; {
+	case !rec.exists() && p.pact.Limits.Records > 0 && p.records >= p.pact.Limits.Records:
 		return ReasonQuotaRecords
-	case registersFull && loc.Row == 0 && (loc.Record == 0 || !op.Key.Field.IsErasure()): // an agent has at most two in a record
+	case rec.exists() && field.IsErasure(): // an agent has at most two in a record
+	case p.registers.Count() >= maxRegisters && mg.register(rec, field) == nil:
 		return ReasonQuotaRegisters
 	}
 	return ""
@@ -67,33 +62,36 @@ func (p *pactState) checkQuota(op *crdt.Op, maxRegisters uint64) Reason {
 // checkReseedQuota is checkQuota for a reseeded register. Once the headroom is used up, it accepts
 // only the current version and updates of existing conflict records, because any other version
 // might open a conflict.
-func (p *pactState) checkReseedQuota(r *reseeded) Reason {
-	limit := p.maxRegisters() + reseedHeadroom
-	if reason := p.checkQuota(&r.Op, limit); reason != "" {
+func (mg *merger) checkReseedQuota(rec *record, r *reseeded) Reason {
+	limit := rec.pact.maxRegisters() + reseedHeadroom
+	if reason := mg.checkQuota(rec, &r.Op, limit); reason != "" {
 		return reason
 	}
-	if p.table.NumRegisters() < limit || r.conflict != nil {
+	if rec.pact.registers.Count() < limit || r.conflict != nil || mg.isCurrent(rec, &r.Op) {
 		return ""
 	}
-	if p.table.OpDigest(p.table.Locate(&r.Op.Key).Row) != r.Op.Digest() { // checkQuota found the row
-		return ReasonQuotaRegisters
-	}
-	return ""
+	return ReasonQuotaRegisters
 }
 
-// conflictExceedsQuota reports whether the pact is full and merging v would open a conflict record.
-func (p *pactState) conflictExceedsQuota(rec table.RecordID, v *version, lifecycle *crdt.Lifecycle, verdict crdt.Verdict) bool {
+// isCurrent reports whether op is the current version of its register.
+func (mg *merger) isCurrent(rec *record, op *crdt.Op) bool {
+	reg := mg.register(rec, op.Key.Field)
+	return reg != nil && reg.digest == op.Digest()
+}
+
+// conflictExceedsQuota reports whether the pact is full and merging op would open a conflict record.
+func (mg *merger) conflictExceedsQuota(rec *record, op *crdt.Op, lifecycle *crdt.Lifecycle, verdict crdt.Verdict) bool {
 	switch {
-	case p.table.NumRegisters() < p.maxRegisters():
+	case rec.pact.registers.Count() < rec.pact.maxRegisters():
 		return false
 	case verdict == crdt.VerdictLost, verdict == crdt.VerdictWon:
 		return true
 	case !verdict.IsCurrent():
 		return false
 	case lifecycle != nil:
-		return lifecycle.Deleted && len(p.unseenEdits(rec, lifecycle)) > 0
+		return len(mg.unseenEdits(rec, lifecycle)) > 0
 	}
-	return p.table.Deleted(rec) && !v.Op.Key.Field.Reserved()
+	return rec.deleted && !op.Key.Field.Reserved()
 }
 
 // canActivate reports whether an author is active, or its site may have another active author.

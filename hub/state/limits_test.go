@@ -124,7 +124,7 @@ func TestFullPactCanBeReseeded(t *testing.T) {
 	if n := want.Digest.Registers.Count(); n != 5 {
 		t.Fatalf("test setup: %d registers, so the last op did not exceed the limit", n)
 	}
-	registers := old.m.Image().Registers
+	registers := registersOf(t, old.m)
 	for _, backward := range []bool{false, true} {
 		l := newLimitedLog(t, limits)
 		if backward {

@@ -2,261 +2,240 @@ package state
 
 import (
 	"bytes"
-	"cmp"
+	"errors"
 	"fmt"
-	"slices"
+	"math/bits"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ErrDamaged means that stored state is malformed or does not match its Meta, for example because
-// rows are missing, duplicated or stale.
-var ErrDamaged = table.ErrDamaged
+// Summary describes a verified state.
+type Summary struct {
+	Meta                      Meta
+	Pacts, Authors, Registers uint64
+	History                   uint64 // replaced versions that are kept
+}
 
-// Restore replaces the state by an image, after verifying it against its Meta. An error wraps
-// ErrDamaged or comes from package pact, and leaves the Machine unchanged. The next TakeChanges
-// returns all registers, but no ledger, pact or author rows.
-func (m *Machine) Restore(img *Image) error {
-	l, err := NewImageLoader(img)
+// Verify checks every row of a state, and the rows together against their Meta. It keeps only ledgers and
+// authors in memory. An error wraps ErrDamaged, or comes from rows or from keep.
+//
+// If keep is not nil, it receives each row that has passed its own checks, except those that are left of
+// erased pacts. The rows that it has received are a complete state only if Verify succeeds.
+func Verify(rows Rows, keep func(key, value []byte) error) (Summary, error) {
+	l, err := load(rows, keep)
 	if err != nil {
+		return Summary{}, err
+	}
+	s := Summary{Meta: l.meta, Pacts: uint64(len(l.pacts))}
+	for _, p := range l.pacts {
+		s.Authors += uint64(len(p.authors))
+		s.Registers += p.registers.Count()
+	}
+	s.History = l.versions - s.Registers
+	return s, nil
+}
+
+// Load replaces the state by the one that was saved in store, or by the empty state if the store has no
+// rows. It reads and verifies all rows. After an error, which is as for Verify, the Machine is unchanged.
+func (m *Machine) Load(store Store) error {
+	view := store.View()
+	l, err := load(RowsOf(view), nil)
+	view.Close()
+	if err != nil && (l.previous != nil || !errors.Is(err, errNoMeta)) {
 		return err
 	}
-	byOffset := func(a, b *StoredRegister) int { return cmp.Compare(a.Offset, b.Offset) }
-	registers := img.Registers
-	if !slices.IsSortedFunc(registers, byOffset) { // the offsets of several pacts overlap
-		registers = slices.Clone(registers)
-		slices.SortStableFunc(registers, byOffset)
-	}
-	for _, s := range registers {
-		if err := l.addRegister(s); err != nil {
-			return err
+	m.replace(l, store)
+	return nil
+}
+
+func (m *Machine) replace(l *loader, store Store) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.index, m.hub, m.epoch, m.erasures = l.meta.Index, l.meta.Hub, l.meta.Epoch, l.meta.Erasures
+	m.membership, m.ledgers, m.pacts = l.membership, newLedgers(l.ledgers), map[crdt.Pact]*pactState{}
+	m.auditIndex, m.auditPacts = l.meta.AuditIndex, l.meta.AuditPacts
+	m.clock, m.historyPacts = l.meta.ClockMillis, 0
+	for name, p := range l.pacts {
+		m.pacts[name], m.fullPacts[name] = p.pactState, true // until the next entry
+		if p.history != nil {
+			m.historyPacts++
 		}
 	}
-	return m.replace(l, img.History, nil, 0)
+	m.dirty, m.applyErr = dirty{}, nil
+	m.setStore(store)
 }
 
-// FullChanges verifies an image and returns the Changes that write all of it to an empty store.
-func FullChanges(img *Image) (*Changes, error) {
-	m := New()
-	if err := m.Restore(img); err != nil {
-		return nil, err
-	}
-	c := m.TakeChanges()
-	c.Membership, c.Pacts, c.Authors = img.Membership, slices.Clone(img.Pacts), slices.Clone(img.Authors)
-	c.Ledgers = img.Ledgers
-	sortRows(c.Pacts, c.Authors)
-	return c, nil
-}
+var errNoMeta = fmt.Errorf("%w: the meta row is missing", ErrDamaged)
 
-// Loader builds a state from stored rows. Add pacts first, then authors, then each pact's pages in
-// ascending order. It is not safe for concurrent use.
-type Loader struct {
+// loader builds the part of a state that is in memory, and sums up the other rows.
+type loader struct {
 	meta       Meta
 	membership *Membership
-	ledgers    *Ledgers
-	pacts      map[crdt.Pact]*pactState
+	ledgers    map[crdt.Pact]*LedgerState
+	pacts      map[crdt.Pact]*loadedPact
+	versions   uint64
+
+	previous    []byte               // the key of the last row
+	ledgerParts map[crdt.Pact][]byte // not decoded yet
 }
 
-// NewLoader returns a Loader for the state that meta describes.
-func NewLoader(meta Meta) *Loader {
-	return &Loader{meta: meta, membership: &Membership{}, ledgers: newLedgers(nil), pacts: make(map[crdt.Pact]*pactState, len(meta.Pacts))}
+// loadedPact is a pact whose head, registers and authors come from the rows that were read so far.
+type loadedPact struct {
+	*pactState
+	foundRows    rowSum
+	foundRecords int
+	foundCurrent uint64 // offsets in the feed
 }
 
-// NewImageLoader returns a Loader with the membership, ledgers, pacts and authors of img already added.
-func NewImageLoader(img *Image) (*Loader, error) {
-	l := NewLoader(img.Meta)
-	l.setMembership(img.Membership)
-	var err error
-	if l.ledgers, err = decodeLedgers(img.Ledgers); err != nil {
-		return nil, err
+func load(rows Rows, keep func(key, value []byte) error) (*loader, error) {
+	l := &loader{
+		membership: &Membership{}, ledgers: map[crdt.Pact]*LedgerState{}, pacts: map[crdt.Pact]*loadedPact{},
+		ledgerParts: map[crdt.Pact][]byte{},
 	}
-	for i := range img.Pacts {
-		if err := l.AddPact(&img.Pacts[i]); err != nil {
-			return nil, err
+	err := rows(func(key, value []byte) error {
+		erased, err := l.add(key, value)
+		if err != nil {
+			return err
 		}
-	}
-	for i := range img.Authors {
-		if err := l.AddAuthor(&img.Authors[i]); err != nil {
-			return nil, err
+		if erased || keep == nil {
+			return nil
 		}
-	}
-	return l, nil
-}
-
-// setMembership sets the membership. nil means empty.
-func (l *Loader) setMembership(r *Membership) { l.membership = cmp.Or(r, l.membership) }
-
-// AddPact adds a pact.
-func (l *Loader) AddPact(row *PactRow) error {
-	decoded, err := pact.Decode(row.Document)
+		return keep(key, value)
+	})
 	if err != nil {
-		return fmt.Errorf("pact %s: %w", row.Pact, err)
+		return l, err
 	}
-	if decoded.Name != row.Pact || l.pacts[row.Pact] != nil {
-		return fmt.Errorf("%w: the row of pact %s is a duplicate or contains pact %s", ErrDamaged, row.Pact, decoded.Name)
+	return l, l.check()
+}
+
+// follows reports whether key comes after previous in the order of type Rows.
+func follows(key, previous []byte) bool {
+	if (key[0] == kindChange) != (previous[0] == kindChange) {
+		return key[0] == kindChange
 	}
-	p := newPactState()
-	p.document, p.lineage = row.Document, row.Lineage
-	if err := p.storage.load(row.Accounts); err != nil {
+	return bytes.Compare(key, previous) > 0
+}
+
+// add adds the next row, unless that is left of an erased pact.
+func (l *loader) add(key, value []byte) (erased bool, err error) {
+	content, sum, err := openRow(key, value)
+	if err != nil {
+		return false, err
+	}
+	previous := l.previous
+	if previous != nil && !follows(key, previous) {
+		return false, fmt.Errorf("%w: a row is a duplicate or out of order", ErrDamaged)
+	}
+	l.previous = append(l.previous[:0], key...)
+	switch {
+	case previous == nil:
+		l.meta, err = decodeMeta(key, value)
+		return false, err
+	case key[0] == kindMembership:
+		l.membership, err = decodeMembership(content)
+		return false, err
+	}
+	name, rest := splitKey(key)
+	if key[0] == kindLedger {
+		l.ledgerParts[name] = append(l.ledgerParts[name], content...)
+		return false, nil
+	}
+	if err := l.decodeLedgers(); err != nil {
+		return false, err
+	}
+	switch s, p := l.ledgers[name], l.pacts[name]; {
+	case s != nil && s.Erased:
+		return true, nil
+	case s != nil && s.Active() != nil && p == nil && key[0] == kindPact:
+		decoded, err := decodePact(s, content)
+		l.pacts[name] = &loadedPact{pactState: decoded}
+		return false, err
+	case p == nil:
+		return false, fmt.Errorf("%w: a row belongs to pact %.64q, which is missing", ErrDamaged, name)
+	case key[0] == kindAuthor:
+		return false, p.loadAuthor(rest.Fixed64(), content)
+	case key[0] == kindChange:
+		c, err := decodeChange(crdt.Offset(rest.Fixed64()), content)
+		if err != nil {
+			return false, err
+		}
+		l.versions, p.foundRows = l.versions+uint64(len(c.versions)), p.foundRows+sum
+		return false, nil
+	default:
+		p.foundRows += sum
+		return false, p.add(key[0], content)
+	}
+}
+
+// decodeLedgers decodes the ledgers, once all of their rows have been read.
+func (l *loader) decodeLedgers() error {
+	for name, encoded := range l.ledgerParts {
+		s, err := decodeLedger(name, encoded)
+		if err != nil {
+			return err
+		}
+		l.ledgers[name] = s
+	}
+	l.ledgerParts = nil
+	return nil
+}
+
+// add adds a row of the feed maps or of the records.
+func (p *loadedPact) add(kind byte, content []byte) error {
+	switch kind {
+	case kindFeedMap:
+		f, err := decodeFeedMap(content)
+		if err != nil {
+			return err
+		}
+		p.head = f.last
+		for _, b := range f.current {
+			p.foundCurrent += uint64(bits.OnesCount8(b))
+		}
+	case kindRecord:
+		var rec record
+		if err := rec.decode(content); err != nil {
+			return err
+		}
+		p.foundRecords++
+		for _, reg := range rec.inline {
+			p.registers.Add(reg.digest)
+		}
+	case kindOverflow:
+		reg, err := decodeOverflow(content, 0)
+		if err != nil {
+			return err
+		}
+		p.registers.Add(reg.digest)
+	case kindIncomplete:
+	default:
+		return fmt.Errorf("%w: unexpected row of kind %d", ErrDamaged, kind)
+	}
+	return nil
+}
+
+// check verifies the rows against Meta and against the sums in the rows of their pacts.
+func (l *loader) check() error {
+	if l.previous == nil {
+		return errNoMeta
+	}
+	if err := l.decodeLedgers(); err != nil {
 		return err
 	}
-	s := l.ledgers.Get(row.Pact)
-	if s == nil || s.Erased || s.Active() == nil || !bytes.Equal(s.Active().Document, row.Document) {
-		return fmt.Errorf("%w: pact %s does not match its ledger", ErrDamaged, row.Pact)
+	if len(l.ledgers) != len(l.meta.Pacts) {
+		return fmt.Errorf("%w: found %d pacts, want %d", ErrDamaged, len(l.ledgers), len(l.meta.Pacts))
 	}
-	p.pact, p.ledger = s.Active().Pact, s.Ledger // unlike decoded, it has the earlier versions
-	p.updateRequired()
-	if row.HistoryMillis > 0 {
-		p.history = newHistory(row.HistoryMillis, row.HistoryHead, decoded.Limits.HistoryDays)
-	}
-	for _, d := range l.meta.Pacts {
-		if d.Pact == row.Pact {
-			p.table.Reserve(int(min(d.Registers.Count()/registersPerRecord, maxReservedRecords)))
+	ledgers := newLedgers(l.ledgers)
+	for i, name := range ledgers.Names() {
+		var state *pactState
+		if p := l.pacts[name]; p != nil {
+			if err := p.check(l.meta.ClockMillis); err != nil {
+				return err
+			}
+			state = p.pactState
 		}
-	}
-	l.pacts[row.Pact] = p
-	return nil
-}
-
-// Meta has no record count, so the index is sized by an estimate and grows if that is too low.
-// maxReservedRecords limits the allocation that a damaged count can cause.
-const (
-	registersPerRecord = 8
-	maxReservedRecords = 1 << 20
-)
-
-// AddAuthor adds an author.
-func (l *Loader) AddAuthor(row *AuthorRow) error {
-	p, ok := l.pacts[row.Pact]
-	if !ok || p.authors[row.State.Author] != nil {
-		return fmt.Errorf("%w: author %s of pact %s is a duplicate or its pact is missing", ErrDamaged, row.State.Author, row.Pact)
-	}
-	a := p.addAuthor(row.State.Author)
-	if row.State.Seen > 0 {
-		p.activate(a)
-	}
-	a.seen, a.applied, a.reseeded = row.State.Seen, row.State.Applied, row.State.Reseeded
-	a.refused = slices.Clone(row.Refused)
-	p.sumSeen += uint64(a.seen) + uint64(a.reseeded)
-	p.sumRefused += a.numRefused()
-	return nil
-}
-
-// addRegister adds a register whose offset is the highest of its pact so far.
-func (l *Loader) addRegister(s *StoredRegister) error {
-	p, ok := l.pacts[s.Register.Op.Key.Pact]
-	if !ok {
-		return fmt.Errorf("%w: the pact of register %s is missing", ErrDamaged, s.Register.Op.Key)
-	}
-	op := &s.Register.Op
-	if p.table.Locate(&op.Key).Row != 0 {
-		return fmt.Errorf("%w: duplicate register %s", ErrDamaged, op.Key)
-	}
-	if s.Offset <= p.table.Head() {
-		return fmt.Errorf("%w: duplicate offset %d", ErrDamaged, s.Offset)
-	}
-	return p.load(&s.Register, s.Offset, func(loc table.Location, v table.Version) table.RowID {
-		row, _, _ := p.table.Append(loc, v, crdt.EncodeOp(op))
-		return row
-	})
-}
-
-// DecodedPage is the input of Loader.AddPage. Decoding is the expensive part of loading, and can be
-// done for several pages in parallel. A DecodedPage can be reused.
-type DecodedPage struct {
-	versions []decodedVersion
-	names    crdt.Interner
-}
-
-type decodedVersion struct {
-	crdt.Register // the value aliases the page
-	offset        crdt.Offset
-}
-
-// Decode decodes a page and hashes its ops. data must not change while c is in use.
-func (c *DecodedPage) Decode(data []byte) error {
-	c.versions = c.versions[:0]
-	for len(data) > 0 {
-		e, rest, err := table.ParseEntry(data)
-		if err != nil {
-			return err
-		}
-		c.versions = slices.Grow(c.versions, 1)[:len(c.versions)+1]
-		v := &c.versions[len(c.versions)-1]
-		if err := c.names.DecodeOp(&v.Op, e.Op); err != nil {
-			return fmt.Errorf("%w: offset %d: %w", ErrDamaged, e.Offset, err)
-		}
-		v.Digest, v.Origin, v.offset = v.Op.DigestFrom(e.Op), e.Origin, e.Offset
-		data = rest
-	}
-	return nil
-}
-
-// AddPage adds a page. Its content is not retained; it is read from the source when needed.
-func (l *Loader) AddPage(name table.PageKey, c *DecodedPage) error {
-	p, ok := l.pacts[name.Pact]
-	if !ok {
-		return fmt.Errorf("%w: page %d belongs to missing pact %s", ErrDamaged, name.First, name.Pact)
-	}
-	if len(c.versions) == 0 || name.First <= p.table.Head() {
-		return fmt.Errorf("%w: page %d of pact %s is empty or out of order", ErrDamaged, name.First, name.Pact)
-	}
-	p.table.LoadPage(name.First)
-	for i := range c.versions {
-		v := &c.versions[i]
-		if err := p.load(&v.Register, v.offset, p.table.LoadEntry); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// load adds a stored version to the table with add, and rebuilds the state derived from its value.
-// Versions come in offset order, so open conflicts keep the order in which they were opened.
-func (p *pactState) load(r *crdt.Register, offset crdt.Offset, add func(table.Location, table.Version) table.RowID) error {
-	if p.author(r.Op.Author) == nil {
-		return fmt.Errorf("%w: register %s has unknown author %s", ErrDamaged, r.Op.Key, r.Op.Author)
-	}
-	loc := p.table.Ensure(&r.Op.Key, table.Location{})
-	stored := p.tableVersion(r, offset)
-	p.account(loc, &stored, 0)
-	row := add(loc, stored)
-	switch field := r.Op.Key.Field; {
-	case row == 0:
-		return fmt.Errorf("%w: offset %d of pact %s is out of order", ErrDamaged, offset, p.pact.Name)
-	case field == crdt.FieldLifecycle:
-		lifecycle, err := crdt.DecodeLifecycle(r.Op.Value)
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
-		}
-		p.table.SetDeleted(loc.Record, lifecycle.Deleted)
-	case field.IsTombstone(): // its checkpoint has removed the other registers
-		p.table.SetErased(loc.Record)
-	case field.IsConflict():
-		conflict, err := crdt.DecodeConflict(&r.Op)
-		if err != nil {
-			return fmt.Errorf("%w: %w", ErrDamaged, err)
-		}
-		p.indexConflict(loc.Record, row, &conflict)
-	}
-	return nil
-}
-
-// Check verifies the loaded rows against Meta. Load does this too.
-func (l *Loader) Check() error {
-	for _, d := range l.meta.Pacts {
-		if digestOf(d.Pact, l.pacts[d.Pact], l.ledgers) != d {
-			return fmt.Errorf("%w: pact %s does not match its recorded digest", ErrDamaged, d.Pact)
-		}
-	}
-	if n := len(l.ledgers.byName); n != len(l.meta.Pacts) {
-		return fmt.Errorf("%w: found %d pacts, want %d", ErrDamaged, n, len(l.meta.Pacts))
-	}
-	for _, p := range l.pacts {
-		if p.history != nil && (l.meta.ClockMillis < p.history.since || p.pact.Limits.HistoryDays <= 0) {
-			return fmt.Errorf("%w: pact %s has an invalid history start", ErrDamaged, p.pact.Name)
+		if digestOf(name, state, ledgers) != l.meta.Pacts[i] {
+			return fmt.Errorf("%w: pact %s does not match its recorded digest", ErrDamaged, name)
 		}
 	}
 	if l.membership.sum() != l.meta.MembershipDigest || !l.membership.valid() {
@@ -265,39 +244,12 @@ func (l *Loader) Check() error {
 	return nil
 }
 
-// Load replaces the state by a loaded one whose pages are in source. It keeps at most cacheBytes of
-// persisted pages in memory. Errors are as for Restore. Afterwards there are no pending changes.
-func (m *Machine) Load(l *Loader, source Source, cacheBytes int) error {
-	if err := m.replace(l, nil, source, cacheBytes); err != nil {
-		return err
+func (p *loadedPact) check(clock int64) error {
+	switch {
+	case p.foundRows != p.rows, p.foundRecords != p.records, p.foundCurrent != p.registers.Count():
+		return fmt.Errorf("%w: rows of pact %s are missing, extra or stale", ErrDamaged, p.pact.Name)
+	case p.history != nil && (clock < p.history.since || p.history.days <= 0):
+		return fmt.Errorf("%w: pact %s has an invalid history start", ErrDamaged, p.pact.Name)
 	}
-	m.takenIndex = m.index
-	return nil
-}
-
-// replace replaces the state by a loaded one. archive is history that source does not have, or nil.
-func (m *Machine) replace(l *Loader, archive Archive, source Source, cacheBytes int) error {
-	if err := l.Check(); err != nil {
-		return err
-	}
-	m.evictMu.Lock()
-	defer m.evictMu.Unlock()
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.index, m.hub, m.epoch, m.pacts = l.meta.Index, l.meta.Hub, l.meta.Epoch, l.pacts
-	m.membership, m.ledgers = l.membership, l.ledgers
-	m.auditIndex, m.auditPacts = l.meta.AuditIndex, l.meta.AuditPacts
-	m.clock, m.historyPacts, m.archive, m.archiveTaken = l.meta.ClockMillis, 0, archive, false
-	for name, p := range l.pacts {
-		m.fullPacts[name] = true // until the next entry
-		if p.history != nil {
-			m.historyPacts++
-		}
-	}
-	m.dirty, m.takenIndex, m.applyErr = dirty{}, 0, nil
-	m.erasures, m.unsavedErasures = l.meta.Erasures, nil
-	m.generation++
-	m.source, m.savedIndex = source, l.meta.Index
-	m.cache = table.Cache{MaxBytes: cacheBytes}
 	return nil
 }

@@ -1,12 +1,12 @@
 // Package state is the hub's replicated state machine. It merges the ops in the Raft log into
 // registers and conflict records, and serves feeds and history from the result.
 //
-// For each log entry, call [Machine.Prepare] and then [Machine.Apply]. Apply is deterministic: it
-// uses no clock, randomness, I/O or map order, so replicas that apply the same entries have the
-// same state. To write a checkpoint, call [Machine.TakeChanges], store the result, and pass it to
-// [Machine.MarkPersisted]. To start from a checkpoint, fill a [Loader] and call [Machine.Load].
+// Call [Machine.Apply] for each log entry. It is deterministic: it uses no clock, randomness or map
+// order, so replicas that apply the same entries have the same state.
 //
-// This package contains the rules. Package table stores the registers.
+// Records and their ops are rows of a [Store], which Apply reads and writes through a batch. Ledgers,
+// authors and other small parts are in memory. [Machine.Save] adds them to the store, and
+// [Machine.Load] continues from the rows as they were at a Save.
 package state
 
 import (
@@ -18,7 +18,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -34,8 +33,8 @@ var (
 	ErrCursor      = errors.New("cursor is beyond the head")
 )
 
-// Machine is the state machine; create one with New. A single goroutine calls Apply, TakeChanges
-// and Restore. The read methods are safe for concurrent use and wait for at most one Apply.
+// Machine is the state machine; create one with New. A single goroutine calls Apply, Save
+// and Load. The read methods are safe for concurrent use and wait for at most one Apply.
 type Machine struct {
 	mu    sync.RWMutex
 	index uint64
@@ -51,35 +50,38 @@ type Machine struct {
 	auditIndex uint64
 	auditPacts []command.PactDigest
 
-	clock        int64   // latest leader time in ms while any pact keeps history, else 0
-	historyPacts int     // number of pacts that keep history
-	now          int64   // time of the current entry in ms
-	archive      Archive // history of a restored image
-	archiveTaken bool    // TakeChanges has returned archive
+	clock        int64 // latest leader time in ms while any pact keeps history, else 0
+	historyPacts int   // number of pacts that keep history
+	now          int64 // time of the current entry in ms
 
-	erasures        uint64        // see Meta.Erasures
-	unsavedErasures ErasedRecords // the source or the archive may still have their history
+	erasures uint64 // see Meta.Erasures
 
-	dirty      dirty
-	takenIndex uint64 // index at the last TakeChanges
-
-	generation uint64 // incremented by Load and Restore, so that MarkPersisted can ignore changes of a replaced state
-	source     Source // reads evicted pages; if nil, no page is evicted
-	savedIndex uint64 // index of the checkpoint from which evicted pages are read
-	cache      table.Cache
-
-	evictMu sync.Mutex // held from Prepare until done, to block eviction; acquired before mu
-
-	// Used only by Prepare and Apply.
-	located   []locatedBatch   // lookups made by Prepare
-	locations []table.Location // backing array of located
-	merger    merger
-	applyErr  error // see Result.Err
+	store    Store
+	onDamage func(error)
+	dirty    dirty
+	merger   merger
+	applyErr error // see Result.Err
 }
 
-// New returns an empty state at index 0.
+// New returns an empty state at index 0. Its rows are in memory until Load is called.
 func New() *Machine {
-	return &Machine{pacts: map[crdt.Pact]*pactState{}, fullPacts: map[crdt.Pact]bool{}, membership: &Membership{}, ledgers: newLedgers(nil)}
+	m := &Machine{pacts: map[crdt.Pact]*pactState{}, fullPacts: map[crdt.Pact]bool{}, membership: &Membership{}, ledgers: newLedgers(nil)}
+	m.setStore(newMemoryStore())
+	return m
+}
+
+func (m *Machine) setStore(store Store) { m.store, m.merger = store, merger{batch: newBatch(store)} }
+
+// OnDamage sets a function that is called when a read method finds damaged rows. It must be set before
+// the Machine is shared.
+func (m *Machine) OnDamage(report func(error)) { m.onDamage = report }
+
+// reportDamage returns the error of a read method, after passing it to onDamage if it is ErrDamaged.
+func (m *Machine) reportDamage(err error) error {
+	if m.onDamage != nil && errors.Is(err, ErrDamaged) {
+		m.onDamage(err)
+	}
+	return err
 }
 
 // Index returns the index of the last applied entry, or 0.
@@ -128,7 +130,7 @@ func (m *Machine) Pact(name crdt.Pact) (PactInfo, error) {
 		return PactInfo{}, ErrPactUnknown
 	}
 	return PactInfo{
-		Pact: p.pact, Document: p.document, Head: p.table.Head(), Epoch: m.epoch,
+		Pact: p.pact, Document: p.ledger.Active().Document, Head: p.head, Epoch: m.epoch,
 		Lineage: slices.Clip(p.lineage), Digest: digestOf(name, p, m.ledgers), Ledger: p.ledger,
 	}, nil
 }
@@ -149,29 +151,6 @@ func (m *Machine) Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) 
 	}
 	slices.SortFunc(out, func(a, b AuthorState) int { return a.Author.Compare(b.Author) })
 	return out
-}
-
-// Get returns the current version of a register, or nil if it was never written. An error means
-// that its page could not be read.
-func (m *Machine) Get(key crdt.Key) (*StoredRegister, error) {
-	return retryIfPageGone(func() (*StoredRegister, error) {
-		ref, r, ok := m.refTo(&key)
-		if !ok {
-			return nil, nil
-		}
-		return r.readRegister(ref)
-	})
-}
-
-func (m *Machine) refTo(key *crdt.Key) (ref table.EntryRef, r reader, ok bool) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	if p := m.pacts[key.Pact]; p != nil {
-		if row := p.table.Locate(key).Row; row != 0 {
-			return p.table.Ref(row), m.reader(key.Pact), true
-		}
-	}
-	return ref, r, false
 }
 
 // Digests returns the applied index and the digest of every pact at it, sorted.

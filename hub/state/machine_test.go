@@ -13,28 +13,15 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // For random histories, the machine agrees with the reference model, loses no edit, is
 // deterministic, serves a correct feed, and can be rebuilt from its checkpoints.
 func TestRandomHistories(t *testing.T) {
-	t.Run("in memory", func(t *testing.T) { checkRandomHistories(t, newLog) })
-	t.Run("on disk", func(t *testing.T) {
-		defer table.SetPageSizeForTest(1000)() // a few versions per page
-		checkRandomHistories(t, newDiskLog)
-	})
-}
-
-func checkRandomHistories(t *testing.T, newLog func(tb) *log) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, newLog(t))
 		w := &model{}
 		checked := 0
-		checkpoints := s.disk
-		if checkpoints == nil {
-			checkpoints = newDisk()
-		}
 		s.run(rapid.IntRange(1, 60).Draw(t, "steps"), func() {
 			for ; checked < len(s.entries); checked++ {
 				compareWithModel(t, w, s, checked)
@@ -44,19 +31,16 @@ func checkRandomHistories(t *testing.T, newLog func(tb) *log) {
 			}
 			switch rapid.IntRange(0, 9).Draw(t, "checkpoint") {
 			case 0:
-				checkpoints.take(s.m)
+				_, err := s.m.Save()
+				check(t, err)
 			case 1:
-				checkpoints.flush(t, s.m)
+				s.reload(t)
 			}
 		})
 		checkFeed(t, s, w)
 		full := s.m.Image()
 		if other := replay(t, s.entries); !reflect.DeepEqual(other.Image(), full) {
 			t.Fatal("a second machine differs after the same log")
-		}
-		checkpoints.checkpoint(t, s.m)
-		if !reflect.DeepEqual(checkpoints.load(t).Image(), full) {
-			t.Fatal("the state loaded from checkpoints differs")
 		}
 	})
 }
@@ -121,19 +105,10 @@ func replay(t tb, entries []command.Entry) *state.Machine {
 			}
 			m = restored
 		}
-		apply(m, uint64(i+1), e)
-		apply(m, uint64(i+1), e) // replaying must have no effect
+		m.Apply(uint64(i+1), e)
+		m.Apply(uint64(i+1), e) // replaying must have no effect
 	}
 	return m
-}
-
-func apply(m *state.Machine, index uint64, e command.Entry) {
-	done, err := m.Prepare(e)
-	if err != nil {
-		panic(err)
-	}
-	defer done()
-	m.Apply(index, e)
 }
 
 // Concurrent ops of many agents leave the same current versions in any order.

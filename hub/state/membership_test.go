@@ -118,17 +118,14 @@ func TestMembershipProperties(t *testing.T) {
 				t.Fatalf("removed node %s is no longer removed", n)
 			}
 		}
-		if img.Membership == nil || len(img.Membership.Nodes) == 0 {
+		if len(restored.Membership().Nodes) == 0 {
 			return
 		}
-		changed := *img.Membership
-		changed.Nodes = append([]state.NodeState(nil), changed.Nodes...)
-		changed.Nodes[0].AgentAddress += "x"
-		img.Membership = &changed
+		img.Rows[0] = tampered(img.Rows[0], 4) // the name of the first node
 		if state.New().Restore(img) == nil {
 			t.Fatal("Restore accepted a tampered membership")
 		}
-		img.Membership = nil
+		img.Rows = img.Rows[1:]
 		if state.New().Restore(img) == nil {
 			t.Fatal("Restore accepted a missing membership")
 		}

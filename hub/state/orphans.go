@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -37,30 +36,29 @@ func requiredFields(p *pact.Pact) map[crdt.Type][]crdt.Field {
 }
 
 // isComplete reports whether a record is no orphan once it has the register added, which may be "".
-func (p *pactState) isComplete(rec table.RecordID, typ crdt.Type, added crdt.Field) bool {
-	lacks := func(field crdt.Field) bool { return field != added && p.table.Row(rec, field) == 0 }
-	return added.IsTombstone() || !lacks(crdt.FieldLifecycle) && !slices.ContainsFunc(p.required[typ], lacks)
+func (mg *merger) isComplete(rec *record, added crdt.Field) bool {
+	lacks := func(field crdt.Field) bool { return field != added && mg.register(rec, field) == nil }
+	return added.IsTombstone() || !lacks(crdt.FieldLifecycle) && !slices.ContainsFunc(rec.pact.required[rec.key.Type], lacks)
 }
 
 // markCreated stops counting the registers of a record as orphans.
-func (p *pactState) markCreated(rec table.RecordID) {
-	for _, row := range p.table.Registers(rec) {
-		u, size := p.owner(row)
-		u.orphans -= size
+func (mg *merger) markCreated(rec *record) {
+	for _, reg := range mg.registers(rec) {
+		rec.pact.owner(reg).orphans -= reg.size
 	}
-	p.table.SetCreated(rec)
+	rec.created = true
+	mg.markRecord(rec)
 }
 
-// updateRequired applies the required fields of p.pact to the existing records, so that this node counts
-// the same orphans as one that loads its state later.
-func (p *pactState) updateRequired() {
+// updateRequired applies the required fields of p.pact to the existing records.
+func (mg *merger) updateRequired(p *pactState) {
 	before := p.required
 	if p.required = requiredFields(p.pact); maps.EqualFunc(before, p.required, slices.Equal) {
 		return
 	}
-	for rec, typ := range p.table.Uncreated() {
-		if p.isComplete(rec, typ, "") {
-			p.markCreated(rec)
+	for _, key := range mg.incompleteRecords(p) {
+		if rec := mg.record(p, &key); mg.isComplete(rec, "") {
+			mg.markCreated(rec)
 		}
 	}
 }

@@ -3,25 +3,29 @@ package state
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // pactState is the state of one pact. Pacts are independent of each other.
 type pactState struct {
 	pact     *pact.Pact // the active version
-	document []byte
 	ledger   *ledger.Ledger
 	lineage  crdt.Lineage
-	table    *table.Table
 	history  *history // nil if the pact keeps none
 	storage  storage
 	required map[crdt.Type][]crdt.Field // see requiredFields
 
+	head        crdt.Offset
+	registers   crdt.Multiset // the digests of the current versions
+	records     int
+	rows        rowSum // of its changes, feed maps and records
+	pruning     pruning
+	unsavedMaps map[crdt.Offset]*feedMap // changed since the last Save, by feedMapStart
+
 	authors    map[crdt.Author]*author
-	lastAuthor *author // result of the last lookup, since ops come in runs
+	authorList []*author // in the order in which they were added
+	lastAuthor *author   // result of the last lookup, since ops come in runs
 
 	// An author is active once one of its seqs has been consumed. The others are known only from
 	// reseeded registers.
@@ -34,7 +38,7 @@ type pactState struct {
 
 func newPactState() *pactState {
 	return &pactState{
-		table: table.New(), authors: map[crdt.Author]*author{},
+		unsavedMaps: map[crdt.Offset]*feedMap{}, authors: map[crdt.Author]*author{},
 		activeBySite: map[crdt.Site]int{}, newestActive: map[crdt.Author]*author{},
 		storage: storage{sites: map[crdt.Site]*usage{}},
 	}
@@ -42,7 +46,7 @@ func newPactState() *pactState {
 
 func (p *pactState) digest() command.PactDigest {
 	return command.PactDigest{
-		Pact: p.pact.Name, Version: p.pact.Version, Head: p.table.Head(), Registers: p.table.Digest(),
+		Pact: p.pact.Name, Version: p.pact.Version, Head: p.head, Registers: p.registers,
 		Authors: command.AuthorSum{Count: uint64(len(p.authors)), Seen: p.sumSeen, Refused: p.sumRefused},
 	}
 }
@@ -61,9 +65,8 @@ func (p *pactState) author(name crdt.Author) *author {
 
 // addAuthor adds an inactive author, which must not exist.
 func (p *pactState) addAuthor(name crdt.Author) *author {
-	a := &author{name: name, id: p.table.AddAuthor(name)}
-	p.authors[name] = a
-	p.storage.byAuthor = append(p.storage.byAuthor, p.storage.site(name.Site))
+	a := &author{name: name, number: len(p.authorList), usage: p.storage.site(name.Site)}
+	p.authors[name], p.authorList = a, append(p.authorList, a)
 	p.inactiveAuthors++
 	return a
 }
@@ -94,31 +97,17 @@ func (p *pactState) processed(id crdt.OpID) bool {
 	return a != nil && id.Seq <= a.seen
 }
 
-// tableVersion describes r for the table. Its author must exist. The author of a conflict record is
-// that of the losing op.
-func (p *pactState) tableVersion(r *crdt.Register, offset crdt.Offset) table.Version {
-	pred := r.Op.Base.Pred
-	return table.Version{
-		Register: r, Offset: offset, Author: p.author(r.Op.Author).id, Size: quota.Size(&r.Op),
-		PredPending: !pred.IsZero() && !p.processed(pred),
-	}
+// opID returns the id of a register's current op. The author of a conflict record is that of the losing op.
+func (p *pactState) opID(reg *register) crdt.OpID {
+	return crdt.OpID{Author: p.authorList[reg.author].name, Seq: reg.seq}
 }
 
-// conflictPreds returns the predecessors of the losing ops in a register's open conflicts.
-func (p *pactState) conflictPreds(loc table.Location) []crdt.OpID {
-	var out []crdt.OpID
-	for _, c := range p.table.Conflicts(loc.Record) {
-		if c.Field == loc.Field {
-			out = append(out, c.Pred)
-		}
+// header returns the part of a version that its record has: field, stamp, op id, digest and origin.
+// For nil it returns the zero register.
+func (p *pactState) header(reg *register) (r crdt.Register) {
+	if reg != nil {
+		r.Op.Key.Field, r.Op.Stamp, r.Op.Author, r.Op.Seq = reg.field, reg.stamp, p.authorList[reg.author].name, reg.seq
+		r.Digest, r.Origin = reg.digest, reg.origin
 	}
-	return out
-}
-
-// indexConflict updates the record's open conflicts from a loaded or reseeded conflict record.
-func (p *pactState) indexConflict(rec table.RecordID, row table.RowID, c *crdt.Conflict) {
-	p.table.CloseConflict(rec, row)
-	if c.State == crdt.ConflictOpen {
-		p.table.OpenConflict(rec, row, &c.Loser)
-	}
+	return r
 }

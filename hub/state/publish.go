@@ -3,7 +3,6 @@ package state
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/quota"
 )
 
@@ -13,23 +12,18 @@ func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) Com
 	if reason != "" {
 		return out.retryAll(reason)
 	}
-	head, prev := p.table.Head(), c.After
-	mg, locs := m.beginMerge(), m.locate(p, c)
+	head, prev := p.head, c.After
+	mg := m.beginMerge()
 	mg.budget = newBudget(m.pacts, m.ledgers, p, c.Site, e)
 	code := mg.budget.usage.Code
-	i := 0
-	for op, canonical := range c.All() {
-		if i%table.PrefetchBatch == 0 {
-			p.table.Prefetch(locs[i:min(i+table.PrefetchBatch, len(locs))])
-		}
-		out.Ops[i] = mg.publishOp(p, c, op, canonical, locs[i], prev, e)
-		prev = op.ID()
-		i++
+	for i := range c.Ops {
+		out.Ops[i] = mg.publishOp(p, c, &c.Ops[i], prev, e)
+		prev = c.Ops[i].ID()
 	}
 	if now := mg.budget.usage.Code; now != code {
 		out.Filled, m.fullPacts[c.Pact] = now, true
 	}
-	if p.table.Head() != head || out.Filled != "" {
+	if p.head != head || out.Filled != "" {
 		m.advance(p.pact.Name, res)
 	}
 	return out
@@ -67,13 +61,12 @@ func (m *Machine) pactForBatch(name crdt.Pact, epoch crdt.Epoch, site crdt.Site,
 }
 
 // publishOp processes one op. prev is the op before it in the agent's outbox.
-func (mg *merger) publishOp(
-	p *pactState, c *command.Publish, op *crdt.Op, canonical []byte, loc table.Location, prev crdt.OpID, e *command.Entry,
-) OpResult {
+func (mg *merger) publishOp(p *pactState, c *command.Publish, op *crdt.Op, prev crdt.OpID, e *command.Entry) OpResult {
 	if op.Author.Site != c.Site || op.Author.Agent != c.Agent {
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonForged}
 	}
-	void := mg.screenErased(p, op, loc)
+	rec := mg.record(p, &op.Key)
+	void := mg.screenErased(rec, op)
 	a := p.author(op.Author)
 	var seen crdt.Seq
 	switch {
@@ -86,9 +79,9 @@ func (mg *merger) publishOp(
 	case op.Seq == 0:
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed}
 	case op.Seq <= seen && void:
-		return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
+		return OpResult{Outcome: OutcomeApplied, Offset: p.head}
 	case op.Seq <= seen:
-		return p.duplicateResult(a, op, canonical)
+		return mg.duplicateResult(rec, a, op)
 	case op.Seq != seen+1, !prev.IsZero() && !p.processed(prev):
 		return OpResult{Outcome: OutcomeGap, Reason: ReasonGap}
 	case !p.canActivate(a, op.Author.Site):
@@ -103,15 +96,15 @@ func (mg *merger) publishOp(
 	if void {
 		a.seen++
 		a.applied = a.seen
-		return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
+		return OpResult{Outcome: OutcomeApplied, Offset: p.head}
 	}
-	reason := p.validateOp(c, a, op, e)
+	reason := mg.validateOp(rec, c, a, op, e)
 	if reason == "" {
-		reason = mg.checkStorage(p, &mg.budget, op)
+		reason = mg.checkStorage(rec, op)
 	}
 	var offset crdt.Offset
 	if reason == "" {
-		offset, reason = mg.merge(p, op, canonical, loc)
+		offset, reason = mg.merge(rec, op)
 	}
 	if reason != "" {
 		p.sumRefused += a.refuse(reason)
@@ -125,22 +118,23 @@ func (mg *merger) publishOp(
 // duplicateResult returns the result for a seq that was already processed. Results of applied ops
 // are not stored, so it is derived from the register. If the register shows that this op cannot
 // have been applied, the author has reused the seq for a different op.
-func (p *pactState) duplicateResult(a *author, op *crdt.Op, canonical []byte) OpResult {
+func (mg *merger) duplicateResult(rec *record, a *author, op *crdt.Op) OpResult {
 	if reason := a.refusal(op.Seq); reason != "" {
-		if quota.IsLimit(string(reason)) && p.storage.site(a.name.Site).Code == "" {
+		if quota.IsLimit(string(reason)) && a.usage.Code == "" {
 			reason = quota.CodeFreed
 		}
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
-	offset, ok := p.effectOffset(p.table.Locate(&op.Key), op, op.DigestFrom(canonical))
-	if !ok || op.Key.Pact != p.pact.Name {
+	offset, ok := mg.effectOffset(rec, op, op.Digest())
+	if !ok || op.Key.Pact != rec.key.Pact {
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonSeqReused}
 	}
 	return OpResult{Outcome: OutcomeApplied, Offset: offset}
 }
 
 // validateOp returns the reason to refuse a new op before merging it. A refusal consumes the seq.
-func (p *pactState) validateOp(c *command.Publish, a *author, op *crdt.Op, e *command.Entry) Reason {
+func (mg *merger) validateOp(rec *record, c *command.Publish, a *author, op *crdt.Op, e *command.Entry) Reason {
+	p := rec.pact
 	if op.Key.Pact != c.Pact || len(op.Key.Field) > maxFieldBytes || !wellFormed(op) {
 		return ReasonMalformed
 	}
@@ -155,13 +149,13 @@ func (p *pactState) validateOp(c *command.Publish, a *author, op *crdt.Op, e *co
 		return ReasonPactVersion
 	case exceedsDrift(op.Stamp, e):
 		return ReasonStampFuture
-	case op.Seq <= a.reseeded && p.hasOtherOpWithID(op):
+	case op.Seq <= a.reseeded && mg.hasOtherOpWithID(rec, op):
 		return ReasonSeqReused
 	}
-	if origin := op.Base.Origin; origin.Epoch == c.Epoch && origin.Offset > p.table.Head() {
+	if origin := op.Base.Origin; origin.Epoch == c.Epoch && origin.Offset > p.head {
 		return ReasonStampBase // the base version does not exist yet
 	}
-	return p.checkQuota(op, p.maxRegisters())
+	return mg.checkQuota(rec, op, p.maxRegisters())
 }
 
 // exceedsDrift reports whether a stamp is too far ahead of the leader's clock.
@@ -171,9 +165,9 @@ func exceedsDrift(stamp crdt.Stamp, e *command.Entry) bool {
 }
 
 // hasOtherOpWithID reports whether the register of op holds a different op with the same id.
-func (p *pactState) hasOtherOpWithID(op *crdt.Op) bool {
-	row := p.table.Locate(&op.Key).Row
-	return row != 0 && p.table.OpID(row) == op.ID() && p.table.OpDigest(row) != op.Digest()
+func (mg *merger) hasOtherOpWithID(rec *record, op *crdt.Op) bool {
+	reg := mg.register(rec, op.Key.Field)
+	return reg != nil && rec.pact.opID(reg) == op.ID() && reg.digest != op.Digest()
 }
 
 // wellFormed reports whether op is valid and its predecessor, if any, is a valid id of another op.

@@ -10,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // pendingReseed is the part of a reseed that an agent has yet to send.
@@ -23,14 +22,6 @@ type pendingReseed struct {
 // lag, publish and reseed in any order. No applied op is lost, and in the end every agent has the
 // hub's registers.
 func TestRebuiltHubLosesNothing(t *testing.T) {
-	t.Run("in memory", func(t *testing.T) { checkRebuiltHub(t, newLog) })
-	t.Run("on disk", func(t *testing.T) {
-		defer table.SetPageSizeForTest(1000)()
-		checkRebuiltHub(t, newDiskLog)
-	})
-}
-
-func checkRebuiltHub(t *testing.T, newLog func(tb) *log) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, newLog(t))
 		s.run(rapid.IntRange(1, 30).Draw(t, "before"), func() {})
@@ -89,7 +80,7 @@ func TestReseedRestoresSameState(t *testing.T) {
 		if err := state.New().Restore(s.m.Image()); err != nil {
 			t.Fatal(err)
 		}
-		if other := replay(t, s.entries); !slices.EqualFunc(other.Image().Registers, s.m.Image().Registers, func(a, b *state.StoredRegister) bool {
+		if other := replay(t, s.entries); !slices.EqualFunc(registersOf(t, other), registersOf(t, s.m), func(a, b *state.StoredRegister) bool {
 			return a.Register.Digest == b.Register.Digest && a.Offset == b.Offset && a.Register.Origin == b.Register.Origin
 		}) {
 			t.Fatal("a second machine differs after the same log")
@@ -100,9 +91,8 @@ func TestReseedRestoresSameState(t *testing.T) {
 // Reseeding versions from several epochs, in any order and repeatedly, leaves the greatest version
 // of each register (see crdt.Join).
 func TestReseedYieldsJoin(t *testing.T) {
-	defer table.SetPageSizeForTest(1)()
 	rapid.Check(t, func(t *rapid.T) {
-		l := newDiskLog(t)
+		l := newLog(t)
 		var all []command.ReseedRegister
 		want := map[crdt.Key]crdt.Register{}
 		for i := range rapid.IntRange(1, 12).Draw(t, "registers") {
@@ -121,7 +111,7 @@ func TestReseedYieldsJoin(t *testing.T) {
 					t.Fatalf("%s %s", r.Outcome, r.Reason)
 				}
 			}
-			l.disk.checkpoint(t, l.m)
+			l.reload(t)
 		}
 		for k, r := range want {
 			if got := l.get(k); got == nil || got.Register.Digest != r.Digest {
@@ -186,9 +176,6 @@ func (s *sim) restoreHub() {
 			s.t.Fatalf("begin epoch %s: %s", s.epoch, c.Reason)
 		}
 	}
-	if s.disk != nil {
-		l.toDisk(s.t)
-	}
 	*s.log = *l
 	s.results = map[crdt.OpID]state.OpResult{}
 }
@@ -209,8 +196,8 @@ func (s *sim) rejoin(a *agent) bool {
 
 // stepAfterRestore performs one random action of an agent that may not have noticed the new epoch.
 func (s *sim) stepAfterRestore(a *agent) {
-	if s.disk != nil && rapid.IntRange(0, 3).Draw(s.t, "checkpoint") == 0 {
-		s.disk.checkpoint(s.t, s.m)
+	if rapid.IntRange(0, 3).Draw(s.t, "checkpoint") == 0 {
+		s.reload(s.t)
 	}
 	if !s.rejoin(a) {
 		switch rapid.IntRange(0, 4).Draw(s.t, "step") {

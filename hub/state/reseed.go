@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // After a hub is restored from a backup or rebuilt, agents reseed it with the registers that they
@@ -31,7 +30,7 @@ func (m *Machine) reseed(c *command.Reseed, e *command.Entry, res *Result) Comma
 	if reason != "" {
 		return out.retryAll(reason)
 	}
-	mg, head := m.beginMerge(), p.table.Head()
+	mg, head := m.beginMerge(), p.head
 	if s := m.ledgers.Get(c.Pact); s != nil && s.invitedIn == m.epoch {
 		return mg.declineReseed(p, c, out)
 	}
@@ -42,7 +41,7 @@ func (m *Machine) reseed(c *command.Reseed, e *command.Entry, res *Result) Comma
 	if c.End != nil {
 		out.Ops[n] = mg.finishReseed(p, c)
 	}
-	if p.table.Head() != head {
+	if p.head != head {
 		m.advance(p.pact.Name, res)
 	}
 	return out
@@ -62,23 +61,25 @@ func (mg *merger) declineReseed(p *pactState, c *command.Reseed, out CommandResu
 }
 
 func (mg *merger) reseedRegister(p *pactState, r *reseeded, e *command.Entry) OpResult {
-	if mg.screenErased(p, &r.Op, table.Location{}) {
-		return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
+	rec := mg.record(p, &r.Op.Key)
+	if mg.screenErased(rec, &r.Op) {
+		return OpResult{Outcome: OutcomeApplied, Offset: p.head}
 	}
-	if reason := p.decodeAndValidate(r, mg.epoch, e); reason != "" {
+	if reason := mg.decodeAndValidate(rec, r, e); reason != "" {
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
 	if p.inactiveAuthors >= maxReseededAuthors && p.author(r.authored.Author) == nil {
 		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 	}
-	if reason := mg.checkReseedStorage(p, r, e); reason != "" {
+	if reason := mg.checkReseedStorage(rec, r, e); reason != "" {
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
-	return OpResult{Outcome: OutcomeApplied, Offset: mg.join(p, r)}
+	return OpResult{Outcome: OutcomeApplied, Offset: mg.join(rec, r)}
 }
 
 // decodeAndValidate decodes the value of r and returns the reason to refuse it, if any.
-func (p *pactState) decodeAndValidate(r *reseeded, epoch crdt.Epoch, e *command.Entry) Reason {
+func (mg *merger) decodeAndValidate(rec *record, r *reseeded, e *command.Entry) Reason {
+	p := rec.pact
 	if r.Op.Key.Pact != p.pact.Name || r.Origin.Epoch == 0 || r.Origin.Offset == 0 {
 		return ReasonMalformed
 	}
@@ -94,10 +95,10 @@ func (p *pactState) decodeAndValidate(r *reseeded, epoch crdt.Epoch, e *command.
 	if exceedsDrift(r.Op.Stamp, e) {
 		return ReasonStampFuture
 	}
-	if r.Origin.Epoch == epoch && !p.couldOriginateHere(r) {
+	if r.Origin.Epoch == mg.epoch && !mg.couldOriginateHere(rec, r) {
 		return ReasonStampBase
 	}
-	return p.checkReseedQuota(r)
+	return mg.checkReseedQuota(rec, r)
 }
 
 func (r *reseeded) decode() error {
@@ -121,48 +122,46 @@ func (r *reseeded) decode() error {
 
 // couldOriginateHere reports whether r can have its origin in the current epoch. The hub has lost
 // no op of this epoch, so r must be the current version or a lesser one.
-func (p *pactState) couldOriginateHere(r *reseeded) bool {
-	row := p.table.Locate(&r.Op.Key).Row
-	if r.Origin.Offset > p.table.Head() || row == 0 {
+func (mg *merger) couldOriginateHere(rec *record, r *reseeded) bool {
+	reg := mg.register(rec, r.Op.Key.Field)
+	if r.Origin.Offset > rec.pact.head || reg == nil {
 		return false
 	}
-	cur, incoming := p.table.Header(row, r.Op.Key.Field), crdt.NewRegister(r.Op, r.Origin)
+	cur, incoming := rec.pact.header(reg), crdt.NewRegister(r.Op, r.Origin)
 	return incoming.Compare(&cur) <= 0
 }
 
 // join merges a validated register and returns the offset of its effect.
-func (mg *merger) join(p *pactState, r *reseeded) crdt.Offset {
+func (mg *merger) join(rec *record, r *reseeded) crdt.Offset {
+	p, field, v := rec.pact, r.Op.Key.Field, crdt.NewRegister(r.Op, r.Origin)
 	mg.recordReseededSeq(p, r.authored.ID())
-	loc := p.table.Ensure(&r.Op.Key, table.Location{})
-	v := newVersion(r.Op)
-	v.Origin = r.Origin
-	if r.Op.Key.Field.IsTombstone() || p.table.Erased(loc.Record) {
-		return mg.joinErased(p, loc, v)
+	if field.IsTombstone() || rec.erased {
+		return mg.joinErased(rec, &v)
 	}
-	incoming := positioned{&v.Register, r.ReadAt}
-	if loc.Row != 0 {
-		cur := p.table.Header(loc.Row, r.Op.Key.Field)
+	incoming := positioned{&v, r.ReadAt}
+	if reg := mg.register(rec, field); reg != nil {
+		cur := p.header(reg)
 		order := v.Compare(&cur)
 		if r.conflict == nil && order != 0 {
-			cur = mg.fullRegister(p, loc.Row)
-			switch local := mg.position(p, loc.Row, &cur); {
-			case order < 0 && p.isNewConflict(loc, local, incoming):
-				return p.table.Offset(mg.recordConflict(p, loc.Record, &v.Register, &cur))
-			case order > 0 && p.isNewConflict(loc, incoming, local):
-				mg.recordConflict(p, loc.Record, &cur, &v.Register)
+			cur = mg.fullRegister(p, reg)
+			switch local := mg.position(p, reg, &cur); {
+			case order < 0 && rec.isNewConflict(field, local, incoming):
+				return mg.recordConflict(rec, &v, &cur)
+			case order > 0 && rec.isNewConflict(field, incoming, local):
+				mg.recordConflict(rec, &cur, &v)
 			}
 		}
 		if order <= 0 {
-			return p.table.Offset(loc.Row)
+			return reg.at.offset
 		}
 	}
 	if r.conflict != nil {
-		p.indexConflict(loc.Record, mg.put(p, loc, v), r.conflict)
+		rec.indexConflict(field, r.conflict)
 	} else {
-		mg.applyReseedDeleteRule(p, loc.Record, incoming, r.lifecycle)
-		mg.put(p, loc, v)
+		mg.applyReseedDeleteRule(rec, incoming, r.lifecycle)
 	}
-	return p.table.Head()
+	mg.makeCurrent(rec, &v)
+	return p.head
 }
 
 // positioned is a register with a feed position at which it was read. This may differ from its
@@ -172,9 +171,9 @@ type positioned struct {
 	readAt crdt.Position
 }
 
-// position pairs r, the current version in row, with its position in this hub's feed.
-func (mg *merger) position(p *pactState, row table.RowID, r *crdt.Register) positioned {
-	return positioned{r, p.lineage.Canonical(crdt.Position{Epoch: mg.epoch, Offset: p.table.Offset(row)})}
+// position pairs r, the current version in reg, with its position in this hub's feed.
+func (mg *merger) position(p *pactState, reg *register, r *crdt.Register) positioned {
+	return positioned{r, p.lineage.Canonical(crdt.Position{Epoch: mg.epoch, Offset: reg.at.offset})}
 }
 
 // alreadyMerged reports whether some hub had both versions. That hub created any conflict record
@@ -192,9 +191,10 @@ func (p *pactState) alreadyMerged(a, b positioned) bool {
 
 // isNewConflict reports whether loser needs a conflict record: the winner's author has not seen it,
 // no hub had both, and no edit in an open conflict was based on it.
-func (p *pactState) isNewConflict(loc table.Location, winner, loser positioned) bool {
+func (r *record) isNewConflict(field crdt.Field, winner, loser positioned) bool {
+	p := r.pact
 	return !crdt.HasSeen(&winner.Op, loser.Register, p.lineage) && !p.alreadyMerged(winner, loser) &&
-		!slices.Contains(p.conflictPreds(loc), loser.Op.ID())
+		!slices.Contains(r.conflictPreds(field), loser.Op.ID())
 }
 
 // recordReseededSeq raises the highest reseeded seq of an author, adding the author if necessary.
@@ -214,25 +214,26 @@ func (mg *merger) recordReseededSeq(p *pactState, id crdt.OpID) *author {
 
 // applyReseedDeleteRule is like applyDeleteRule, but skips pairs of a delete and an edit that some
 // hub has already merged.
-func (mg *merger) applyReseedDeleteRule(p *pactState, rec table.RecordID, incoming positioned, lifecycle *crdt.Lifecycle) {
+func (mg *merger) applyReseedDeleteRule(rec *record, incoming positioned, lifecycle *crdt.Lifecycle) {
+	p := rec.pact
 	if lifecycle != nil {
-		p.table.SetDeleted(rec, lifecycle.Deleted)
-		for _, row := range p.unseenEdits(rec, lifecycle) { // empty unless this is a delete
-			edit := mg.fullRegister(p, row)
-			if !p.alreadyMerged(mg.position(p, row, &edit), incoming) {
-				mg.recordConflict(p, rec, &edit, incoming.Register)
+		rec.deleted = lifecycle.Deleted
+		for _, reg := range mg.unseenEdits(rec, lifecycle) {
+			edit := mg.fullRegister(p, reg)
+			if !p.alreadyMerged(mg.position(p, reg, &edit), incoming) {
+				mg.recordConflict(rec, &edit, incoming.Register)
 			}
 		}
 		return
 	}
-	if !p.table.Deleted(rec) || incoming.Op.Key.Field.Reserved() {
+	reg := mg.register(rec, crdt.FieldLifecycle)
+	if reg == nil || !rec.deleted || incoming.Op.Key.Field.Reserved() {
 		return
 	}
-	row := p.table.Row(rec, crdt.FieldLifecycle)
-	tombstone := mg.fullRegister(p, row)
+	tombstone := mg.fullRegister(p, reg)
 	l, err := crdt.DecodeLifecycle(tombstone.Op.Value)
-	if err == nil && !p.alreadyMerged(incoming, mg.position(p, row, &tombstone)) && !l.HasSeen(incoming.Register, p.lineage) {
-		mg.recordConflict(p, rec, incoming.Register, &tombstone)
+	if err == nil && !p.alreadyMerged(incoming, mg.position(p, reg, &tombstone)) && !l.HasSeen(incoming.Register, p.lineage) {
+		mg.recordConflict(rec, incoming.Register, &tombstone)
 	}
 }
 
@@ -257,7 +258,7 @@ func (mg *merger) finishReseed(p *pactState, c *command.Reseed) OpResult {
 			mg.dirty.markAuthor(p, a)
 		}
 	}
-	next := crdt.Position{Epoch: mg.epoch, Offset: p.table.Head() + 1}
+	next := crdt.Position{Epoch: mg.epoch, Offset: p.head + 1}
 	for _, cursor := range c.End.Cursors {
 		if cursor.Epoch == 0 || cursor.Offset == 0 || cursor.Epoch == mg.epoch || p.lineage.Covers(next, cursor) {
 			continue
@@ -265,7 +266,7 @@ func (mg *merger) finishReseed(p *pactState, c *command.Reseed) OpResult {
 		p.addFork(crdt.Fork{Child: mg.epoch, Parent: cursor.Epoch, At: cursor.Offset, From: next.Offset})
 		mg.dirty.markPact(p.pact.Name)
 	}
-	return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
+	return OpResult{Outcome: OutcomeApplied, Offset: p.head}
 }
 
 // addAncestry adds the forks between earlier epochs that an agent reports to the lineage.

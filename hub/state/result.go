@@ -109,7 +109,4 @@ type Result struct {
 	// Advanced lists the pacts whose head, document, epoch or full sites changed or that were
 	// erased, sorted.
 	Advanced []crdt.Pact
-	// HistoryBytes estimates the memory that histories retain for this entry until the next
-	// checkpoint.
-	HistoryBytes int
 }

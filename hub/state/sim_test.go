@@ -148,9 +148,7 @@ func (s *sim) read(a *agent) {
 		s.t.Fatal(err)
 	}
 	a.cursor, a.lineage = batch.Cursor, batch.Lineage
-	entries, err := batch.Decode()
-	check(s.t, err)
-	for _, e := range entries {
+	for _, e := range batch.Registers() {
 		reg := e.Register
 		known := a.inbox[reg.Op.Key]
 		if known.IsZero() || reg.Compare(&known.Register) >= 0 {

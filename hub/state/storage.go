@@ -2,13 +2,10 @@ package state
 
 import (
 	"cmp"
-	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/quota"
 )
 
@@ -29,10 +26,9 @@ func (u *usage) bytes() int64 { return u.current + u.replaced }
 
 // storage is the usage of all sites of a pact.
 type storage struct {
-	sites    map[crdt.Site]*usage
-	byAuthor []*usage // indexed by table.AuthorID - 1
-	bytes    int64
-	full     []quota.Full // sorted; shared with readers, so it is never modified in place
+	sites map[crdt.Site]*usage
+	bytes int64
+	full  []quota.Full // sorted; shared with readers, so it is never modified in place
 }
 
 func (s *storage) site(name crdt.Site) *usage {
@@ -52,32 +48,6 @@ func (s *storage) setFull(u *usage, code string, needed int64) {
 		s.full = append(s.full, quota.Full{Site: u.Site, Code: code})
 		slices.SortFunc(s.full, func(a, b quota.Full) int { return cmp.Compare(a.Site, b.Site) })
 	}
-}
-
-// accounts returns the accounts that are not empty, sorted by site.
-func (s *storage) accounts() (out []quota.Account) {
-	for _, site := range slices.Sorted(maps.Keys(s.sites)) {
-		if a := s.sites[site].Account; a.Code != "" || len(a.History) > 0 {
-			a.History = append([]quota.Day(nil), a.History...)
-			out = append(out, a)
-		}
-	}
-	return out
-}
-
-// load adds stored accounts.
-func (s *storage) load(accounts []quota.Account) error {
-	for _, a := range accounts {
-		if s.sites[a.Site] != nil || a.Code != "" && !quota.IsLimit(a.Code) {
-			return fmt.Errorf("%w: the account of site %s is a duplicate or has an unknown code", ErrDamaged, a.Site)
-		}
-		u := s.site(a.Site)
-		s.setFull(u, a.Code, a.Needed)
-		for _, d := range a.History {
-			s.addReplaced(u, d.Day, d.Bytes)
-		}
-	}
-	return nil
 }
 
 func (s *storage) addReplaced(u *usage, day, size int64) {
@@ -111,34 +81,29 @@ func (p *pactState) expireHistory(clock int64, d *dirty) {
 	}
 }
 
-// owner returns the usage that the current version in row counts against, and its size.
-func (p *pactState) owner(row table.RowID) (*usage, int64) {
-	author, size := p.table.AuthorAndSize(row)
-	return p.storage.byAuthor[author-1], size
-}
+// owner returns the usage that a current version counts against.
+func (p *pactState) owner(reg *register) *usage { return p.authorList[reg.author].usage }
 
-// account counts v, which is about to become current at loc. clock is the log time.
-func (p *pactState) account(loc table.Location, v *table.Version, clock int64) {
-	s, orphan := &p.storage, !p.table.Created(loc.Record)
-	if key := &v.Register.Op.Key; orphan && p.isComplete(loc.Record, key.Type, key.Field) {
-		p.markCreated(loc.Record)
-		orphan = false
+// account counts op, which is about to become current in place of old, if that is not nil.
+func (mg *merger) account(rec *record, old *register, op *crdt.Op) {
+	if !rec.created && mg.isComplete(rec, op.Key.Field) {
+		mg.markCreated(rec)
 	}
+	p := rec.pact
 	add := func(u *usage, size int64) {
 		u.current += size
-		s.bytes += size
-		if orphan {
+		p.storage.bytes += size
+		if !rec.created {
 			u.orphans += size
 		}
 	}
-	if loc.Row != 0 {
-		u, size := p.owner(loc.Row)
-		add(u, -size)
-		if p.keepsHistory(&v.Register.Op.Key, loc.Record) {
-			s.addReplaced(u, clock/DayMillis, size)
+	if old != nil {
+		add(p.owner(old), -old.size)
+		if rec.keepsHistory(&op.Key) {
+			p.storage.addReplaced(p.owner(old), mg.clock/DayMillis, old.size)
 		}
 	}
-	add(s.byAuthor[v.Author-1], v.Size)
+	add(p.author(op.Author).usage, quota.Size(op))
 }
 
 // budget holds the limits for one site in one pact during one command.
@@ -184,21 +149,21 @@ func exactly(limit int64) int64 { return limit }
 func lessMargin(limit int64) int64 { return limit - limit/64 }
 
 // checkStorage returns the reason to refuse a validated op for its size, and marks the site as full.
-func (mg *merger) checkStorage(p *pactState, b *budget, op *crdt.Op) Reason {
+func (mg *merger) checkStorage(rec *record, op *crdt.Op) Reason {
+	p, b := rec.pact, &mg.budget
 	size, u := quota.Size(op), b.usage
 	if u.Code == "" && b.exceeded(size, true, exactly) == "" {
 		return ""
 	}
-	loc := p.table.Locate(&op.Key)
-	orphan := loc.Record == 0 || !p.table.Created(loc.Record) && !p.isComplete(loc.Record, op.Key.Type, op.Key.Field)
-	privileged := op.Key.Record == crdt.LeaseRecord() || p.isDelete(loc, op) || loc.Record != 0 && op.Key.Field.IsTombstone() || p.table.Erased(loc.Record)
+	reg := mg.register(rec, op.Key.Field)
+	orphan := !rec.exists() || !rec.created && !mg.isComplete(rec, op.Key.Field)
+	privileged := op.Key.Record == crdt.LeaseRecord() || reg != nil && isDelete(rec, op) || rec.exists() && op.Key.Field.IsTombstone() || rec.erased
 	// A smaller batch of amendments omits those that moved to earlier ops, which a full site has not stored.
 	_, _, amends := op.Key.Field.AmendmentsOf()
-	if loc.Row != 0 && (!amends || u.Code == "") && !p.table.Erased(loc.Record) && mg.replacesWithoutConflict(p, loc, op) {
-		owner, old := p.owner(loc.Row)
-		privileged = privileged || size < old
-		if owner == u && !p.keepsHistory(&op.Key, loc.Record) {
-			size -= old
+	if reg != nil && (!amends || u.Code == "") && !rec.erased && mg.replacesWithoutConflict(rec, reg, op) {
+		privileged = privileged || size < reg.size
+		if p.owner(reg) == u && !rec.keepsHistory(&op.Key) {
+			size -= reg.size
 		}
 	}
 	if size <= 0 {
@@ -217,16 +182,16 @@ func (mg *merger) checkStorage(p *pactState, b *budget, op *crdt.Op) Reason {
 	return Reason(code)
 }
 
-// replacesWithoutConflict reports whether op would replace the version at loc and open no conflict.
-func (mg *merger) replacesWithoutConflict(p *pactState, loc table.Location, op *crdt.Op) bool {
+// replacesWithoutConflict reports whether op would replace the version in reg and open no conflict.
+func (mg *merger) replacesWithoutConflict(rec *record, reg *register, op *crdt.Op) bool {
 	v := crdt.NewRegister(*op, crdt.Position{})
-	_, verdict := mg.classify(p, loc, &v)
-	return verdict.IsCurrent() && verdict != crdt.VerdictWon && (!p.table.Deleted(loc.Record) || op.Key.Field.Reserved())
+	_, verdict := mg.classify(rec, reg, &v)
+	return verdict.IsCurrent() && verdict != crdt.VerdictWon && (!rec.deleted || op.Key.Field.Reserved())
 }
 
 // isDelete reports whether op deletes a live record.
-func (p *pactState) isDelete(loc table.Location, op *crdt.Op) bool {
-	if op.Key.Field != crdt.FieldLifecycle || loc.Row == 0 || p.table.Deleted(loc.Record) {
+func isDelete(rec *record, op *crdt.Op) bool {
+	if op.Key.Field != crdt.FieldLifecycle || rec.deleted {
 		return false
 	}
 	l, err := crdt.DecodeLifecycle(op.Value)
@@ -235,16 +200,13 @@ func (p *pactState) isDelete(loc table.Location, op *crdt.Op) bool {
 
 // checkReseedStorage returns the reason to refuse a reseeded register for its size. The restored
 // state and the lost one were each within the limits, so a reseed of a full pact succeeds.
-func (mg *merger) checkReseedStorage(p *pactState, r *reseeded, e *command.Entry) Reason {
+func (mg *merger) checkReseedStorage(rec *record, r *reseeded, e *command.Entry) Reason {
 	site := r.authored.Author.Site
 	if mg.budget.usage == nil || mg.budget.usage.Site != site {
-		mg.budget = newBudget(mg.pacts, mg.ledgers, p, site, e)
+		mg.budget = newBudget(mg.pacts, mg.ledgers, rec.pact, site, e)
 	}
 	code := mg.budget.exceeded(quota.Size(&r.Op), false, quota.Merged)
-	if code == "" {
-		return ""
-	}
-	if row := p.table.Locate(&r.Op.Key).Row; row != 0 && p.table.OpDigest(row) == r.Op.Digest() {
+	if code == "" || mg.isCurrent(rec, &r.Op) {
 		return ""
 	}
 	return Reason(code)

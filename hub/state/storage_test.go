@@ -48,9 +48,6 @@ func (l *storageLog) apply(c command.Command) state.CommandResult {
 	l.Helper()
 	e, err := command.Decode((&command.Entry{TimeMillis: l.millis, MaxDriftMillis: maxDrift, SiteStoredBytes: l.ceiling, Commands: []command.Command{c}}).Encode())
 	check(l, err)
-	done, err := l.m.Prepare(e)
-	check(l, err)
-	defer done()
 	l.index++
 	return l.m.Apply(l.index, e).Commands[0]
 }

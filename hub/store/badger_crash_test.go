@@ -14,11 +14,12 @@ import (
 // missing table, while the log that the table replaced still exists.
 func TestMissingTableIsRebuiltFromLog(t *testing.T) {
 	dir := t.TempDir()
-	s, h := mustOpen(t, dir), newHub(t)
+	s := mustOpen(t, dir)
+	h := newHubIn(t, s)
 	for i := range 60 {
 		h.step(t, i)
 	}
-	checkpoint(t, s, h)
+	checkpoint(t, s, h.Machine)
 	want := h.Image()
 	before := badgertest.CrashCopy(t, dir) // all data is still in the log
 	if err := s.Close(); err != nil {
@@ -43,11 +44,12 @@ func TestMissingTableIsRebuiltFromLog(t *testing.T) {
 // If the table and its log are both missing, Open reports damage.
 func TestLostTable(t *testing.T) {
 	dir := t.TempDir()
-	s, h := mustOpen(t, dir), newHub(t)
+	s := mustOpen(t, dir)
+	h := newHubIn(t, s)
 	for i := range 60 {
 		h.step(t, i)
 	}
-	checkpoint(t, s, h)
+	checkpoint(t, s, h.Machine)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -68,13 +70,13 @@ func TestLostTable(t *testing.T) {
 // A killed node can restart with a smaller storage.memtable_bytes.
 func TestSmallerTablesAfterACrash(t *testing.T) {
 	dir := t.TempDir()
-	db, err := openDB(dir, Options{MemTableBytes: 8 << 20})
+	s, err := Open(dir, Options{MemTableBytes: 8 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close()
+	defer s.Close()
 	const rows, bytes = 96, 64 << 10 // 6 MiB
-	batch := db.NewWriteBatchAt(1)
+	batch := s.db.Load().badger.NewWriteBatchAt(1)
 	for i := range rows {
 		if err := batch.Set(fmt.Appendf(nil, "row %d", i), make([]byte, bytes)); err != nil {
 			t.Fatal(err)
@@ -83,12 +85,12 @@ func TestSmallerTablesAfterACrash(t *testing.T) {
 	if err := batch.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	again, err := openDB(badgertest.CrashCopy(t, dir), Options{MemTableBytes: 2 << 20})
+	again, err := openDatabase(badgertest.CrashCopy(t, dir), 1, Options{MemTableBytes: 2 << 20})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer again.Close()
-	txn := again.NewTransactionAt(1, false)
+	defer again.close()
+	txn := again.badger.NewTransactionAt(1, false)
 	defer txn.Discard()
 	if item, err := txn.Get(fmt.Appendf(nil, "row %d", rows-1)); err != nil || item.ValueSize() != bytes {
 		t.Errorf("a row is gone: %v", err)

@@ -1,188 +1,93 @@
 package store
 
 import (
-	"bytes"
+	"encoding/binary"
 	"fmt"
-	"os"
-	"runtime"
-	"runtime/debug"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/statetest"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 const (
-	benchRegisters = 50_000
-	benchTitle     = "a value of about a hundred bytes, as a title or a short description in a ticket system might be"
+	benchRecords = 1 << 15
+	benchFields  = 8
+	benchOps     = 256 // in an entry
 )
 
-func benchHub(b *testing.B) *testHub {
-	h := newHub(b)
-	for i := range benchRegisters {
-		h.edit(b, "acme", i, benchTitle)
-	}
-	return h
-}
-
-func perRegister(b *testing.B) {
-	b.ReportMetric(float64(b.N)*benchRegisters/b.Elapsed().Seconds(), "registers/s")
-}
-
-func BenchmarkCheckpoint(b *testing.B) {
-	img := benchHub(b).TakeChanges()
-	b.ResetTimer()
-	for range b.N {
-		b.StopTimer()
-		s, err := Open(b.TempDir(), Options{})
-		if err != nil {
-			b.Fatal(err)
-		}
-		b.StartTimer()
-		if err := s.Checkpoint(img); err != nil {
-			b.Fatal(err)
-		}
-		b.StopTimer()
-		s.Close()
-		b.StartTimer()
-	}
-	perRegister(b)
-}
-
-func BenchmarkLoadRestore(b *testing.B) {
-	s, err := Open(b.TempDir(), Options{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer s.Close()
-	if err := s.Checkpoint(benchHub(b).TakeChanges()); err != nil {
-		b.Fatal(err)
-	}
-	before := heapBytes()
-	var m *state.Machine
-	b.ResetTimer()
-	for range b.N {
-		m = state.New()
-		if err = s.LoadInto(m, s); err != nil {
-			b.Fatal(err)
-		}
-	}
-	perRegister(b)
-	b.ReportMetric(float64(heapBytes()-before)/benchRegisters, "heap-B/register")
-	if r, err := m.Get(crdt.Key{}); r != nil || err != nil { // keeps m alive until here
-		b.Fatal("a register without a key")
-	}
-}
-
-// BenchmarkFeed reads a whole feed from stored pages, like a new subscriber.
-func BenchmarkFeed(b *testing.B) {
-	s, err := Open(b.TempDir(), Options{})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer s.Close()
-	if err := s.Checkpoint(benchHub(b).TakeChanges()); err != nil {
-		b.Fatal(err)
-	}
-	m := state.New()
-	if err = s.LoadInto(m, s); err != nil {
-		b.Fatal(err)
-	}
-	b.ReportAllocs()
-	n := 0
-	for b.Loop() {
-		for after := (crdt.Position{}); ; {
-			batch, err := m.Feed("tickets", after, 512, 512<<10)
-			if err != nil {
-				b.Fatal(err)
+// BenchmarkApply measures Apply with history in Badger, per op. Each change overwrites some fields of a
+// random record.
+func BenchmarkApply(b *testing.B) {
+	for _, width := range []int{1, benchFields} {
+		b.Run(fmt.Sprint(width, " fields"), func(b *testing.B) {
+			s := must(Open(b.TempDir(), Options{}))
+			defer s.Close()
+			w := newBenchWriter(b, s)
+			for n := 0; n < benchRecords; {
+				w.publish(b, benchFields, func() int { n++; return n - 1 })
 			}
-			n += len(batch.Versions)
-			if after = batch.Cursor; after.Offset == batch.Head {
-				break
+			random := rand.New(rand.NewPCG(1, 1))
+			b.ReportAllocs()
+			b.ResetTimer()
+			for range (b.N + benchOps - 1) / benchOps {
+				w.publish(b, width, func() int { return random.IntN(benchRecords) })
 			}
-		}
-	}
-	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), "registers/s")
-}
-
-// BenchmarkMillion reports the heap and resident memory per register for a million checkpointed
-// registers, including the page cache. It reports resident memory both with and without the store,
-// whose buffers have a fixed size.
-func BenchmarkMillion(b *testing.B) {
-	const registers, checkpoint = 1_000_000, 100_000
-	for b.Loop() {
-		base := residentBytes(b)
-		s, err := Open(b.TempDir(), Options{})
-		if err != nil {
-			b.Fatal(err)
-		}
-		m := state.New()
-		if err := s.LoadInto(m, s); err != nil {
-			b.Fatal(err)
-		}
-		h := bootstrap(b, m)
-		for i := range registers {
-			h.edit(b, "acme", i, benchTitle)
-			if (i+1)%checkpoint == 0 {
-				clear(h.last) // exclude the test's own bookkeeping
-				c := h.TakeChanges()
-				if err := s.Checkpoint(c); err != nil {
-					b.Fatal(err)
-				}
-				h.MarkPersisted(c)
-			}
-		}
-		h.last = nil
-		b.ReportMetric((residentBytes(b)-base)/registers, "RSS-with-store-B/register")
-		if err := s.Close(); err != nil {
-			b.Fatal(err)
-		}
-		full, all := heapBytes(), residentBytes(b)
-		runtime.KeepAlive(h)
-		b.ReportMetric(float64(full-heapBytes())/registers, "heap-B/register")
-		b.ReportMetric((all-residentBytes(b))/registers, "RSS-B/register")
+			b.StopTimer()
+		})
 	}
 }
 
-// residentBytes returns the process's resident memory, excluding garbage and mapped files.
-func residentBytes(b *testing.B) float64 {
-	debug.FreeOSMemory()
-	text, err := os.ReadFile("/proc/self/statm")
-	if err != nil {
-		b.Skip(err)
-	}
-	var size, all, mapped float64
-	if _, err := fmt.Sscan(string(text), &size, &all, &mapped); err != nil {
-		b.Fatal(err)
-	}
-	return (all - mapped) * float64(os.Getpagesize())
+type benchWriter struct {
+	*testHub
+	store  *Store
+	fields []pact.Field
+	value  []byte
+	seq    crdt.Seq
+	seqs   [benchRecords][benchFields]crdt.Seq
+	ops    []crdt.Op
 }
 
-func heapBytes() uint64 {
-	runtime.GC()
-	var ms runtime.MemStats
-	runtime.ReadMemStats(&ms)
-	return ms.HeapAlloc
+func newBenchWriter(b *testing.B, s *Store) *benchWriter {
+	b.Helper()
+	w := &benchWriter{testHub: newHubIn(b, s), store: s, value: crdt.Plain(value.Text(string(make([]byte, 100))))}
+	for i := range benchFields {
+		w.fields = append(w.fields, pact.Field{Name: crdt.Field(fmt.Sprint("some_field_", i)), Type: pact.TypeText})
+	}
+	w.apply(statetest.Found(&pact.Pact{
+		Name: "bench", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket", Fields: w.fields,
+		Limits: pact.Limits{MemberStoredBytes: pact.StoredBytesMax, HistoryDays: 30},
+	}))
+	return w
 }
 
-func BenchmarkSnapshot(b *testing.B) {
-	h := benchHub(b)
-	var buf bytes.Buffer
-	b.Run("write", func(b *testing.B) {
-		for range b.N {
-			buf.Reset()
-			if err := WriteSnapshot(&buf, h.Image()); err != nil {
-				b.Fatal(err)
+// publish applies one entry of changes with the given number of fields.
+func (w *benchWriter) publish(b *testing.B, width int, nextRecord func() int) {
+	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
+	for w.ops = w.ops[:0]; len(w.ops) < benchOps; {
+		n := nextRecord()
+		for range width {
+			w.seq++
+			f := w.seq % benchFields
+			op := crdt.Op{
+				Key: crdt.Key{Pact: "bench", Type: "ticket", Field: w.fields[f].Name}, Stamp: crdt.StampOf(now-1e6, 0) + crdt.Stamp(w.seq),
+				Author: author, Seq: w.seq, PactVersion: 1, Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: w.value,
 			}
-		}
-		perRegister(b)
-	})
-	b.Run("read", func(b *testing.B) {
-		for range b.N {
-			if _, err := restoreState(buf.Bytes()); err != nil {
-				b.Fatal(err)
+			binary.BigEndian.PutUint64(op.Key.Record[:], uint64(n+1)*0x9e3779b97f4a7c15)
+			if pred := w.seqs[n][f]; pred != 0 {
+				op.Base.Pred = crdt.OpID{Author: author, Seq: pred}
 			}
+			w.seqs[n][f], w.ops = w.seq, append(w.ops, op)
 		}
-		perRegister(b)
-	})
+	}
+	res := w.apply(&command.Publish{Site: "acme", Agent: "main", Pact: "bench", Epoch: epoch, Ops: w.ops})
+	if reason := res.Commands[0].Ops[0].Reason; reason != "" {
+		b.Fatal(reason)
+	}
+	if w.Index()%1024 == 0 {
+		checkpoint(b, w.store, w.Machine)
+	}
 }

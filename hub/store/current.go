@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// The file CURRENT contains "<format> <directory> <index>\n": the active database and the index of
-// its newest complete checkpoint. Replacing it by rename activates a restored database atomically.
-// The index exposes a database that has silently lost its newest checkpoint.
+// The file CURRENT contains "<format> <directory> <index> <timestamp>\n": the active database, and the log
+// index and Badger timestamp of its newest checkpoint. Replacing it by rename completes a checkpoint, or
+// activates another database, atomically.
 const (
 	currentFile = "CURRENT"
 	statePrefix = "state-"
@@ -23,6 +23,7 @@ const (
 type manifest struct {
 	generation uint64 // number of the database directory; 0 in a new store
 	index      uint64
+	ts         uint64
 }
 
 func readCurrent(dir string) (manifest, error) {
@@ -41,18 +42,19 @@ func readCurrent(dir string) (manifest, error) {
 	if err == nil && format > Format {
 		return manifest{}, fmt.Errorf("%w: format %d, but this version supports %d", ErrNewer, format, Format)
 	}
-	if err != nil || format == 0 || len(fields) != 3 {
+	if err != nil || format == 0 || len(fields) != 4 {
 		return manifest{}, fmt.Errorf("%w: file %s is unreadable", ErrDamaged, currentFile)
 	}
 	generation, ok := parseGeneration(fields[1])
 	index, err := strconv.ParseUint(fields[2], 10, 64)
-	if !ok || err != nil {
+	ts, tsErr := strconv.ParseUint(fields[3], 10, 64)
+	if !ok || err != nil || tsErr != nil {
 		return manifest{}, fmt.Errorf("%w: file %s is unreadable", ErrDamaged, currentFile)
 	}
 	if _, err := os.Stat(stateDir(dir, generation)); err != nil {
 		return manifest{}, fmt.Errorf("%w: the database that %s names: %w", ErrDamaged, currentFile, err)
 	}
-	return manifest{generation, index}, nil
+	return manifest{generation, index, ts}, nil
 }
 
 // CheckFormat returns an error that wraps ErrNewer if the store in dir has a newer format. It changes
@@ -82,7 +84,7 @@ func checkNoOrphans(dir string) error {
 // writeCurrent replaces CURRENT durably.
 func writeCurrent(dir string, c manifest) error {
 	path := filepath.Join(dir, currentFile)
-	text := fmt.Sprintf("%d %s %d\n", Format, stateName(c.generation), c.index)
+	text := fmt.Sprintf("%d %s %d %d\n", Format, stateName(c.generation), c.index, c.ts)
 	return atomicfile.WriteFile(path, []byte(text))
 }
 

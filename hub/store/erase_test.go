@@ -56,7 +56,7 @@ func TestErasedRecordsLeaveNoBytes(t *testing.T) {
 				}
 			}
 		}
-		var pending []*state.Changes
+		var pending []Checkpoint
 		for range 80 {
 			var ops []crdt.Op
 			for range 1 + r.IntN(40) {
@@ -69,9 +69,9 @@ func TestErasedRecordsLeaveNoBytes(t *testing.T) {
 			h.publish(ops...)
 			switch n := r.IntN(24); {
 			case n < 6:
-				pending = append(pending, h.TakeChanges())
+				pending = append(pending, must(h.store.BeginCheckpoint(h.Machine)))
 			case n < 14:
-				h.persist(append(pending, h.TakeChanges()))
+				h.persist(append(pending, must(h.store.BeginCheckpoint(h.Machine))))
 				pending = nil
 			case n < 16:
 				h.publish(ops...)
@@ -84,15 +84,13 @@ func TestErasedRecordsLeaveNoBytes(t *testing.T) {
 				}
 			case n < 21:
 				var b bytes.Buffer
-				s := h.Snapshot()
-				must(0, streamSnapshot(&b, s))
-				s.Close()
+				must(0, WriteSnapshot(&b, h.Export))
 				check("a snapshot", b.Bytes())
 			}
 		}
-		h.persist(append(pending, h.TakeChanges()))
+		h.persist(append(pending, must(h.store.BeginCheckpoint(h.Machine))))
 		h.scrub()
-		must(0, h.store.Rewrite())
+		must(0, h.store.Rewrite(h.Machine))
 		must(0, h.store.Close())
 		var files []byte
 		must(0, filepath.WalkDir(h.dir, func(path string, d fs.DirEntry, err error) error {
@@ -105,10 +103,9 @@ func TestErasedRecordsLeaveNoBytes(t *testing.T) {
 	}
 }
 
-func (h *historyNode) persist(all []*state.Changes) {
+func (h *historyNode) persist(all []Checkpoint) {
 	for _, c := range all {
-		must(0, h.store.Checkpoint(c))
-		h.MarkPersisted(c)
+		must(0, h.store.Commit(c))
 	}
-	must(0, h.store.Verify())
+	h.scrub()
 }

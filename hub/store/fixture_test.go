@@ -24,10 +24,33 @@ type testHub struct {
 	last map[crdt.Key]map[crdt.Author]crdt.OpID
 }
 
+// newHub returns a hub whose rows are in memory.
 func newHub(t testing.TB) *testHub {
 	t.Helper()
 	return bootstrap(t, state.New())
 }
+
+// newHubIn returns a hub whose rows are in an empty store.
+func newHubIn(t testing.TB, s *Store) *testHub {
+	t.Helper()
+	return bootstrap(t, must(loadState(s)))
+}
+
+// loadState returns the state of a store that was just opened.
+func loadState(s *Store) (*state.Machine, error) {
+	m := state.New()
+	return m, s.LoadInto(m)
+}
+
+func checkpoint(t testing.TB, s *Store, m *state.Machine) {
+	t.Helper()
+	if err := s.Commit(must(s.BeginCheckpoint(m))); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// verify scrubs the newest checkpoint without pausing.
+func verify(s *Store) error { return s.Scrub(1<<12, func(int, int) error { return nil }) }
 
 // bootstrap creates the hub and its pact in an empty Machine.
 func bootstrap(t testing.TB, m *state.Machine) *testHub {
@@ -48,13 +71,7 @@ func bootstrap(t testing.TB, m *state.Machine) *testHub {
 }
 
 func (h *testHub) apply(cs ...command.Command) state.Result {
-	e := command.Entry{TimeMillis: now, MaxDriftMillis: 1000, Commands: cs}
-	done, err := h.Prepare(e)
-	if err != nil {
-		panic(err)
-	}
-	defer done()
-	return h.Apply(h.Index()+1, e)
+	return h.Apply(h.Index()+1, command.Entry{TimeMillis: now, MaxDriftMillis: 1000, Commands: cs})
 }
 
 // edit writes a title based on the site's own previous version, so edits of one record by two sites

@@ -29,32 +29,25 @@ func checkGolden(t *testing.T, name, got string) {
 	}
 }
 
-// checkGoldenStore compares the rows and the snapshot of the newest checkpoint with
-// golden files, and returns the snapshot.
-func checkGoldenStore(t *testing.T, s *Store, rowsFile, snapshotFile string) []byte {
+// checkGoldenStore compares the snapshot of the newest checkpoint, which has all its rows, with a golden
+// file, and returns it.
+func checkGoldenStore(t *testing.T, s *Store, snapshotFile string) []byte {
 	t.Helper()
-	var rows, snap bytes.Buffer
-	err := scanRows(s.db, s.ts, nil, func(key, row []byte) error {
-		_, err := fmt.Fprintf(&rows, "%x %x\n", key, row)
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	var snap bytes.Buffer
 	if err := s.Stream(&snap); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, rowsFile, rows.String())
 	checkGolden(t, snapshotFile, fmt.Sprintf("%x\n", snap.Bytes()))
 	return snap.Bytes()
 }
 
 func TestGoldenState(t *testing.T) {
-	s, h := mustOpen(t, t.TempDir()), newHub(t)
+	s := mustOpen(t, t.TempDir())
+	h := newHubIn(t, s)
 	h.fill(t, 0, 6)
 	h.addMembership(t)
-	checkpoint(t, s, h)
-	m, err := restoreState(checkGoldenStore(t, s, "rows-v1.hex", "snapshot-v1.hex"))
+	checkpoint(t, s, h.Machine)
+	m, err := restoreState(checkGoldenStore(t, s, "snapshot-v1.hex"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,14 +62,14 @@ func TestGoldenHistory(t *testing.T) {
 		h.edit(now+int64(i)*1000, []crdt.Site{"acme", "globex"}[i%2], 0, i == 2)
 	}
 	h.checkpoint()
-	snap := checkGoldenStore(t, h.store, "rows-v1-history.hex", "snapshot-v1-history.hex")
-	summary, err := CheckSnapshot(bytes.NewReader(snap))
-	if err != nil || summary.History != 5 {
-		t.Fatalf("%d history versions, want 4 titles and a conflict record: %v", summary.History, err)
+	snap := checkGoldenStore(t, h.store, "snapshot-v1-history.hex")
+	summary, err := state.Verify(SnapshotRows(bytes.NewReader(snap)), nil)
+	if err != nil || summary.History+summary.Registers != 5 {
+		t.Fatalf("%+v, want 4 titles and a conflict record: %v", summary, err)
 	}
 	s := mustOpen(t, t.TempDir())
 	h.Machine = state.New()
-	if err := s.RestoreFrom(bytes.NewReader(snap), h.Machine, s); err != nil {
+	if err := s.Restore(SnapshotRows(bytes.NewReader(snap)), h.Machine); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 4 {

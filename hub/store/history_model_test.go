@@ -56,25 +56,15 @@ func (h *historyNode) open() {
 	if err != nil {
 		h.t.Fatal(err)
 	}
+	h.t.Cleanup(func() { s.Close() })
 	h.store = s
 	h.Machine = state.New()
-	if err := s.LoadInto(h.Machine, s); err != nil {
+	if err := s.LoadInto(h.Machine); err != nil {
 		h.t.Fatal(err)
 	}
-	h.SetPageCacheSize(0)
 	for i := h.Index(); i < uint64(len(h.log)); i++ {
-		h.replay(i+1, h.log[i])
+		h.Apply(i+1, h.log[i])
 	}
-}
-
-func (h *historyNode) replay(index uint64, e command.Entry) state.Result {
-	h.t.Helper()
-	done, err := h.Prepare(e)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	defer done()
-	return h.Apply(index, e)
 }
 
 // applyEntry applies commands at the given leader time, and updates the model.
@@ -83,7 +73,7 @@ func (h *historyNode) applyEntry(millis int64, cs ...command.Command) state.Resu
 	e := command.Entry{TimeMillis: millis, MaxDriftMillis: 1 << 50, Commands: cs}
 	h.log = append(h.log, e)
 	h.clock = max(h.clock, millis)
-	res := h.replay(uint64(len(h.log)), e)
+	res := h.Apply(uint64(len(h.log)), e)
 	for _, c := range res.Commands {
 		if c.Reason != "" {
 			h.t.Fatalf("entry %d: %s", len(h.log), c.Reason)
@@ -96,11 +86,7 @@ func (h *historyNode) applyEntry(millis int64, cs ...command.Command) state.Resu
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	entries, err := batch.Decode()
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	for _, s := range entries {
+	for _, s := range batch.Registers() {
 		key := s.Register.Op.Key
 		h.model[key] = append(h.model[key], modelVersion{s.Offset, h.clock, s.Register.Digest})
 	}
@@ -173,40 +159,15 @@ func (h *historyNode) edit(millis int64, site crdt.Site, n int, concurrent bool)
 
 func (h *historyNode) checkpoint() {
 	h.t.Helper()
-	c := h.TakeChanges()
-	if err := h.store.Checkpoint(c); err != nil {
-		h.t.Fatal(err)
-	}
-	h.MarkPersisted(c)
-	if len(h.log)%2 == 0 {
-		if err := h.store.Verify(); err != nil {
-			h.t.Fatal(err)
-		}
-	}
-	if n := h.historyRows(); uint64(n) != h.store.history.count {
-		h.t.Fatalf("%d rows of history, but the sum in the meta row has %d", n, h.store.history.count)
-	}
+	checkpoint(h.t, h.store, h.Machine)
+	h.scrub()
 }
 
-// crash simulates a crash during a checkpoint, just before the meta row is written, and restarts
-// the node.
+// crash simulates a crash during a checkpoint, just before it is committed, and restarts the node.
 func (h *historyNode) crash() {
 	h.t.Helper()
-	s, c := h.store, h.TakeChanges()
-	if c.Meta.Index > s.Index() {
-		if err := s.prepareCheckpoint(); err != nil {
-			h.t.Fatal(err)
-		}
-		at := max(c.Meta.Index, s.newestTS+1)
-		w := &checkpointWriter{
-			db: s.db, files: s.files, prevTS: s.ts, ts: at, pages: s.pages, leftovers: s.leftovers, batch: s.db.NewWriteBatchAt(at),
-			history: s.history, prevHistory: s.history, unverified: s.unverified, verifiedTS: s.verifiedTS, pruneCursor: s.pruneCursor,
-		}
-		if err := errors.Join(w.writeRows(c), w.compactFiles(), w.batch.Flush()); err != nil {
-			h.t.Fatal(err)
-		}
-	}
-	if err := s.Close(); err != nil {
+	must(h.store.BeginCheckpoint(h.Machine))
+	if err := h.store.Close(); err != nil {
 		h.t.Fatal(err)
 	}
 	h.open()
@@ -216,20 +177,8 @@ func (h *historyNode) crash() {
 func (h *historyNode) restoreFromSnapshot() {
 	h.t.Helper()
 	var b bytes.Buffer
-	f := h.Snapshot()
-	err := streamSnapshot(&b, f)
-	f.Close()
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	if _, err := CheckSnapshot(bytes.NewReader(b.Bytes())); err != nil {
-		h.t.Fatal(err)
-	}
-	img, err := ReadSnapshot(&b)
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	if err := errors.Join(h.store.Restore(img), h.store.Verify(), h.store.Close()); err != nil {
+	must(0, WriteSnapshot(&b, h.Export))
+	if err := errors.Join(h.store.Restore(SnapshotRows(&b), h.Machine), h.store.Close()); err != nil {
 		h.t.Fatal(err)
 	}
 	h.open()

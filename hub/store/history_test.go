@@ -1,32 +1,22 @@
 package store
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
-	"github.com/dgraph-io/badger/v4"
-
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// limitPruning makes each checkpoint prune only a few rows, so that pruning spans several
-// checkpoints.
-func limitPruning(t testing.TB) {
-	before := minPruneRows
-	minPruneRows = 7
-	t.Cleanup(func() { minPruneRows = before })
-}
-
 // After any mix of edits, checkpoints, crashes, restores, and disabling and enabling history,
 // queries within the retention match the model.
 func TestHistoryMatchesModel(t *testing.T) {
-	limitPruning(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 1
@@ -82,10 +72,8 @@ func (h *historyNode) checkQueries(r *rand.Rand) {
 	h.checkHistory(horizon)
 }
 
-// Pruning must not delete a row of a disabled history a second time when it reaches the row's
-// successor in the new history.
+// Pruning deletes the versions of a disabled history once, also if a new history has replaced the last of them.
 func TestReenabledHistoryIsPrunedOnce(t *testing.T) {
-	limitPruning(t)
 	h := newHistoryNode(t, 2)
 	for i := range 50 {
 		h.edit(now+int64(i), "acme", i%5, false)
@@ -96,13 +84,14 @@ func TestReenabledHistoryIsPrunedOnce(t *testing.T) {
 	for i := range 5 {
 		h.edit(now+102, "acme", i, false)
 	}
-	h.checkpoint() // prunes some of the 50
+	h.checkpoint()
 	later := now + 30*state.DayMillis
 	for range 20 {
 		h.edit(later, "acme", 9, false)
 		h.checkpoint()
 	}
-	if n := h.historyRows(); n != 5+20 {
+	h.applyEntry(later, &command.Audit{})
+	if n := h.storedVersions(); n != 5+20 {
 		t.Fatalf("%d rows, want one of each of 5 registers and 20 of the last", n)
 	}
 	h.scrub()
@@ -111,46 +100,42 @@ func TestReenabledHistoryIsPrunedOnce(t *testing.T) {
 
 func (h *historyNode) scrub() {
 	h.t.Helper()
-	c, err := h.store.BeginScrub()
-	if err != nil {
+	if err := verify(h.store); err != nil {
 		h.t.Fatal(err)
-	}
-	defer c.End()
-	for done := false; !done; {
-		if _, _, done, err = c.Step(1 << 12); err != nil {
-			h.t.Fatal(err)
-		}
 	}
 }
 
-func (h *historyNode) historyRows() (n int) {
-	h.t.Helper()
-	err := scanRows(h.store.db, h.store.ts, []byte{kindHistory}, func(_, _ []byte) error { n++; return nil })
-	if err != nil {
-		h.t.Fatal(err)
-	}
-	return n
+// storedVersions returns the number of current and replaced versions.
+func (h *historyNode) storedVersions() uint64 {
+	summary := must(state.Verify(h.Export, nil))
+	return summary.Registers + summary.History
 }
+
+// replacedVersions returns the number of replaced versions that are kept.
+func (h *historyNode) replacedVersions() uint64 { return must(state.Verify(h.Export, nil)).History }
 
 // Old versions are pruned as the leader's clock advances, but each register keeps the version that
 // was current at the start of the retention.
 func TestHistoryRetention(t *testing.T) {
-	limitPruning(t)
 	h := newHistoryNode(t, 2)
 	for i := range 50 {
 		h.edit(now+int64(i), "acme", i%5, false)
 	}
 	h.checkpoint()
-	if n := h.historyRows(); n != 50 {
+	if n := h.storedVersions(); n != 50 {
 		t.Fatalf("%d rows, want 50", n)
 	}
 	later := now + 30*state.DayMillis
 	h.edit(later, "acme", 9, false)
-	for range 20 { // each checkpoint prunes a few rows
+	for range 20 { // each entry prunes a few rows
 		h.edit(later, "acme", 9, false)
 		h.checkpoint()
 	}
-	if n := h.historyRows(); n != 5+21 {
+	if n := h.storedVersions(); n >= 50+21 {
+		t.Fatal("publishing has pruned nothing")
+	}
+	h.applyEntry(later, &command.Audit{})
+	if n := h.storedVersions(); n != 5+21 {
 		t.Fatalf("%d rows, want the newest of each of 5 registers and 21 of the last", n)
 	}
 	h.checkAsOf(later - 2*state.DayMillis)
@@ -167,9 +152,8 @@ func TestDisabledHistoryStoresNothing(t *testing.T) {
 			h.edit(now+int64(i), "acme", i%2, i%3 == 0)
 		}
 		h.checkpoint()
-		meta, err := newestMeta(h.store.db)
-		if err != nil || h.historyRows() != 0 || meta.history != (rowSum{}) || meta.ClockMillis != 0 {
-			t.Fatalf("%d rows, meta %+v, %v", h.historyRows(), meta, err)
+		if n, clock := h.replacedVersions(), h.Image().Meta.ClockMillis; n != 0 || clock != 0 {
+			t.Fatalf("%d replaced versions, clock %d", n, clock)
 		}
 		if _, err := h.History(state.HistoryQuery{Key: titleOf(0)}); !errors.Is(err, state.ErrNoHistory) {
 			t.Fatalf("History with history disabled: %v", err)
@@ -180,7 +164,6 @@ func TestDisabledHistoryStoresNothing(t *testing.T) {
 // A version from before history was enabled is known while it is current, and reported as unknown
 // afterward. A disabled history is deleted, and never appears in a later one.
 func TestHistoryEnableAndDisable(t *testing.T) {
-	limitPruning(t)
 	h := newHistoryNode(t, 0)
 	h.edit(now+1, "acme", 0, false)
 	h.edit(now+2, "acme", 1, false)
@@ -213,7 +196,7 @@ func TestHistoryEnableAndDisable(t *testing.T) {
 		h.edit(now+60, "acme", 1, false)
 		h.checkpoint()
 	}
-	if n := h.historyRows(); n != 0 {
+	if n := h.replacedVersions(); n != 0 {
 		t.Fatalf("%d rows remain after history was disabled", n)
 	}
 }
@@ -236,120 +219,20 @@ func TestLongerRetentionDoesNotReviveVersions(t *testing.T) {
 	}
 }
 
-// A replica that prunes after every entry returns the same history as one that never prunes.
-func TestHistoryIsIndependentOfPruning(t *testing.T) {
-	limitPruning(t)
-	h, b := newHistoryNode(t, 1), newHistoryNode(t, 1)
-	for i := range 80 {
-		clock := now + int64(i)*state.DayMillis/10
-		for _, x := range []*historyNode{h, b} {
-			x.edit(clock, "acme", i%3, i%7 == 0)
-		}
-		h.checkpoint()
-	}
-	if h.historyRows() >= 80 {
-		t.Fatalf("nothing was pruned: %d rows", h.historyRows())
-	}
-	for key := range h.model {
-		query := state.HistoryQuery{Key: key, Limit: 100, MaxBytes: 1 << 20}
-		x, errA := h.History(query)
-		y, errB := b.History(query)
-		if errA != nil || errB != nil || fmt.Sprint(x) != fmt.Sprint(y) {
-			t.Fatalf("%s: %v, %v\n%v\n%v", key, errA, errB, x, y)
-		}
-	}
-}
-
-// Verify, a scrub and Stream each detect a missing, corrupt or misplaced history row.
-func TestHistoryDamage(t *testing.T) {
-	for name, damage := range map[string]func(txn *badger.Txn, key, row []byte) error{
-		"missing": func(txn *badger.Txn, key, _ []byte) error { return txn.Delete(key) },
-		"flipped": func(txn *badger.Txn, key, row []byte) error { row[len(row)-1] ^= 1; return txn.Set(key, row) },
-		"moved": func(txn *badger.Txn, key, row []byte) error {
-			key[len(key)-1] ^= 0x40
-			return setRow(txn, key, row)
-		},
-	} {
-		h := newHistoryNode(t, 2)
-		for i := range 10 {
-			h.edit(now+int64(i), "acme", 0, false)
-		}
-		c := h.TakeChanges()
-		if err := h.store.Checkpoint(c); err != nil {
-			t.Fatal(err)
-		}
-		h.MarkPersisted(c)
-		key := historyKey(&crdt.Key{Pact: "tickets", Type: "ticket", Record: record(0), Field: "title"}, 4)
-		txn := h.store.db.NewTransactionAt(h.store.ts, true)
-		item, err := txn.Get(key)
-		if err != nil {
-			t.Fatal(err)
-		}
-		row := must(item.ValueCopy(nil))
-		if err := errors.Join(damage(txn, bytes.Clone(key), row), txn.CommitAt(h.store.ts, nil)); err != nil {
-			t.Fatal(err)
-		}
-		if err := h.store.Verify(); !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: verify: %v", name, err)
-		}
-		s, err := h.store.BeginScrub()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, _, _, err := s.Step(1 << 20); !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: scrub: %v", name, err)
-		}
-		s.End()
-		var b bytes.Buffer
-		if err := h.store.Stream(&b); !errors.Is(err, ErrDamaged) {
-			t.Errorf("%s: stream: %v", name, err)
-		}
-	}
-}
-
-// FuzzHistoryRow checks that decodeHistory never panics and accepts only valid versions.
-func FuzzHistoryRow(f *testing.F) {
-	h := newHistoryNode(f, 2)
-	for i := range 3 {
+// The history is disabled and enabled faster than it is pruned. An erasure must still find every version.
+func TestErasureFindsVersionsOfDisabledHistory(t *testing.T) {
+	h := newHistoryNode(t, 2)
+	for i := range 50 {
 		h.edit(now+int64(i), "acme", 0, false)
 	}
-	c := h.TakeChanges()
-	for i := range c.History {
-		_ = c.History[i].Each(func(message []byte) error { f.Add(bytes.Clone(message)); return nil })
+	h.disableHistory(now+100, 2)
+	h.edit(now+101, "acme", 0, false)
+	h.enableHistory(now+102, 3, 2)
+	h.edit(now+103, "acme", 0, false)
+	h.publish(h.op(titleOf(0).Sibling(crdt.TombstoneField("acme", "main")), value.Bool(false)))
+	if n := h.storedVersions(); n != 1 {
+		t.Errorf("%d versions are left, want only the tombstone", n)
 	}
-	f.Add([]byte{})
-	f.Fuzz(func(t *testing.T, b []byte) {
-		v, key, err := decodeHistory(b, nil)
-		if err != nil {
-			if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewer) {
-				t.Fatalf("untyped error: %v", err)
-			}
-			return
-		}
-		if v.Offset == 0 || v.Replaced >= v.Offset || v.Millis < 0 {
-			t.Fatalf("accepted an invalid version: %+v", v)
-		}
-		if err := checkHistoryRow(key, b); err != nil {
-			t.Fatal(err)
-		}
-	})
-}
-
-// Any flipped bit in a snapshot with history is detected.
-func TestHistorySnapshotDamage(t *testing.T) {
-	h := newHistoryNode(t, 2)
-	h.edit(now, "acme", 0, false)
-	var b bytes.Buffer
-	f := h.Snapshot()
-	defer f.Close()
-	if err := streamSnapshot(&b, f); err != nil {
-		t.Fatal(err)
-	}
-	for i := range b.Len() {
-		flipped := bytes.Clone(b.Bytes())
-		flipped[i] ^= 1
-		if _, err := ReadSnapshot(bytes.NewReader(flipped)); err == nil {
-			t.Fatalf("byte %d flipped: no error", i)
-		}
-	}
+	h.applyEntry(now+30*state.DayMillis, &command.Audit{})
+	h.checkpoint()
 }

@@ -1,9 +1,7 @@
 package store
 
 import (
-	"bytes"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -28,29 +26,19 @@ func TestLedgerRowsFollowTheLedger(t *testing.T) {
 	must(err)
 	defer s.Close()
 	m := state.New()
-	must(s.LoadInto(m, s))
+	must(s.LoadInto(m))
 	step := func(millis int64, c command.Command, wantRows int) {
 		t.Helper()
 		if r := m.Apply(m.Index()+1, command.Entry{TimeMillis: millis, Commands: []command.Command{c}}).Commands[0]; r.Reason != "" {
 			t.Fatalf("%+v", r)
 		}
-		changes := m.TakeChanges()
-		must(s.Checkpoint(changes))
-		m.MarkPersisted(changes)
-		scrub, err := s.BeginScrub()
-		must(err)
-		defer scrub.End()
-		_, _, _, err = scrub.Step(1 << 30)
-		must(err)
-		must(s.Rewrite())
-		var snapshot bytes.Buffer
-		must(s.Stream(&snapshot))
-		_, err = CheckSnapshot(bytes.NewReader(snapshot.Bytes()))
-		must(err)
-		img, err := ReadSnapshot(&snapshot)
-		must(err)
-		if len(img.Ledgers) != wantRows || !reflect.DeepEqual(img.Ledgers, m.Image().Ledgers) {
-			t.Fatalf("at %d ms: %d rows that may differ from the state, want %d", millis, len(img.Ledgers), wantRows)
+		checkpoint(t, s, m)
+		must(verify(s))
+		must(s.Rewrite(m))
+		img := m.Image()
+		mustEqual(t, s, img)
+		if len(img.Rows) != wantRows {
+			t.Fatalf("at %d ms: %d rows, want %d", millis, len(img.Rows), wantRows)
 		}
 	}
 	p := &pact.Pact{Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket"}
@@ -68,8 +56,8 @@ func TestLedgerRowsFollowTheLedger(t *testing.T) {
 		return &command.AppendLedger{Site: "acme", Agent: "main", Pact: p.Name, Entries: []ledger.Entry{e}}
 	}
 	step(1, &command.Bootstrap{Hub: command.HubID{1}, Epoch: 1}, 0)
-	step(1, invite(10), 1)
-	step(1, invite(20), 2)
-	step(10, &command.Audit{}, 1)
+	step(1, invite(10), 2)
+	step(1, invite(20), 4)
+	step(10, &command.Audit{}, 2)
 	step(20, &command.Audit{}, 0)
 }

@@ -1,29 +1,24 @@
 package store
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 )
 
 // scrubAll runs one scrub, and calls between after each step but the last.
 func scrubAll(s *Store, between func()) (rows int, err error) {
-	c, err := s.BeginScrub()
-	if err != nil {
-		return 0, err
-	}
-	defer c.End()
-	for {
-		n, _, done, err := c.Step(2000)
-		rows += n
-		if err != nil || done {
-			return rows, err
+	err = s.Scrub(2000, func(n, bytes int) error {
+		if rows += n; bytes >= 2000 {
+			between()
 		}
-		between()
-	}
+		return nil
+	})
+	return rows, err
 }
 
 // A scrub passes an intact checkpoint, even while newer ones are written.
@@ -32,22 +27,18 @@ func TestScrub(t *testing.T) {
 	if rows, err := scrubAll(s, func() {}); rows != 0 || err != nil {
 		t.Fatalf("empty: %d rows, %v", rows, err)
 	}
-	h := newHub(t)
+	h := newHubIn(t, s)
 	h.addMembership(t)
 	h.fill(t, 0, 60)
-	for i := range 300 { // several pages
+	for i := range 300 {
 		h.edit(t, "acme", i, strings.Repeat("x", 400))
 	}
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, h.Machine)
 	steps := 0
 	rows, err := scrubAll(s, func() {
 		steps++
 		h.fill(t, steps, 3) // overwrites rows on both sides of the scrub's position
-		if err := s.Checkpoint(h.TakeChanges()); err != nil {
-			t.Fatal(err)
-		}
+		checkpoint(t, s, h.Machine)
 	})
 	if err != nil || rows < 10 || steps < 3 {
 		t.Fatalf("%d rows in %d steps, %v", rows, steps, err)
@@ -57,67 +48,40 @@ func TestScrub(t *testing.T) {
 	}
 	other := newHub(t)
 	other.fill(t, 0, 60)
-	_, err = scrubAll(s, func() {
-		if err := s.Restore(other.Image()); err != nil {
-			t.Fatal(err)
+	old, restored := s.db.Load(), make(chan error, 1)
+	_, err = scrubAll(s, sync.OnceFunc(func() {
+		go func() { restored <- s.Restore(other.Export, h.Machine) }()
+		for !old.isClosing() && len(restored) == 0 {
+			time.Sleep(time.Millisecond)
 		}
-	})
-	if !errors.Is(err, errReplaced) {
+	}))
+	if must(0, <-restored); !errors.Is(err, ErrClosed) {
 		t.Fatalf("scrub during a restore: %v", err)
-	}
-}
-
-func TestScrubFindsMissingRows(t *testing.T) {
-	s := mustOpen(t, t.TempDir())
-	h := newHub(t)
-	h.fill(t, 0, 30)
-	c := h.TakeChanges()
-	if err := s.Checkpoint(c); err != nil {
-		t.Fatal(err)
-	}
-	deleteRow(t, s, pageKey(c.Pages[0].PageKey))
-	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("scrub with a missing page = %v, want ErrDamaged", err)
-	}
-}
-
-func TestScrubReportsNewerPact(t *testing.T) {
-	s := mustOpen(t, t.TempDir())
-	c := newHub(t).TakeChanges()
-	c.Pacts[0].Document = bytes.Clone(c.Pacts[0].Document)
-	c.Pacts[0].Document[0] = 255 // the format version
-	if err := s.Checkpoint(c); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
-		t.Fatalf("got %v, want ErrNewer", err)
 	}
 }
 
 func TestScrubFindsAFlippedBit(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
+	h := newHubIn(t, s)
 	long := strings.Repeat("sentinel ", 2000)
 	for i := range 400 {
 		h.edit(t, "acme", i, long)
 	}
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, h.Machine)
 	if _, err := scrubAll(s, func() {}); err != nil {
 		t.Fatal(err)
 	}
-	flipBits(t, stateDir(dir, s.generation), 2)
+	flipBits(t, s.db.Load().dir, 2)
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("scrub of corrupt pages: %v, want ErrDamaged", err)
+		t.Fatalf("scrub of corrupt tables: %v, want ErrDamaged", err)
 	}
 }
 
-// flipBits flips one bit in every page file, at offset size/part.
+// flipBits flips one bit in every table, at offset size/part.
 func flipBits(t *testing.T, dir string, part int64) {
 	t.Helper()
-	paths, err := filepath.Glob(filepath.Join(dir, "pages-*"))
+	paths, err := filepath.Glob(filepath.Join(dir, "*.sst"))
 	if err != nil {
 		t.Fatal(err)
 	}

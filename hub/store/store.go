@@ -1,30 +1,22 @@
-// Package store persists checkpoints of the hub's state, and reads and writes snapshots.
+// Package store keeps the rows of the hub's state in Badger, and reads and writes snapshots.
 //
-// A replica calls LoadInto at startup and Checkpoint periodically; the Raft log covers
-// the entries after the newest checkpoint. The Store is also the state.Source from which
-// the state reads pages and history that are not in memory. Pages are kept in page files
-// (package pagefile), and everything else in Badger, where each checkpoint has its own
-// timestamp and becomes valid when its meta row is written.
+// A replica calls LoadInto at startup, after which the state reads and writes its rows here. These writes
+// are not synced, because the Raft log has the entries. A checkpoint makes the rows at one log index
+// durable, and Open discards all later writes.
 //
-// A snapshot is the whole state as one stream, for lagging peers and for backups. Stream
-// writes one, and RestoreFrom replaces the store with one.
+// A snapshot is the whole state as one stream, for lagging peers and for backups. Stream writes one, and
+// Restore replaces the store with one.
 package store
 
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"time"
-
-	"github.com/dgraph-io/badger/v4"
-	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/hub/store/pagefile"
-	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
@@ -39,7 +31,7 @@ var (
 	ErrNewer = errors.New("hub store is newer than this program")
 	// ErrLocked reports that the store is already open, usually in another process.
 	ErrLocked = badgerdir.ErrLocked
-	// ErrClosed is returned after Close.
+	// ErrClosed is returned after Close, and by a scrub whose database was replaced.
 	ErrClosed = errors.New("hub store is closed")
 )
 
@@ -48,44 +40,22 @@ type Options struct {
 	MemTableBytes int64 // size of one Badger memtable; 0 means 16 MiB
 }
 
-// maxValueBytes keeps every value out of Badger's value log, which is never garbage collected. The
-// largest value is a pact document.
-const maxValueBytes = 1 << 20
-
-// Store holds the newest complete checkpoint. It is safe for concurrent use. Index and the methods
-// of state.Source run in parallel with the others, which are serialized.
+// Store holds the rows of one state.Machine. It is safe for concurrent use.
 type Store struct {
-	dir    string
-	opts   Options
-	unlock func() error // releases the lock on dir
+	dir     string
+	opts    Options
+	release func() error // unlocks dir
 
-	index atomic.Uint64 // of the newest complete checkpoint; 0 before the first
+	db    atomic.Pointer[database] // the active one
+	index atomic.Uint64            // of the newest checkpoint; 0 before the first
 
-	mu          sync.Mutex          // guards the fields below, up to swapMu
-	generation  uint64              // of the active database
-	db          *badger.DB          // nil after Close
-	files       *pagefile.Set       // in the database's directory
-	ts          uint64              // Badger timestamp of the newest complete checkpoint
-	oldestTS    uint64              // of the oldest checkpoint that is still readable
-	unusedSince map[uint64]uint64   // by page file: timestamp of the first checkpoint that does not use it
-	newestTS    uint64              // highest timestamp of any row; 0 before prepareCheckpoint
-	leftovers   map[string]struct{} // keys written by an interrupted checkpoint
-	pages       *pageIndex          // nil before prepareCheckpoint or LoadInto
-	history     rowSum              // all history rows of the newest checkpoint
-	unverified  rowSum              // history rows written after verifiedTS
-	verifiedTS  uint64              // rows up to here have been read back, or existed at startup
-	pruneCursor []byte              // history key, without its kind, at which pruning resumes
-	writeErr    error               // the first failed write; no writes are allowed after it
-
-	swapMu sync.RWMutex // write-locked, after mu, to replace db and files
-
-	pinMu      sync.Mutex        // guards timestamps and pins
-	timestamps map[uint64]uint64 // of the readable checkpoints, by index
-	pins       map[uint64]int    // number of pins, by checkpoint index
+	mu       sync.Mutex // serializes checkpoints, and replacing and closing the database
+	writeErr error      // the first failure of one of them, or ErrClosed; none is allowed after it
+	closed   bool
 }
 
-// Open opens or creates the store in dir, which it locks, and removes any files of an interrupted
-// restore. The caller must Close the store.
+// Open opens or creates the store in dir, which it locks, and returns it to its newest checkpoint. The
+// caller must Close the store.
 func Open(dir string, opts Options) (*Store, error) {
 	if opts.MemTableBytes == 0 {
 		opts.MemTableBytes = 16 << 20
@@ -98,10 +68,26 @@ func Open(dir string, opts Options) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("hub store: lock %s: %w", dir, err)
 	}
-	s := &Store{dir: dir, opts: opts, unlock: unlock, timestamps: map[uint64]uint64{}, pins: map[uint64]int{}}
+	s := &Store{dir: dir, opts: opts, release: unlock}
 	if err := s.open(); err != nil {
 		return nil, fmt.Errorf("hub store: %w", errors.Join(err, unlock()))
 	}
+	return s, nil
+}
+
+// OpenTemp creates a store in the system's temporary directory, for changing a state while no node runs.
+// Close removes it.
+func OpenTemp(opts Options) (*Store, error) {
+	dir, err := os.MkdirTemp("", "entente-state-")
+	if err != nil {
+		return nil, fmt.Errorf("hub store: %w", err)
+	}
+	s, err := Open(dir, opts)
+	if err != nil {
+		return nil, errors.Join(err, os.RemoveAll(dir))
+	}
+	unlock := s.release
+	s.release = func() error { return errors.Join(unlock(), os.RemoveAll(dir)) }
 	return s, nil
 }
 
@@ -122,212 +108,150 @@ func (s *Store) open() error {
 	if err := removeOtherGenerations(s.dir, cur.generation); err != nil {
 		return err
 	}
-	db, err := openDB(stateDir(s.dir, cur.generation), s.opts)
+	db, err := openDatabase(s.dir, cur.generation, s.opts)
 	if err != nil {
 		return err
 	}
-	meta, err := newestMeta(db)
-	if err == nil && meta.Index < cur.index {
-		err = fmt.Errorf("%w: the checkpoint at entry %d is missing; the newest is at entry %d", ErrDamaged, cur.index, meta.Index)
+	if err := checkCheckpoint(db, cur); err != nil {
+		return errors.Join(err, db.close())
 	}
-	if err != nil {
-		return errors.Join(err, db.Close())
+	if err := db.rollBack(cur.ts); err != nil {
+		return errors.Join(err, db.close())
 	}
-	if s.files, err = pagefile.Open(stateDir(s.dir, cur.generation), maxPageFileBytes); err != nil {
-		return errors.Join(err, db.Close())
-	}
-	s.generation, s.db, s.unusedSince = cur.generation, db, map[uint64]uint64{}
-	s.history, s.verifiedTS = meta.history, meta.ts
-	s.setCheckpoint(meta.Index, meta.ts)
+	s.db.Store(db)
+	s.index.Store(cur.index)
 	return nil
 }
 
-// setCheckpoint makes a complete checkpoint the newest one, and lets Badger discard versions that
-// no readable checkpoint needs.
-func (s *Store) setCheckpoint(index, ts uint64) {
-	before := s.index.Load()
-	s.index.Store(index)
-	s.ts = ts
-	s.oldestTS = s.recordCheckpoint(index, ts, before)
-	s.db.SetDiscardTs(s.oldestTS)
-}
-
-// Checkpoints write keys across the whole key space, so every level 0 table overlaps all lower
-// levels. Badger is tuned to compact many tables at once, into a single level up to baseLevelBytes.
-// Otherwise rewriting each byte on every level costs more than all of a hub's other work.
-const (
-	baseLevelBytes       = 512 << 20
-	levelZeroTables      = 8 // starts a compaction
-	levelZeroStallTables = 24
-)
-
-// openDB opens a Badger database in managed mode.
-func openDB(dir string, opts Options) (db *badger.DB, err error) {
-	defer recoverDamage(&err)
-	if err := badgerdir.CheckSpace(atomicfile.Space, dir, badgerdir.NeededBytes(dir)); err != nil {
-		return nil, err
+// checkCheckpoint returns ErrDamaged if db has silently lost the checkpoint that cur names.
+func checkCheckpoint(db *database, cur manifest) error {
+	if cur.index == 0 {
+		return nil
 	}
-	// Any data lost in this repair is detected later, by Open and LoadInto.
-	if err := badgerdir.Repair(dir); err != nil {
-		return nil, err
-	}
-	tables, err := memTableSize(dir, opts.MemTableBytes)
+	v := db.viewAt(cur.ts)
+	defer v.Close()
+	meta, err := state.ReadMeta(state.RowsOf(v))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	db, err = badger.OpenManaged(badger.DefaultOptions(dir).
-		WithLogger(nil).
-		WithSyncWrites(true).
-		WithMemTableSize(tables).
-		WithNumMemtables(2).
-		WithBlockCacheSize(4 << 20).
-		WithNumCompactors(2).
-		WithBaseLevelSize(baseLevelBytes).
-		WithNumLevelZeroTables(levelZeroTables).
-		WithNumLevelZeroTablesStall(levelZeroStallTables).
-		WithCompression(options.None).
-		WithChecksumVerificationMode(options.OnBlockRead). // otherwise a damaged block panics in a background goroutine
-		WithValueThreshold(min(maxValueBytes, opts.MemTableBytes/8)).
-		WithValueLogFileSize(16 << 20).
-		WithDetectConflicts(false))
-	if err != nil {
-		return nil, err
+	if meta.Index != cur.index {
+		return fmt.Errorf("%w: the checkpoint at entry %d is missing; found the one at entry %d", ErrDamaged, cur.index, meta.Index)
 	}
-	if err := atomicfile.SyncDir(dir); err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	return db, nil
+	return nil
 }
 
-// recoverDamage converts a panic into ErrDamaged. Badger panics on some damaged files.
-func recoverDamage(err *error) {
-	if p := recover(); p != nil {
-		*err = fmt.Errorf("%w: the database panicked: %v", ErrDamaged, p)
-	}
-}
-
-// Index returns the log index of the newest complete checkpoint, or 0. It never blocks.
+// Index returns the log index of the newest checkpoint, or 0. It never blocks.
 func (s *Store) Index() uint64 { return s.index.Load() }
 
-// Restore replaces the store's contents with img, whose index must not be 0. It writes a new
-// database and activates it atomically, so a crash leaves the old contents.
-func (s *Store) Restore(img *state.Image) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if err := s.checkWritable(); err != nil {
-		return err
-	}
-	if img.Meta.Index == 0 {
-		return fmt.Errorf("hub store: restore: %w: image of index 0", ErrDamaged)
-	}
-	c, err := state.FullChanges(img)
-	if err != nil {
-		return fmt.Errorf("hub store: restore: %w", err)
-	}
-	if err := s.restore(c); err != nil {
-		s.writeErr = fmt.Errorf("hub store: restore: %w", err)
-		return s.writeErr
+// LoadInto replaces m with the newest checkpoint, or with the empty state if there is none. It must be
+// called once, after Open. It verifies every row. On error, m is unchanged.
+func (s *Store) LoadInto(m *state.Machine) error {
+	if err := m.Load(s.db.Load()); err != nil {
+		return fmt.Errorf("hub store: load: %w", err)
 	}
 	return nil
 }
 
-func (s *Store) restore(c *state.Changes) error {
-	staged, err := s.stage(c.Meta.Index)
+// Checkpoint is a complete state in the store, which Commit makes durable.
+type Checkpoint struct {
+	Index uint64 // of the last applied entry
+	db    *database
+	ts    uint64
+}
+
+// BeginCheckpoint saves m, whose rows must be in s. No entry may be applied meanwhile.
+func (s *Store) BeginCheckpoint(m *state.Machine) (Checkpoint, error) {
+	db := s.db.Load()
+	index, err := m.Save()
 	if err != nil {
+		return Checkpoint{}, fmt.Errorf("hub store: checkpoint: %w", err)
+	}
+	return Checkpoint{Index: index, db: db, ts: db.lastWrite()}, nil
+}
+
+// Commit makes c durable, atomically, while further entries are applied. It does nothing if the store has
+// a later checkpoint or was replaced since BeginCheckpoint. After an error the caller must stop; a restart
+// replays the log from the previous checkpoint.
+func (s *Store) Commit(c Checkpoint) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.writeErr != nil {
+		return s.writeErr
+	}
+	if c.db != s.db.Load() || c.Index <= s.Index() {
+		return nil
+	}
+	if err := s.commit(c); err != nil {
+		s.writeErr = fmt.Errorf("hub store: checkpoint: %w", err)
+	}
+	return s.writeErr
+}
+
+func (s *Store) commit(c Checkpoint) error {
+	if err := c.db.sync(); err != nil {
 		return err
 	}
-	if err := staged.write(staged.dir, c); err != nil {
-		return errors.Join(err, staged.close())
+	if err := writeCurrent(s.dir, manifest{c.db.generation, c.Index, c.ts}); err != nil {
+		return err
 	}
-	return s.install(staged, c.Meta.Index)
+	c.db.setCheckpoint(c.ts)
+	s.index.Store(c.Index)
+	return nil
 }
 
-// stagedDB is a new database that is being written next to the active one.
-type stagedDB struct {
-	*checkpointWriter
-	generation uint64
-	dir        string
+// Stream writes the newest checkpoint as a snapshot. It verifies the rows, and writes no trailer if they
+// are damaged, so that the damage does not spread.
+func (s *Store) Stream(w io.Writer) error {
+	v := s.db.Load().checkpointView()
+	defer v.Close()
+	return WriteSnapshot(w, func(visit func(key, value []byte) error) error {
+		if v.txn != nil && v.ts == 0 {
+			return state.New().Export(visit)
+		}
+		_, err := state.Verify(state.RowsOf(v), visit)
+		return err
+	})
 }
 
-func (s *Store) stage(index uint64) (*stagedDB, error) {
-	staged := &stagedDB{generation: s.generation + 1, dir: stateDir(s.dir, s.generation+1)}
-	if err := os.RemoveAll(staged.dir); err != nil {
-		return nil, err
+// Scrub verifies the newest checkpoint, if there is one, while new ones are written. It calls pause after
+// about every stepBytes, and at the end, with the amount read since the last call. An error wraps
+// ErrDamaged or ErrClosed, or comes from pause.
+func (s *Store) Scrub(stepBytes int, pause func(rows, bytes int) error) error {
+	db := s.db.Load()
+	v := db.checkpointView()
+	defer v.Close()
+	if v.txn != nil && v.ts == 0 {
+		return nil
 	}
-	if err := os.MkdirAll(staged.dir, 0o700); err != nil {
-		return nil, err
-	}
-	db, err := openDB(staged.dir, s.opts)
+	rows, bytes := 0, 0
+	_, err := state.Verify(state.RowsOf(v), func(key, value []byte) error {
+		if rows, bytes = rows+1, bytes+len(key)+len(value); bytes < stepBytes {
+			return nil
+		}
+		if db.isClosing() {
+			return ErrClosed
+		}
+		err := pause(rows, bytes)
+		rows, bytes = 0, 0
+		return err
+	})
 	if err != nil {
-		return nil, err
+		return fmt.Errorf("hub store: scrub: %w", err)
 	}
-	files, err := pagefile.Open(staged.dir, maxPageFileBytes)
-	if err != nil {
-		return nil, errors.Join(err, db.Close())
-	}
-	staged.checkpointWriter = &checkpointWriter{db: db, files: files, ts: index, pages: newPageIndex()}
-	return staged, nil
+	return pause(rows, bytes)
 }
-
-func (d *stagedDB) close() error { return errors.Join(d.files.Close(), d.db.Close()) }
-
-// install makes a complete, synced database the active one.
-func (s *Store) install(staged *stagedDB, index uint64) error {
-	if err := writeCurrent(s.dir, manifest{staged.generation, index}); err != nil {
-		return errors.Join(err, staged.close())
-	}
-	s.swapMu.Lock()
-	err := errors.Join(s.files.Close(), s.db.Close())
-	s.generation, s.db, s.files, s.unusedSince = staged.generation, staged.db, staged.files, map[uint64]uint64{}
-	s.clearCheckpoints()
-	s.setCheckpoint(index, staged.ts) // before unlocking, so that no reader misses a rewritten checkpoint
-	s.swapMu.Unlock()
-	s.newestTS, s.leftovers, s.pages = staged.ts, nil, staged.pages
-	s.history, s.unverified, s.verifiedTS, s.pruneCursor = staged.history, staged.unverified, 0, nil
-	return errors.Join(err, removeOtherGenerations(s.dir, staged.generation))
-}
-
-const closeTimeout = 30 * time.Second
 
 // Close flushes and unlocks the store. If the disk does not respond within closeTimeout, the error
 // wraps atomicfile.ErrNotClosed.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.db == nil {
+	if s.closed {
 		return nil
 	}
-	s.swapMu.Lock()
-	defer s.swapMu.Unlock()
-	db := s.db
-	s.db = nil
-	if err := errors.Join(s.files.Close(), atomicfile.CloseWithin(closeTimeout, db.Close), s.unlock()); err != nil {
+	s.closed, s.writeErr = true, ErrClosed
+	if err := errors.Join(s.db.Load().close(), s.release()); err != nil {
 		return fmt.Errorf("hub store: close: %w", err)
 	}
 	return nil
-}
-
-func (s *Store) checkWritable() error {
-	switch {
-	case s.writeErr != nil:
-		return s.writeErr
-	case s.db == nil:
-		return ErrClosed
-	}
-	return nil
-}
-
-// memTableSize returns wanted, or a larger size if a crash left logs of larger memtables in dir.
-// Badger replays each log into one memtable and exits the process if it does not fit. A log file is
-// twice the size of its memtable.
-func memTableSize(dir string, wanted int64) (int64, error) {
-	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
-	for _, log := range logs {
-		info, err := os.Stat(log)
-		if err != nil {
-			return 0, err
-		}
-		wanted = max(wanted, info.Size()/2)
-	}
-	return wanted, err
 }

@@ -4,18 +4,16 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math"
+	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 
-	"github.com/dgraph-io/badger/v4"
-
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/hub/state/table"
-	"github.com/entente-sync/entente/hub/store/pagefile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
 )
 
@@ -31,45 +29,33 @@ func mustOpen(t testing.TB, dir string) *Store {
 	return s
 }
 
-// loadState returns the state that a store holds.
-func loadState(s *Store) (*state.Machine, error) {
-	img, err := s.Load()
-	if err != nil {
-		return nil, err
-	}
-	m := state.New()
-	return m, m.Restore(img)
-}
-
+// mustEqual compares the newest checkpoint with an image.
 func mustEqual(t testing.TB, s *Store, want *state.Image) {
 	t.Helper()
-	m, err := loadState(s)
-	if err != nil {
+	var b bytes.Buffer
+	if err := s.Stream(&b); err != nil {
 		t.Fatal(err)
 	}
-	if got := m.Image(); !reflect.DeepEqual(got, want) {
-		t.Fatalf("loaded index %d with %d registers, want %d with %d",
-			got.Meta.Index, len(got.Registers), want.Meta.Index, len(want.Registers))
+	if got := must(state.ReadImage(SnapshotRows(&b))); !reflect.DeepEqual(got, want) {
+		t.Fatalf("found index %d with %d rows, want %d with %d", got.Meta.Index, len(got.Rows), want.Meta.Index, len(want.Rows))
 	}
 }
 
+// A state in a store has the same rows as one in memory, however often it is saved.
 func TestCheckpointRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	mustEqual(t, s, state.New().Image())
-	h := newHub(t)
+	h, inMemory := newHubIn(t, s), newHub(t)
 	for round := range 4 {
-		h.fill(t, 40*round, 50) // overlaps, so that rows are overwritten
-		if round == 1 {
-			h.addMembership(t) // later rounds leave the membership unchanged
+		for _, h := range []*testHub{h, inMemory} {
+			h.fill(t, 40*round, 500) // overlaps, so that rows are overwritten
+			if round == 1 {
+				h.addMembership(t) // later rounds leave the membership unchanged
+			}
 		}
-		if err := s.Checkpoint(h.TakeChanges()); err != nil {
-			t.Fatal(err)
-		}
+		checkpoint(t, s, h.Machine)
 		mustEqual(t, s, h.Image())
-		if err := s.Verify(); err != nil {
-			t.Fatal(err)
-		}
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -78,45 +64,37 @@ func TestCheckpointRoundTrip(t *testing.T) {
 	if again.Index() != h.Index() {
 		t.Fatalf("index %d after reopening, want %d", again.Index(), h.Index())
 	}
-	mustEqual(t, again, h.Image())
-	if _, err := s.Load(); !errors.Is(err, ErrClosed) {
-		t.Fatalf("Load on a closed store = %v, want ErrClosed", err)
+	if !reflect.DeepEqual(must(loadState(again)).Image(), inMemory.Image()) {
+		t.Fatal("the loaded state differs from the one in memory")
+	}
+	if _, err := loadState(s); !errors.Is(err, ErrClosed) {
+		t.Fatalf("LoadInto on a closed store = %v, want ErrClosed", err)
 	}
 }
 
-// A crash in the middle of a checkpoint leaves the previous one. Later checkpoints are complete,
-// whether their index is below or above that of the interrupted one.
-func TestCrashBetweenBatches(t *testing.T) {
+// A crash leaves the previous checkpoint, or the empty state, even in the middle of the next one. The node
+// then continues from there, with other entries than before.
+func TestCrashDiscardsLaterWrites(t *testing.T) {
 	dir := t.TempDir()
+	newHubIn(t, mustOpen(t, dir)).fill(t, 0, 70)
+	dir = badgertest.CrashCopy(t, dir)
 	s := mustOpen(t, dir)
-	h, ahead := newHub(t), newHub(t) // h is the node after the crash; ahead is the node before it, which had applied more
-	for i := range 60 {
-		h.step(t, i)
-		ahead.step(t, i)
-	}
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
-	ahead.TakeChanges()
-	for i := 60; i < 120; i++ {
-		ahead.step(t, i)
-	}
-	w := &checkpointWriter{db: s.db, files: s.files, prevTS: s.ts, ts: ahead.Index(), pages: s.pages, batch: s.db.NewWriteBatchAt(ahead.Index())}
-	if err := errors.Join(w.writeRows(ahead.TakeChanges()), w.batch.Flush()); err != nil { // omits the meta row
-		t.Fatal(err)
-	}
-	mustEqual(t, s, h.Image())
-	s = mustOpen(t, badgertest.CrashCopy(t, dir))
-	mustEqual(t, s, h.Image())
-	h.Machine = state.New() // its page boundaries differ from those before the crash
-	if err := s.LoadInto(h.Machine, s); err != nil {
-		t.Fatal(err)
-	}
-	for i := 60; i < 180; i++ {
-		h.step(t, i)
-		if i%25 == 0 {
-			checkpoint(t, s, h)
-			mustEqual(t, s, h.Image())
+	h, inMemory := newHubIn(t, s), newHub(t)
+	for round := range 3 {
+		h.fill(t, 30*round, 20)
+		inMemory.fill(t, 30*round, 20)
+		begun := must(s.BeginCheckpoint(h.Machine))
+		lost := &testHub{h.Machine, maps.Clone(h.next), map[crdt.Key]map[crdt.Author]crdt.OpID{}}
+		lost.fill(t, 7, 30)
+		must(0, s.Commit(begun))
+		lost.fill(t, 11, 30)
+		must(s.BeginCheckpoint(h.Machine))
+		mustEqual(t, s, inMemory.Image())
+
+		dir = badgertest.CrashCopy(t, dir)
+		s = mustOpen(t, dir)
+		if h.Machine = must(loadState(s)); !reflect.DeepEqual(h.Image(), inMemory.Image()) {
+			t.Fatalf("round %d: the state after the crash differs from the checkpoint", round)
 		}
 	}
 }
@@ -132,11 +110,9 @@ func must[T any](v T, err error) T {
 func TestBitFlips(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
+	h := newHubIn(t, s)
 	h.fill(t, 0, 100)
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, h.Machine)
 	want := h.Image()
 	log := badgertest.CrashCopy(t, dir) // the data is still in the write-ahead log
 	if err := s.Close(); err != nil {
@@ -148,7 +124,7 @@ func TestBitFlips(t *testing.T) {
 	}
 	found := 0
 	for _, from := range []string{dir, log} { // data in a table, and in the log
-		for _, pattern := range []string{"*.sst", "*.mem", "pages-*"} {
+		for _, pattern := range []string{"*.sst", "*.mem"} {
 			for _, file := range must(filepath.Glob(filepath.Join(from, "*", pattern))) {
 				raw := must(os.ReadFile(file))
 				used := len(bytes.TrimRight(raw, "\x00"))
@@ -194,112 +170,58 @@ func loadWithFlippedBit(t *testing.T, from, file string, at int, want *state.Ima
 	return nil
 }
 
-// The digests detect missing and stale rows.
+// A scrub, a snapshot, a rewrite and a restart each detect any missing or stale row.
 func TestMissingAndStaleRows(t *testing.T) {
-	for name, damage := range map[string]func(*testing.T, *Store, *state.Image){
-		"missing page": func(t *testing.T, s *Store, img *state.Image) {
-			deleteRow(t, s, pageKey(table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
-		},
-		"stale page": func(t *testing.T, s *Store, img *state.Image) {
-			name := table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
-			data := must(readPage(s.db, s.files, name, s.ts))
-			putPage(t, s, name, data[:len(data)/2])
-		},
-		"extra page": func(t *testing.T, s *Store, img *state.Image) {
-			putPage(t, s, table.PageKey{Pact: "tickets", First: 1 << 40}, nil)
-		},
-		"missing author": func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, authorKey(&img.Authors[0])) },
-		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, pactKey(img.Pacts[0].Pact)) },
-		"stale author": func(t *testing.T, s *Store, img *state.Image) {
-			row := img.Authors[0]
-			row.State.Seen--
-			row.State.Applied = row.State.Seen
-			putRow(t, s, authorKey(&row), appendAuthor(newRow(64), &row))
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := mustOpen(t, t.TempDir())
-			h := newHub(t)
-			h.fill(t, 0, 10)
-			if err := s.Checkpoint(h.TakeChanges()); err != nil {
-				t.Fatal(err)
-			}
-			damage(t, s, h.Image())
-			if _, err := loadState(s); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("got %v, want ErrDamaged", err)
-			}
-			if err := s.Verify(); !errors.Is(err, ErrDamaged) {
-				t.Fatalf("Verify: got %v, want ErrDamaged", err)
-			}
-		})
-	}
-}
-
-// putPage stores a well-formed page and its row, without updating the meta row.
-func putPage(t *testing.T, s *Store, name table.PageKey, data []byte) {
-	t.Helper()
-	loc := must(s.files.Append(pageKey(name), data))
-	if err := s.files.Sync(); err != nil {
-		t.Fatal(err)
-	}
-	putRow(t, s, pageKey(name), pagefile.AppendLocation(newRow(0), loc))
-}
-
-func putRow(t *testing.T, s *Store, key, row []byte) {
-	t.Helper()
-	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	if err := errors.Join(setRow(txn, key, row), txn.CommitAt(s.Index(), nil)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func deleteRow(t *testing.T, s *Store, key []byte) {
-	t.Helper()
-	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	if err := errors.Join(txn.Delete(key), txn.CommitAt(s.Index(), nil)); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func TestNewerRow(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	h := newHub(t)
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
+	h := newHubIn(t, s)
+	h.fill(t, 0, 2)
+	earlier := h.Image()
+	h.fill(t, 0, 1)
+	want := h.Image()
+	write := func(row state.Row) {
+		db := s.db.Load()
+		must(0, db.Write([]state.Row{row}))
+		db.setCheckpoint(db.lastWrite())
 	}
-	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	row := newRow(0)
-	row[0] = Format + 1
-	if err := errors.Join(setRow(txn, []byte("p"), row), txn.CommitAt(s.Index(), nil)); err != nil {
-		t.Fatal(err)
+	checkpoint(t, s, h.Machine)
+	for _, row := range want.Rows {
+		damaged := []state.Row{{Key: row.Key}}
+		for _, old := range earlier.Rows {
+			if bytes.Equal(old.Key, row.Key) && !bytes.Equal(old.Value, row.Value) {
+				damaged = append(damaged, old)
+			}
+		}
+		for _, wrong := range damaged {
+			write(wrong)
+			for name, err := range map[string]error{
+				"scrub": verify(s), "stream": s.Stream(io.Discard), "rewrite": s.Rewrite(h.Machine), "load": s.LoadInto(state.New()),
+			} {
+				if !errors.Is(err, ErrDamaged) {
+					t.Errorf("row %x: %s: got %v, want ErrDamaged", row.Key, name, err)
+				}
+			}
+		}
+		write(row)
 	}
-	if _, err := s.Load(); !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
-		t.Fatalf("got %v, want ErrNewer", err)
-	}
+	mustEqual(t, s, want)
 }
 
 // Restore replaces the whole state, and Open removes the files of an interrupted restore.
 func TestRestore(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
+	h := newHubIn(t, s)
 	h.fill(t, 0, 30)
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, h.Machine)
 	other := newHub(t)
 	other.fill(t, 100, 5)
-	if err := s.Restore(other.Image()); err != nil {
+	if err := s.Restore(other.Image().Export, other.Machine); err != nil {
 		t.Fatal(err)
 	}
 	mustEqual(t, s, other.Image())
-	if err := s.LoadInto(other.Machine, s); err != nil {
-		t.Fatal(err)
-	}
 	other.fill(t, 200, 5)
-	if err := s.Checkpoint(other.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, other.Machine)
+	want := other.Image()
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -308,11 +230,11 @@ func TestRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = mustOpen(t, dir)
-	mustEqual(t, s, other.Image())
+	mustEqual(t, s, want)
 	if left := must(listGenerations(dir)); len(left) != 1 {
 		t.Fatalf("databases %v are left", left)
 	}
-	if err := s.Restore(&state.Image{}); !errors.Is(err, ErrDamaged) {
+	if err := s.Restore(state.New().Export, state.New()); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("empty image: %v", err)
 	}
 }
@@ -325,8 +247,8 @@ func TestCurrentFile(t *testing.T) {
 		{"newer", fmt.Sprintf("%d anything\n", Format+1), ErrNewer},
 		{"empty", "", ErrDamaged},
 		{"too few fields", "1 state-1\n", ErrDamaged},
-		{"directory is gone", "1 state-00000000000000ff 1\n", ErrDamaged},
-		{"checkpoint is gone", "1 state-0000000000000001 999\n", ErrDamaged},
+		{"directory is gone", "1 state-00000000000000ff 1 1\n", ErrDamaged},
+		{"checkpoint is gone", "1 state-0000000000000001 999 999\n", ErrDamaged},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			dir := closedStoreDir(t)
@@ -354,8 +276,9 @@ func closedStoreDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
-	if err := errors.Join(s.Checkpoint(h.TakeChanges()), s.Close()); err != nil {
+	h := newHubIn(t, s)
+	checkpoint(t, s, h.Machine)
+	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -365,18 +288,17 @@ func closedStoreDir(t *testing.T) string {
 func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
+	h := newHubIn(t, s)
 	h.fill(t, 0, 30)
 	want := h.Image()
-	if err := s.Checkpoint(h.TakeChanges()); err != nil {
-		t.Fatal(err)
-	}
+	checkpoint(t, s, h.Machine)
 	other := newHub(t)
 	other.fill(t, 100, 5)
-	img := other.Image()
-	img.History = brokenArchive{}
-	if err := s.Restore(img); !errors.Is(err, errArchive) {
-		t.Fatalf("Restore with an unreadable archive = %v, want errArchive", err)
+	broken := func(visit func(key, value []byte) error) error {
+		return errors.Join(other.Export(visit), io.ErrClosedPipe)
+	}
+	if err := s.Restore(broken, h.Machine); !errors.Is(err, io.ErrClosedPipe) {
+		t.Fatalf("Restore from a failing reader = %v", err)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -389,40 +311,53 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 // the database that the node is writing for a restore.
 func TestSecondOpenKeepsStagedDatabase(t *testing.T) {
 	dir := t.TempDir()
-	staged, err := mustOpen(t, dir).stage(1)
+	staged, err := mustOpen(t, dir).stage(newHub(t).Export)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer staged.close()
+	defer staged.db.close()
 	if _, err := Open(dir, smallOptions); !errors.Is(err, ErrLocked) {
 		t.Errorf("second Open: %v, want ErrLocked", err)
 	}
-	if _, err := os.Stat(staged.dir); err != nil {
+	if _, err := os.Stat(staged.db.dir); err != nil {
 		t.Errorf("the second Open removed the staged database: %v", err)
 	}
 }
 
-// brokenArchive makes a restore fail partway through.
-type brokenArchive struct{}
-
-var errArchive = errors.New("the archive cannot be read")
-
-func (brokenArchive) Each(func(message []byte) error) error { return errArchive }
-
 func TestNoWritesAfterFailedWrite(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	h := newHub(t)
-	checkpoint(t, s, h)
-	h.fill(t, 0, 5)
-	if err := s.db.Close(); err != nil {
-		t.Fatal(err)
+	h := newHubIn(t, s)
+	s.dir = filepath.Join(s.dir, currentFile, "below a file")
+	first := s.Restore(newHub(t).Export, h.Machine)
+	if first == nil || errors.Is(first, ErrBadSnapshot) {
+		t.Fatalf("Restore without a directory: %v", first)
 	}
-	first := s.Checkpoint(h.TakeChanges())
-	if !errors.Is(first, badger.ErrBlockedWrites) && !errors.Is(first, badger.ErrDBClosed) {
-		t.Fatalf("checkpoint on a closed database: %v", first)
-	}
-	if second := s.Restore(h.Image()); second != first {
+	if second := s.Commit(must(s.BeginCheckpoint(h.Machine))); !errors.Is(second, first) {
 		t.Fatalf("got %v, want the first error again", second)
+	}
+}
+
+// A rewrite keeps the checkpoint, and every entry that is applied before or during it.
+func TestRewriteWhileApplying(t *testing.T) {
+	dir := t.TempDir()
+	s := mustOpen(t, dir)
+	h, inMemory := newHubIn(t, s), newHub(t)
+	for round := range 3 {
+		h.fill(t, 0, 100)
+		inMemory.fill(t, 0, 100)
+		checkpoint(t, s, h.Machine)
+		want := inMemory.Image()
+		done := make(chan error, 1)
+		go func() { done <- s.Rewrite(h.Machine) }()
+		for i := round; len(done) == 0; i++ {
+			h.step(t, i)
+			inMemory.step(t, i)
+		}
+		must(0, <-done)
+		if !reflect.DeepEqual(h.Image(), inMemory.Image()) {
+			t.Fatalf("round %d: the state differs after a rewrite", round)
+		}
+		mustEqual(t, mustOpen(t, badgertest.CrashCopy(t, dir)), want)
 	}
 }
 
@@ -431,17 +366,12 @@ func TestLargeCheckpoints(t *testing.T) {
 	const records, rounds, valueBytes = 2000, 20, 400
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h := newHub(t)
-	checkpoint(t, s, h)
-	if err := s.LoadInto(h.Machine, s); err != nil {
-		t.Fatal(err)
-	}
-	h.SetPageCacheSize(0)
+	h := newHubIn(t, s)
 	for range rounds {
 		for i := range records {
 			h.edit(t, "acme", i, strings.Repeat("x", valueBytes))
 		}
-		checkpoint(t, s, h)
+		checkpoint(t, s, h.Machine)
 	}
 	want := h.Image()
 	if err := s.Close(); err != nil {
@@ -449,12 +379,12 @@ func TestLargeCheckpoints(t *testing.T) {
 	}
 	s = mustOpen(t, dir)
 	mustEqual(t, s, want)
-	if err := s.db.Flatten(1); err != nil { // compact now instead of in the background
+	if err := s.db.Load().badger.Flatten(1); err != nil { // compact now instead of in the background
 		t.Fatal(err)
 	}
 	mustEqual(t, s, want)
 	var tables int64
-	for _, table := range s.db.Tables() {
+	for _, table := range s.db.Load().badger.Tables() {
 		tables += int64(table.OnDiskSize)
 	}
 	if written := int64(rounds * records * valueBytes); tables > written/2 {

@@ -32,7 +32,7 @@ func Areas() []Area {
 func Layers() [][]string {
 	return [][]string{
 		{
-			"hub/prefetch", "hub/codec", "hub/command", "hub/state", "hub/store/pagefile", "hub/store",
+			"hub/codec", "hub/command", "hub/state", "hub/store",
 			"hub/replica/failstop", "hub/replica/disk", "hub/replica/raftlog", "hub/replica/transport", "hub/replica/fsm", "hub/replica/recovery",
 			"hub/replica", "hub/backup",
 			"hub/admission", "hub/ledgers", "hub/fanout", "hub/webhookrelay", "hub/locks", "hub/gateway", "hub/presence", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",

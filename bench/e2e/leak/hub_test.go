@@ -23,7 +23,6 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
-	"github.com/entente-sync/entente/hub/store/pagefile"
 )
 
 // place is where the hub's operator could look.
@@ -117,25 +116,18 @@ func (h *watchedHub) collectEntries() {
 	check(h.t, log.Close())
 }
 
-// collectRows reads every version of every row, and the pages that the rows locate. In Badger's files,
-// keys are compressed.
+// collectRows reads every version of every row. In Badger's files, keys are compressed.
 func (h *watchedHub) collectRows() {
-	const rowHeader = 1 + 4 // format and checksum
 	for _, dir := range must(filepath.Glob(filepath.Join(h.node.Dir, "state", "state-*"))) {
 		db := must(badger.OpenManaged(badger.DefaultOptions(dir).WithLogger(nil).WithReadOnly(true)))
-		pages := must(pagefile.Open(dir, math.MaxInt32))
 		txn := db.NewTransactionAt(math.MaxUint64, false)
 		rows := txn.NewIterator(badger.IteratorOptions{AllVersions: true})
 		for rows.Rewind(); rows.Valid(); rows.Next() {
 			key, row := rows.Item().KeyCopy(nil), must(rows.Item().ValueCopy(nil))
 			h.seen.add(placeRows, key, row)
-			if key[0] == 'v' && len(row) > 0 {
-				h.seen.add(placeRows, must(pages.Read(key, must(pagefile.ParseLocation(row[rowHeader:])), nil)))
-			}
 		}
 		rows.Close()
 		txn.Discard()
-		check(h.t, pages.Close())
 		check(h.t, db.Close())
 	}
 }

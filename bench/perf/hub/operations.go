@@ -239,7 +239,7 @@ func writeSnapshot(from *store.Store, file string) (registers int, err error) {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return 0, err
 	}
-	meta, err := store.SnapshotMeta(f)
+	meta, err := state.ReadMeta(store.SnapshotRows(f))
 	for _, p := range meta.Pacts {
 		registers += int(p.Registers.Count())
 	}
@@ -256,7 +256,7 @@ func readSnapshot(file, dir string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(to.RestoreFrom(f, state.New(), to), to.Verify(), to.Close())
+	return errors.Join(to.Restore(store.SnapshotRows(f), state.New()), to.Close())
 }
 
 // Sizes above largeRegisters are measured only in the first round, because filling the hub takes

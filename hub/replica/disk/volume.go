@@ -217,12 +217,9 @@ func (v *Volume) CheckFits(bytes int64) error {
 	return fmt.Errorf("%w: %d bytes are free, %d are needed", ErrLow, free, bytes)
 }
 
-// CheckpointBytes estimates the space for a checkpoint, given the bytes of commands applied and of
-// pages to compact. History goes to Badger's log and tables; pages go to page files, along with as
-// many bytes of relocated pages; and Badger may compact its tables.
-func (v *Volume) CheckpointBytes(commands, compacted int64) int64 {
-	return 3*commands + 2*compacted + v.flushBytes() + v.compactionBytes()
-}
+// CheckpointBytes estimates the space for a checkpoint. Its rows are already written, but Badger may
+// flush its memtables and compact its tables.
+func (v *Volume) CheckpointBytes() int64 { return v.flushBytes() + v.compactionBytes() }
 
 // compactionBytes bounds the output of a Badger compaction, which can run at any time: a few tables
 // and those that they overlap, but no more than the whole database.

@@ -11,8 +11,6 @@ import (
 	"io"
 	"log/slog"
 	"path/filepath"
-	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -22,7 +20,6 @@ import (
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/hub/store"
 )
 
@@ -33,7 +30,7 @@ import (
 //   - Apply cannot fail, and an entry cannot be skipped. If an entry cannot be applied, the latch
 //     trips before any of its effects are returned or stored.
 //   - The response of Apply is always a state.Result.
-//   - Snapshot copies only pointers; Persist writes concurrently with Apply.
+//   - Snapshot saves the state without syncing it; Persist syncs concurrently with Apply.
 //   - After a restart Raft replays entries that the state already contains. state.Machine skips
 //     them by index.
 type FSM struct {
@@ -48,11 +45,7 @@ type FSM struct {
 	decoder   command.Decoder // used only by Apply
 
 	index      atomic.Uint64 // last Raft index passed to Apply
-	verify     atomic.Bool   // see SetVerify
 	dirtyBytes atomic.Int64  // see DirtyBytes
-
-	mu      sync.Mutex
-	pending []*state.Changes // taken but not yet durable, oldest first; guarded by mu
 }
 
 var _ raft.BatchingFSM = (*FSM)(nil)
@@ -78,6 +71,7 @@ func Open(st *state.Machine, o Options) (*FSM, error) {
 		return nil, err
 	}
 	m := &FSM{State: st, Store: s, latch: o.Latch, volume: o.Volume, onAdvance: o.OnAdvance, onTally: o.OnTally}
+	st.OnDamage(func(err error) { o.Latch.Trip(err) }) // the node has no other copy
 	if err := m.open(filepath.Join(o.Dir, disk.SnapshotsDir), o.Log); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
@@ -105,12 +99,8 @@ func (m *FSM) Close() error {
 // Index returns the index of the last entry that Raft passed to the FSM.
 func (m *FSM) Index() uint64 { return m.index.Load() }
 
-// DirtyBytes returns the bytes of commands and history applied since the last Snapshot.
+// DirtyBytes returns the bytes of the entries applied since the last Snapshot.
 func (m *FSM) DirtyBytes() int64 { return m.dirtyBytes.Load() }
-
-// SetVerify sets whether checkpoints are read back after they are written. They must be
-// if Raft will truncate the log.
-func (m *FSM) SetVerify(verify bool) { m.verify.Store(verify) }
 
 // Apply implements raft.FSM.
 func (m *FSM) Apply(entry *raft.Log) any { return m.ApplyBatch([]*raft.Log{entry})[0] }
@@ -141,18 +131,12 @@ func (m *FSM) apply(entry *raft.Log) state.Result {
 		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, err))
 		return state.Result{Skipped: true}
 	}
-	done, err := m.State.Prepare(decoded)
-	if err != nil {
-		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, err))
-		return state.Result{Skipped: true}
-	}
 	result := m.State.Apply(entry.Index, decoded)
-	done()
 	if result.Err != nil {
 		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, result.Err))
 		return state.Result{Skipped: true}
 	}
-	m.dirtyBytes.Add(int64(len(entry.Data) + m.decoder.OmittedBytes() + result.HistoryBytes))
+	m.dirtyBytes.Add(int64(len(entry.Data)))
 	for i, c := range result.Commands {
 		if tally, ok := decoded.Commands[i].(*command.Tally); ok {
 			m.onTally(entry.Index, tally, c)
@@ -161,17 +145,17 @@ func (m *FSM) apply(entry *raft.Log) state.Result {
 	return result
 }
 
-// Snapshot implements raft.FSM. It takes the changes made since the previous call.
+// Snapshot implements raft.FSM.
 func (m *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.latch.Err(); err != nil {
 		return nil, err
 	}
-	changes := m.State.TakeChanges()
+	begun, err := m.Store.BeginCheckpoint(m.State)
+	if err != nil {
+		return nil, m.latch.Trip(err)
+	}
 	m.dirtyBytes.Store(0)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.pending = append(m.pending, changes)
-	return &checkpoint{fsm: m, index: changes.Meta.Index}, nil
+	return &checkpoint{m, begun}, nil
 }
 
 // Restore implements raft.FSM. It atomically replaces the state, first on disk and then in memory,
@@ -188,9 +172,6 @@ func (m *FSM) Restore(r io.ReadCloser) error {
 	} else if err != nil {
 		return m.latch.Trip(fmt.Errorf("install a peer's snapshot: %w", err))
 	}
-	m.mu.Lock()
-	m.pending = nil // changes to the replaced state
-	m.mu.Unlock()
 	index := m.State.Index()
 	if err := m.Snapshots.markInstalled(index); err != nil {
 		return m.latch.Trip(fmt.Errorf("install a peer's snapshot: %w", err))
@@ -200,14 +181,8 @@ func (m *FSM) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// install replaces the store and the state with a snapshot. It verifies the result,
-// because Raft then truncates the log.
-func (m *FSM) install(r io.Reader) error {
-	if err := m.Store.RestoreFrom(r, m.State, pageSource{m.Store, m.latch}); err != nil {
-		return err
-	}
-	return m.Store.Verify()
-}
+// install replaces the store and the state with a snapshot.
+func (m *FSM) install(r io.Reader) error { return m.Store.Restore(store.SnapshotRows(r), m.State) }
 
 // loadAtStart installs a snapshot that was received before a crash, or else loads the
 // store. Discarding an invalid snapshot is safe: the log has not been truncated yet,
@@ -218,7 +193,7 @@ func (m *FSM) loadAtStart(log *slog.Logger) error {
 		return err
 	}
 	if data == nil {
-		return m.load()
+		return m.Store.LoadInto(m.State)
 	}
 	defer data.Close()
 	err = m.install(data)
@@ -227,7 +202,7 @@ func (m *FSM) loadAtStart(log *slog.Logger) error {
 		if err := m.Snapshots.discardReceived(); err != nil {
 			return err
 		}
-		return m.load()
+		return m.Store.LoadInto(m.State)
 	}
 	if err != nil {
 		return fmt.Errorf("install a peer's snapshot: %w", err)
@@ -235,88 +210,24 @@ func (m *FSM) loadAtStart(log *slog.Logger) error {
 	return m.Snapshots.markInstalled(m.State.Index())
 }
 
-// load replaces the state with the store's newest checkpoint.
-func (m *FSM) load() error { return m.Store.LoadInto(m.State, pageSource{m.Store, m.latch}) }
-
-// pageSource is the store as a state.Source. It trips the latch when data cannot be read, because
-// the node has no other copy.
-type pageSource struct {
-	*store.Store
-	latch *failstop.Latch
-}
-
-func (p pageSource) Page(name table.PageKey, index uint64) ([]byte, error) {
-	data, err := p.Store.Page(name, index)
-	if err != nil && !errors.Is(err, state.ErrPageGone) && !errors.Is(err, store.ErrClosed) {
-		p.latch.Trip(err)
-	}
-	return data, err
-}
-
-func (p pageSource) ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func([]byte) (bool, error)) error {
-	return p.tripOnDamage(p.Store.ScanHistory(key, from, index, visit))
-}
-
-func (p pageSource) ScanAllHistory(index uint64, visit func([]byte) error) error {
-	return p.tripOnDamage(p.Store.ScanAllHistory(index, visit))
-}
-
-func (p pageSource) tripOnDamage(err error) error {
-	if errors.Is(err, store.ErrDamaged) {
-		p.latch.Trip(err)
-	}
-	return err
-}
-
-// persist writes all pending changes up to index, oldest first. The state hands out each change
-// only once, so a failed write stops the replica.
-func (m *FSM) persist(index uint64) error {
-	for {
-		m.mu.Lock()
-		if len(m.pending) == 0 || m.pending[0].Meta.Index > index {
-			m.mu.Unlock()
-			break
-		}
-		changes := m.pending[0]
-		m.mu.Unlock()
-		if err := m.Store.Checkpoint(changes); err != nil {
-			return m.latch.Poison(fmt.Errorf("write checkpoint at entry %d: %w", changes.Meta.Index, err))
-		}
-		m.State.MarkPersisted(changes)
-		m.mu.Lock()
-		if len(m.pending) > 0 && m.pending[0] == changes {
-			m.pending = slices.Delete(m.pending, 0, 1) // frees its pages, which are now stored
-		}
-		m.mu.Unlock()
-	}
-	if m.Store.Index() < index {
-		return fmt.Errorf("checkpoint at entry %d was superseded by a peer's snapshot", index)
-	}
-	if !m.verify.Load() {
-		return nil
-	}
-	if err := m.Store.Verify(); err != nil {
-		return m.latch.Trip(fmt.Errorf("verify checkpoint at entry %d: %w", index, err))
-	}
-	return nil
-}
-
-// checkpoint implements raft.FSMSnapshot. If Raft releases it without calling Persist, its changes
-// stay pending for the next checkpoint.
+// checkpoint implements raft.FSMSnapshot. Its index is at most that of Raft's snapshot.
 type checkpoint struct {
-	fsm   *FSM
-	index uint64 // of the state; at most Raft's snapshot index
+	fsm *FSM
+	store.Checkpoint
 }
 
 func (c *checkpoint) Persist(to raft.SnapshotSink) error {
-	if err := c.fsm.persist(c.index); err != nil {
-		return err
+	if err := c.fsm.Store.Commit(c.Checkpoint); err != nil {
+		return c.fsm.latch.Poison(fmt.Errorf("write checkpoint at entry %d: %w", c.Index, err))
+	}
+	if c.fsm.Store.Index() < c.Index {
+		return fmt.Errorf("checkpoint at entry %d was superseded by a peer's snapshot", c.Index)
 	}
 	own, ok := to.(*sink)
 	if !ok {
 		return fmt.Errorf("unexpected snapshot sink %T", to)
 	}
-	own.setCheckpoint(c.index)
+	own.setCheckpoint(c.Index)
 	return nil
 }
 

@@ -45,7 +45,7 @@ type SeedOptions struct {
 	// Node becomes the only voter.
 	Node string
 	// State is the complete state. The log continues from its index.
-	State *state.Image
+	State *state.Machine
 	// Term must exceed any term that the old cluster can have reached; see RestoreTermStep.
 	Term uint64
 
@@ -75,7 +75,7 @@ func (o *SeedOptions) marker() string { return filepath.Join(o.Dir, seedMarker) 
 
 // createMarker validates the options and marks the directory as incomplete.
 func (o *SeedOptions) createMarker() error {
-	if o.Node == "" || o.State.Meta.Index == 0 || o.Term == 0 {
+	if o.Node == "" || o.State.Index() == 0 || o.Term == 0 {
 		return errors.New("a node name, a state and a term are required")
 	}
 	if err := os.MkdirAll(o.Dir, 0o700); err != nil {
@@ -119,10 +119,7 @@ func (o *SeedOptions) writeState() error {
 	if err != nil {
 		return err
 	}
-	err = s.Restore(o.State)
-	if err == nil {
-		err = s.Verify()
-	}
+	err = s.Restore(o.State.Export, state.New())
 	return errors.Join(err, s.Close())
 }
 
@@ -142,7 +139,7 @@ func (o *SeedOptions) writeCheckpointMeta() error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return fsm.SeedCheckpoint(dir, o.State.Meta.Index, o.Term, transport.Voters(o.Node))
+	return fsm.SeedCheckpoint(dir, o.State.Index(), o.Term, transport.Voters(o.Node))
 }
 
 // removeMarker makes the directory usable, once all of its contents are durable.

@@ -11,17 +11,17 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-func bootstrappedImage() *state.Image {
+func bootstrappedState() *state.Machine {
 	m := state.New()
 	m.Apply(1, command.Entry{Commands: []command.Command{&command.Bootstrap{Hub: command.HubID{1}, Epoch: 1}}})
-	return m.Image()
+	return m
 }
 
 // A Seed that is interrupted after any step, or while it writes its marker, leaves a
 // directory that CheckComplete rejects and that can be seeded again.
 func TestInterruptedSeedCanBeRepeated(t *testing.T) {
 	t.Parallel()
-	o := SeedOptions{Dir: t.TempDir(), Node: "n1", State: bootstrappedImage(), Term: 100, MemTableBytes: 1 << 20}
+	o := SeedOptions{Dir: t.TempDir(), Node: "n1", State: bootstrappedState(), Term: 100, MemTableBytes: 1 << 20}
 	if err := os.WriteFile(atomicfile.TempName(o.marker()), []byte("A rest"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func TestInterruptedSeedCanBeRepeated(t *testing.T) {
 
 func TestSeedValidatesOptions(t *testing.T) {
 	t.Parallel()
-	img, term := bootstrappedImage(), uint64(1)
+	img, term := bootstrappedState(), uint64(1)
 	full := t.TempDir()
 	if err := os.WriteFile(filepath.Join(full, "unrelated"), nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestSeedValidatesOptions(t *testing.T) {
 	}
 	for name, p := range map[string]SeedOptions{
 		"no node":  {Dir: t.TempDir(), State: img, Term: 1},
-		"no state": {Dir: t.TempDir(), Node: "n1", State: &state.Image{}, Term: 1},
+		"no state": {Dir: t.TempDir(), Node: "n1", State: state.New(), Term: 1},
 		"no term":  {Dir: t.TempDir(), Node: "n1", State: img},
 	} {
 		if err := Seed(p); err == nil {

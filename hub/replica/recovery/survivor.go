@@ -33,8 +33,8 @@ type Survivor struct {
 	Members []Member
 	// Term is the node's current term. LastIndex and LastTerm identify its last log entry.
 	Term, LastIndex, LastTerm uint64
-	// State is the newest checkpoint, loaded into memory. It is known to be committed; later log
-	// entries may not be.
+	// State is the newest checkpoint. It is known to be committed; later log entries may not be. It can be
+	// used until Close, which discards its changes.
 	State *state.Machine
 
 	dir        string
@@ -103,25 +103,18 @@ func (s *Survivor) open(memTableBytes int64) (err error) {
 	return err
 }
 
-// load reads the checkpoint into a state that does not depend on the store.
+// load takes over the checkpoint and its metadata, if there is one.
 func (s *Survivor) load() error {
-	s.State = state.New()
-	meta, data, err := s.fsm.Snapshots.OpenNewest()
-	if errors.Is(err, fsm.ErrNoState) {
-		return nil // no checkpoint yet
-	}
+	s.State, s.checkpoint = s.fsm.State, s.fsm.State.Index()
+	metas, err := s.fsm.Snapshots.List()
 	if err != nil {
 		return err
 	}
-	defer data.Close()
-	s.LastIndex, s.LastTerm = meta.Index, meta.Term
-	s.setMembers(meta.Configuration)
-	image, err := store.ReadSnapshot(data)
-	if err != nil {
-		return err
+	for _, meta := range metas {
+		s.LastIndex, s.LastTerm = meta.Index, meta.Term
+		s.setMembers(meta.Configuration)
 	}
-	s.checkpoint = image.Meta.Index
-	return s.State.Restore(image)
+	return nil
 }
 
 func (s *Survivor) setMembers(c raft.Configuration) {

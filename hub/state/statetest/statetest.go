@@ -38,3 +38,19 @@ func Upload(l *ledger.Ledger) *command.AppendLedger {
 	key := l.Active().Agents[0]
 	return &command.AppendLedger{Site: key.Site, Agent: key.Agent, Pact: l.Name, Entries: l.Entries()}
 }
+
+// Registers verifies the state, and returns the current versions of all pacts in feed order.
+func Registers(m *state.Machine) (all []*state.StoredRegister, err error) {
+	if err := m.Export(nil); err != nil {
+		return nil, err
+	}
+	for _, name := range m.Pacts() {
+		for batch := (state.FeedBatch{Head: 1}); batch.Cursor.Offset < batch.Head; {
+			if batch, err = m.Feed(name, batch.Cursor, 1024, 1<<20); err != nil {
+				return nil, err
+			}
+			all = append(all, batch.Registers()...)
+		}
+	}
+	return all, nil
+}

@@ -148,8 +148,8 @@ func newBackupVerify() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Check that a backup is complete and undamaged",
-		Long: `Check that a backup is complete and undamaged. This verifies every checksum, then loads the data
-and recomputes each pact's digest. It needs as much memory as a running node.`,
+		Long: `Check that a backup is complete and undamaged. This verifies every checksum, and recomputes
+each pact's digest.`,
 	}
 	return withBackupFile(c, func(file *os.File, identities []backup.Identity) error {
 		r, err := backup.VerifyFile(file.Name(), identities)

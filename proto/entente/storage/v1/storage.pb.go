@@ -4,11 +4,8 @@
 // 	protoc        (unknown)
 // source: entente/storage/v1/storage.proto
 
-// Package entente.storage.v1 defines the messages that a hub stores in checkpoints,
-// snapshots and backups. Packages hub/store and hub/backup encode them, and add
-// the framing, checksums and format versions.
-//
-// Raft log entries (hub/command) and the agent's store are defined elsewhere.
+// Package entente.storage.v1 defines the messages that a hub stores in its rows and backups.
+// Packages hub/state and hub/backup add the checksums and format versions.
 //
 // Compatibility: fields may only be added. A change that an older reader would misread
 // requires a new format version.
@@ -30,213 +27,27 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// StoredRegister is one version of a register.
-type StoredRegister struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Canonical encoding of the op (package crdt). The digest is not stored but computed
-	// when reading, so that a damaged op cannot keep its original digest.
-	Op []byte `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
-	// Position of this version in the pact's feed.
-	Offset uint64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Where this version first became current, or zero if unknown. For a reseeded
-	// version, this is in an earlier epoch.
-	OriginEpoch   uint64 `protobuf:"fixed64,3,opt,name=origin_epoch,json=originEpoch,proto3" json:"origin_epoch,omitempty"`
-	OriginOffset  uint64 `protobuf:"varint,4,opt,name=origin_offset,json=originOffset,proto3" json:"origin_offset,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *StoredRegister) Reset() {
-	*x = StoredRegister{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[0]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *StoredRegister) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*StoredRegister) ProtoMessage() {}
-
-func (x *StoredRegister) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[0]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use StoredRegister.ProtoReflect.Descriptor instead.
-func (*StoredRegister) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{0}
-}
-
-func (x *StoredRegister) GetOp() []byte {
-	if x != nil {
-		return x.Op
-	}
-	return nil
-}
-
-func (x *StoredRegister) GetOffset() uint64 {
-	if x != nil {
-		return x.Offset
-	}
-	return 0
-}
-
-func (x *StoredRegister) GetOriginEpoch() uint64 {
-	if x != nil {
-		return x.OriginEpoch
-	}
-	return 0
-}
-
-func (x *StoredRegister) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
-// RegisterPage is a sequence of versions in ascending order of offset. An overwritten
-// version stays until its page is compacted; the version with the greater offset is
-// the current one.
-type RegisterPage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Registers     []*StoredRegister      `protobuf:"bytes,1,rep,name=registers,proto3" json:"registers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RegisterPage) Reset() {
-	*x = RegisterPage{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RegisterPage) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RegisterPage) ProtoMessage() {}
-
-func (x *RegisterPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RegisterPage.ProtoReflect.Descriptor instead.
-func (*RegisterPage) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{1}
-}
-
-func (x *RegisterPage) GetRegisters() []*StoredRegister {
-	if x != nil {
-		return x.Registers
-	}
-	return nil
-}
-
-// HistoryVersion is a current or past version of a register.
-type HistoryVersion struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Register *StoredRegister        `protobuf:"bytes,1,opt,name=register,proto3" json:"register,omitempty"`
-	// Log time at which it became current: the latest leader clock in the log up to that
-	// entry, in Unix milliseconds.
-	AtMs uint64 `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Offset of the previous version, or 0 if there is none.
-	Replaced      uint64 `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *HistoryVersion) Reset() {
-	*x = HistoryVersion{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *HistoryVersion) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*HistoryVersion) ProtoMessage() {}
-
-func (x *HistoryVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use HistoryVersion.ProtoReflect.Descriptor instead.
-func (*HistoryVersion) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *HistoryVersion) GetRegister() *StoredRegister {
-	if x != nil {
-		return x.Register
-	}
-	return nil
-}
-
-func (x *HistoryVersion) GetAtMs() uint64 {
-	if x != nil {
-		return x.AtMs
-	}
-	return 0
-}
-
-func (x *HistoryVersion) GetReplaced() uint64 {
-	if x != nil {
-		return x.Replaced
-	}
-	return 0
-}
-
 // AuthorState is the hub's progress on the ops of one author in one pact.
 type AuthorState struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
-	Pact        string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Site        string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
-	Agent       string                 `protobuf:"bytes,3,opt,name=agent,proto3" json:"agent,omitempty"`
-	Incarnation uint64                 `protobuf:"varint,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
+	Site        string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
+	Agent       string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
+	Incarnation uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
 	// Highest seq that was applied or refused.
-	Seen uint64 `protobuf:"varint,5,opt,name=seen,proto3" json:"seen,omitempty"`
+	Seen uint64 `protobuf:"varint,4,opt,name=seen" json:"seen,omitempty"`
 	// Highest seq that was applied.
-	Applied uint64 `protobuf:"varint,6,opt,name=applied,proto3" json:"applied,omitempty"`
+	Applied uint64 `protobuf:"varint,5,opt,name=applied" json:"applied,omitempty"`
 	// Refused seqs, ascending and disjoint, so that a resent op gets the same result.
-	Refused []*RefusedRange `protobuf:"bytes,7,rep,name=refused,proto3" json:"refused,omitempty"`
+	Refused []*RefusedRange `protobuf:"bytes,6,rep,name=refused" json:"refused,omitempty"`
 	// Highest seq among reseeded ops.
-	Reseeded      uint64 `protobuf:"varint,8,opt,name=reseeded,proto3" json:"reseeded,omitempty"`
+	Reseeded      uint64 `protobuf:"varint,7,opt,name=reseeded" json:"reseeded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AuthorState) Reset() {
 	*x = AuthorState{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[3]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[0]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -248,7 +59,7 @@ func (x *AuthorState) String() string {
 func (*AuthorState) ProtoMessage() {}
 
 func (x *AuthorState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[3]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[0]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -261,14 +72,7 @@ func (x *AuthorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuthorState.ProtoReflect.Descriptor instead.
 func (*AuthorState) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{3}
-}
-
-func (x *AuthorState) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{0}
 }
 
 func (x *AuthorState) GetSite() string {
@@ -323,18 +127,18 @@ func (x *AuthorState) GetReseeded() uint64 {
 // RefusedRange is a range of seqs that were refused for the same reason.
 type RefusedRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	From  uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	From  uint64                 `protobuf:"varint,1,opt,name=from" json:"from,omitempty"`
 	// Inclusive.
-	To uint64 `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
+	To uint64 `protobuf:"varint,2,opt,name=to" json:"to,omitempty"`
 	// A reason code of package wire.
-	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	Reason        string `protobuf:"bytes,3,opt,name=reason" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RefusedRange) Reset() {
 	*x = RefusedRange{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -346,7 +150,7 @@ func (x *RefusedRange) String() string {
 func (*RefusedRange) ProtoMessage() {}
 
 func (x *RefusedRange) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -359,7 +163,7 @@ func (x *RefusedRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRange.ProtoReflect.Descriptor instead.
 func (*RefusedRange) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{4}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{1}
 }
 
 func (x *RefusedRange) GetFrom() uint64 {
@@ -383,26 +187,33 @@ func (x *RefusedRange) GetReason() string {
 	return ""
 }
 
-// StoredPact is a pact without its registers and authors.
+// StoredPact is what a hub knows about a pact besides its ledger, authors and records.
 type StoredPact struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Canonical encoding of the active version (package pact).
-	Document []byte `protobuf:"bytes,2,opt,name=document,proto3" json:"document,omitempty"`
 	// Ancestry of the epoch, oldest first.
-	Lineage []*Fork `protobuf:"bytes,3,rep,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage []*Fork `protobuf:"bytes,1,rep,name=lineage" json:"lineage,omitempty"`
 	// The log time and the head at which the pact's history starts; zero if it keeps none.
-	HistorySinceMs uint64 `protobuf:"varint,4,opt,name=history_since_ms,json=historySinceMs,proto3" json:"history_since_ms,omitempty"`
-	HistoryHead    uint64 `protobuf:"varint,5,opt,name=history_head,json=historyHead,proto3" json:"history_head,omitempty"`
+	HistorySinceMs int64  `protobuf:"varint,2,opt,name=history_since_ms,json=historySinceMs" json:"history_since_ms,omitempty"`
+	HistoryHead    uint64 `protobuf:"varint,3,opt,name=history_head,json=historyHead" json:"history_head,omitempty"`
 	// Sorted by site.
-	Accounts      []*Account `protobuf:"bytes,10,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Accounts []*Account `protobuf:"bytes,4,rep,name=accounts" json:"accounts,omitempty"`
+	Records  int64      `protobuf:"varint,5,opt,name=records" json:"records,omitempty"`
+	// The sum modulo 2^64 of 2^32 plus the checksum, over the rows of the pact's changes,
+	// feed maps and records.
+	RowSum uint64 `protobuf:"fixed64,6,opt,name=row_sum,json=rowSum" json:"row_sum,omitempty"`
+	// The change rows up to the offset pruned link to no replaced version any more, and
+	// last_link is the newest one that does. None of the rows in between is older than
+	// prune_after_ms.
+	Pruned        uint64 `protobuf:"varint,7,opt,name=pruned" json:"pruned,omitempty"`
+	LastLink      uint64 `protobuf:"varint,8,opt,name=last_link,json=lastLink" json:"last_link,omitempty"`
+	PruneAfterMs  int64  `protobuf:"varint,9,opt,name=prune_after_ms,json=pruneAfterMs" json:"prune_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StoredPact) Reset() {
 	*x = StoredPact{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -414,7 +225,7 @@ func (x *StoredPact) String() string {
 func (*StoredPact) ProtoMessage() {}
 
 func (x *StoredPact) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -427,21 +238,7 @@ func (x *StoredPact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredPact.ProtoReflect.Descriptor instead.
 func (*StoredPact) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *StoredPact) GetPact() string {
-	if x != nil {
-		return x.Pact
-	}
-	return ""
-}
-
-func (x *StoredPact) GetDocument() []byte {
-	if x != nil {
-		return x.Document
-	}
-	return nil
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StoredPact) GetLineage() []*Fork {
@@ -451,7 +248,7 @@ func (x *StoredPact) GetLineage() []*Fork {
 	return nil
 }
 
-func (x *StoredPact) GetHistorySinceMs() uint64 {
+func (x *StoredPact) GetHistorySinceMs() int64 {
 	if x != nil {
 		return x.HistorySinceMs
 	}
@@ -472,23 +269,61 @@ func (x *StoredPact) GetAccounts() []*Account {
 	return nil
 }
 
-// Account is the part of a site's storage usage that does not follow from the registers.
+func (x *StoredPact) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *StoredPact) GetRowSum() uint64 {
+	if x != nil {
+		return x.RowSum
+	}
+	return 0
+}
+
+func (x *StoredPact) GetPruned() uint64 {
+	if x != nil {
+		return x.Pruned
+	}
+	return 0
+}
+
+func (x *StoredPact) GetLastLink() uint64 {
+	if x != nil {
+		return x.LastLink
+	}
+	return 0
+}
+
+func (x *StoredPact) GetPruneAfterMs() int64 {
+	if x != nil {
+		return x.PruneAfterMs
+	}
+	return 0
+}
+
+// Account is a site's storage usage in one pact.
 type Account struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	Site  string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
 	// The code of the limit that the site has reached, if any, and the size of the first
 	// op that was refused.
-	Code   string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
-	Needed int64  `protobuf:"varint,3,opt,name=needed,proto3" json:"needed,omitempty"`
+	Code   string `protobuf:"bytes,2,opt,name=code" json:"code,omitempty"`
+	Needed int64  `protobuf:"varint,3,opt,name=needed" json:"needed,omitempty"`
 	// Ascending by day.
-	History       []*Account_Day `protobuf:"bytes,4,rep,name=history,proto3" json:"history,omitempty"`
+	History []*Account_Day `protobuf:"bytes,4,rep,name=history" json:"history,omitempty"`
+	// The size of the site's current versions, and the part of it that is in incomplete records.
+	Current       int64 `protobuf:"varint,5,opt,name=current" json:"current,omitempty"`
+	Orphans       int64 `protobuf:"varint,6,opt,name=orphans" json:"orphans,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[6]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -500,7 +335,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[6]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -513,7 +348,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{6}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Account) GetSite() string {
@@ -544,20 +379,34 @@ func (x *Account) GetHistory() []*Account_Day {
 	return nil
 }
 
+func (x *Account) GetCurrent() int64 {
+	if x != nil {
+		return x.Current
+	}
+	return 0
+}
+
+func (x *Account) GetOrphans() int64 {
+	if x != nil {
+		return x.Orphans
+	}
+	return 0
+}
+
 // Fork has the same meaning as entente.sync.v1.Fork.
 type Fork struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Child         uint64                 `protobuf:"fixed64,1,opt,name=child,proto3" json:"child,omitempty"`
-	Parent        uint64                 `protobuf:"fixed64,2,opt,name=parent,proto3" json:"parent,omitempty"`
-	At            uint64                 `protobuf:"varint,3,opt,name=at,proto3" json:"at,omitempty"`
-	From          uint64                 `protobuf:"varint,4,opt,name=from,proto3" json:"from,omitempty"`
+	Child         uint64                 `protobuf:"fixed64,1,opt,name=child" json:"child,omitempty"`
+	Parent        uint64                 `protobuf:"fixed64,2,opt,name=parent" json:"parent,omitempty"`
+	At            uint64                 `protobuf:"varint,3,opt,name=at" json:"at,omitempty"`
+	From          uint64                 `protobuf:"varint,4,opt,name=from" json:"from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Fork) Reset() {
 	*x = Fork{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[7]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -569,7 +418,7 @@ func (x *Fork) String() string {
 func (*Fork) ProtoMessage() {}
 
 func (x *Fork) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[7]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -582,7 +431,7 @@ func (x *Fork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fork.ProtoReflect.Descriptor instead.
 func (*Fork) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{7}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Fork) GetChild() uint64 {
@@ -613,41 +462,33 @@ func (x *Fork) GetFrom() uint64 {
 	return 0
 }
 
-// StateMeta summarizes a state. It is the first record of a snapshot. In a checkpoint
-// it is written last, and commits the other rows.
+// StateMeta summarizes a state. It is the first row of a snapshot.
 type StateMeta struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Index of the last applied Raft entry.
-	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// Permanent id of the hub, 16 bytes; empty before bootstrap.
-	Hub   []byte `protobuf:"bytes,2,opt,name=hub,proto3" json:"hub,omitempty"`
-	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Index uint64 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`
+	// Permanent id of the hub, 16 bytes; zero before bootstrap.
+	Hub   []byte `protobuf:"bytes,2,opt,name=hub" json:"hub,omitempty"`
+	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch" json:"epoch,omitempty"`
 	// One per pact, sorted. A reader recomputes them from the rows and rejects the state
 	// if they differ.
-	Pacts []*PactDigest `protobuf:"bytes,4,rep,name=pacts,proto3" json:"pacts,omitempty"`
+	Pacts []*PactDigest `protobuf:"bytes,4,rep,name=pacts" json:"pacts,omitempty"`
 	// The index and digests that this node recorded at the latest audit.
-	AuditIndex uint64        `protobuf:"varint,5,opt,name=audit_index,json=auditIndex,proto3" json:"audit_index,omitempty"`
-	AuditPacts []*PactDigest `protobuf:"bytes,6,rep,name=audit_pacts,json=auditPacts,proto3" json:"audit_pacts,omitempty"`
-	// SHA-256 of the membership, which a reader verifies; empty if the membership is.
-	MembershipDigest []byte `protobuf:"bytes,7,opt,name=membership_digest,json=membershipDigest,proto3" json:"membership_digest,omitempty"`
-	// In a checkpoint: the number of page rows, and the sum modulo 2^64 of a hash of each
-	// one's key and checksum.
-	Pages    uint64 `protobuf:"varint,8,opt,name=pages,proto3" json:"pages,omitempty"`
-	PagesSum uint64 `protobuf:"fixed64,9,opt,name=pages_sum,json=pagesSum,proto3" json:"pages_sum,omitempty"`
-	// The same for history rows.
-	History    uint64 `protobuf:"varint,10,opt,name=history,proto3" json:"history,omitempty"`
-	HistorySum uint64 `protobuf:"fixed64,11,opt,name=history_sum,json=historySum,proto3" json:"history_sum,omitempty"`
+	AuditIndex uint64        `protobuf:"varint,5,opt,name=audit_index,json=auditIndex" json:"audit_index,omitempty"`
+	AuditPacts []*PactDigest `protobuf:"bytes,6,rep,name=audit_pacts,json=auditPacts" json:"audit_pacts,omitempty"`
+	// SHA-256 of the membership, which a reader verifies; zero if the membership is empty.
+	MembershipDigest []byte `protobuf:"bytes,7,opt,name=membership_digest,json=membershipDigest" json:"membership_digest,omitempty"`
 	// Latest log time in Unix milliseconds while any pact keeps history, otherwise 0.
-	ClockMs uint64 `protobuf:"varint,12,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
+	ClockMs int64 `protobuf:"varint,8,opt,name=clock_ms,json=clockMs" json:"clock_ms,omitempty"`
 	// The number of log entries that have erased data of a record, or have carried data of an erased one.
-	Erasures      uint64 `protobuf:"varint,13,opt,name=erasures,proto3" json:"erasures,omitempty"`
+	Erasures      uint64 `protobuf:"varint,9,opt,name=erasures" json:"erasures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StateMeta) Reset() {
 	*x = StateMeta{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -659,7 +500,7 @@ func (x *StateMeta) String() string {
 func (*StateMeta) ProtoMessage() {}
 
 func (x *StateMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -672,7 +513,7 @@ func (x *StateMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateMeta.ProtoReflect.Descriptor instead.
 func (*StateMeta) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{8}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StateMeta) GetIndex() uint64 {
@@ -724,35 +565,7 @@ func (x *StateMeta) GetMembershipDigest() []byte {
 	return nil
 }
 
-func (x *StateMeta) GetPages() uint64 {
-	if x != nil {
-		return x.Pages
-	}
-	return 0
-}
-
-func (x *StateMeta) GetPagesSum() uint64 {
-	if x != nil {
-		return x.PagesSum
-	}
-	return 0
-}
-
-func (x *StateMeta) GetHistory() uint64 {
-	if x != nil {
-		return x.History
-	}
-	return 0
-}
-
-func (x *StateMeta) GetHistorySum() uint64 {
-	if x != nil {
-		return x.HistorySum
-	}
-	return 0
-}
-
-func (x *StateMeta) GetClockMs() uint64 {
+func (x *StateMeta) GetClockMs() int64 {
 	if x != nil {
 		return x.ClockMs
 	}
@@ -771,16 +584,18 @@ func (x *StateMeta) GetErasures() uint64 {
 type Membership struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by name.
-	Nodes []*MembershipNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Nodes []*MembershipNode `protobuf:"bytes,1,rep,name=nodes" json:"nodes,omitempty"`
+	// Sorted by id.
+	Tokens []*MembershipToken `protobuf:"bytes,2,rep,name=tokens" json:"tokens,omitempty"`
 	// Sorted by site and name.
-	Agents        []*MembershipAgent `protobuf:"bytes,3,rep,name=agents,proto3" json:"agents,omitempty"`
+	Agents        []*MembershipAgent `protobuf:"bytes,3,rep,name=agents" json:"agents,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Membership) Reset() {
 	*x = Membership{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +607,7 @@ func (x *Membership) String() string {
 func (*Membership) ProtoMessage() {}
 
 func (x *Membership) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,12 +620,19 @@ func (x *Membership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Membership.ProtoReflect.Descriptor instead.
 func (*Membership) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{9}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Membership) GetNodes() []*MembershipNode {
 	if x != nil {
 		return x.Nodes
+	}
+	return nil
+}
+
+func (x *Membership) GetTokens() []*MembershipToken {
+	if x != nil {
+		return x.Tokens
 	}
 	return nil
 }
@@ -826,27 +648,27 @@ func (x *Membership) GetAgents() []*MembershipAgent {
 // are Unix milliseconds, or 0 for never.
 type MembershipAgent struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	Site  string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
 	// Empty for the revocation of a whole site.
-	Name       string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	EnrolledMs int64  `protobuf:"varint,3,opt,name=enrolled_ms,json=enrolledMs,proto3" json:"enrolled_ms,omitempty"`
+	Name       string `protobuf:"bytes,2,opt,name=name" json:"name,omitempty"`
+	EnrolledMs int64  `protobuf:"varint,3,opt,name=enrolled_ms,json=enrolledMs" json:"enrolled_ms,omitempty"`
 	// SHA-256 of the enrolled public key, 32 bytes.
-	KeyHash      []byte `protobuf:"bytes,4,opt,name=key_hash,json=keyHash,proto3" json:"key_hash,omitempty"`
-	RevokedMs    int64  `protobuf:"varint,5,opt,name=revoked_ms,json=revokedMs,proto3" json:"revoked_ms,omitempty"`
-	RevokeReason string `protobuf:"bytes,6,opt,name=revoke_reason,json=revokeReason,proto3" json:"revoke_reason,omitempty"`
+	KeyHash      []byte `protobuf:"bytes,4,opt,name=key_hash,json=keyHash" json:"key_hash,omitempty"`
+	RevokedMs    int64  `protobuf:"varint,5,opt,name=revoked_ms,json=revokedMs" json:"revoked_ms,omitempty"`
+	RevokeReason string `protobuf:"bytes,6,opt,name=revoke_reason,json=revokeReason" json:"revoke_reason,omitempty"`
 	// SHA-256 of the secret of the last token, 32 bytes.
-	TokenHash      []byte `protobuf:"bytes,7,opt,name=token_hash,json=tokenHash,proto3" json:"token_hash,omitempty"`
-	TokenExpiresMs int64  `protobuf:"varint,8,opt,name=token_expires_ms,json=tokenExpiresMs,proto3" json:"token_expires_ms,omitempty"`
-	TokenUsed      bool   `protobuf:"varint,9,opt,name=token_used,json=tokenUsed,proto3" json:"token_used,omitempty"`
+	TokenHash      []byte `protobuf:"bytes,7,opt,name=token_hash,json=tokenHash" json:"token_hash,omitempty"`
+	TokenExpiresMs int64  `protobuf:"varint,8,opt,name=token_expires_ms,json=tokenExpiresMs" json:"token_expires_ms,omitempty"`
+	TokenUsed      bool   `protobuf:"varint,9,opt,name=token_used,json=tokenUsed" json:"token_used,omitempty"`
 	// The fingerprint of the enrolled agent's keys for pacts, 32 bytes; zero if unknown.
-	Fingerprint   []byte `protobuf:"bytes,10,opt,name=fingerprint,proto3" json:"fingerprint,omitempty"`
+	Fingerprint   []byte `protobuf:"bytes,10,opt,name=fingerprint" json:"fingerprint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MembershipAgent) Reset() {
 	*x = MembershipAgent{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -858,7 +680,7 @@ func (x *MembershipAgent) String() string {
 func (*MembershipAgent) ProtoMessage() {}
 
 func (x *MembershipAgent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -871,7 +693,7 @@ func (x *MembershipAgent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipAgent.ProtoReflect.Descriptor instead.
 func (*MembershipAgent) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{10}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *MembershipAgent) GetSite() string {
@@ -944,32 +766,34 @@ func (x *MembershipAgent) GetFingerprint() []byte {
 	return nil
 }
 
-// MembershipNode is a current or removed node.
+// MembershipNode is an admitted, current or removed node.
 type MembershipNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
 	// Addresses (host:port) for other nodes and for agents; empty until the node has
 	// announced itself.
-	NodeAddress  string `protobuf:"bytes,2,opt,name=node_address,json=nodeAddress,proto3" json:"node_address,omitempty"`
-	AgentAddress string `protobuf:"bytes,3,opt,name=agent_address,json=agentAddress,proto3" json:"agent_address,omitempty"`
+	NodeAddress  string `protobuf:"bytes,2,opt,name=node_address,json=nodeAddress" json:"node_address,omitempty"`
+	AgentAddress string `protobuf:"bytes,3,opt,name=agent_address,json=agentAddress" json:"agent_address,omitempty"`
 	// Software version, for display.
-	Software string `protobuf:"bytes,4,opt,name=software,proto3" json:"software,omitempty"`
+	Software string `protobuf:"bytes,4,opt,name=software" json:"software,omitempty"`
 	// Newest feature version that the node supports.
-	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion,proto3" json:"feature_version,omitempty"`
+	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion" json:"feature_version,omitempty"`
 	// Expiry of its certificate, in Unix milliseconds.
-	ExpiresMs int64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
-	Removed   bool  `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`
+	ExpiresMs int64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs" json:"expires_ms,omitempty"`
+	// The node to remove once this one becomes a voter.
+	Replaces string `protobuf:"bytes,7,opt,name=replaces" json:"replaces,omitempty"`
+	Removed  bool   `protobuf:"varint,8,opt,name=removed" json:"removed,omitempty"`
 	// The operator's reason for removing it.
-	RemovalReason string `protobuf:"bytes,9,opt,name=removal_reason,json=removalReason,proto3" json:"removal_reason,omitempty"`
+	RemovalReason string `protobuf:"bytes,9,opt,name=removal_reason,json=removalReason" json:"removal_reason,omitempty"`
 	// Time of the last change by an operator, in Unix milliseconds.
-	UpdatedMs     int64 `protobuf:"varint,10,opt,name=updated_ms,json=updatedMs,proto3" json:"updated_ms,omitempty"`
+	UpdatedMs     int64 `protobuf:"varint,10,opt,name=updated_ms,json=updatedMs" json:"updated_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MembershipNode) Reset() {
 	*x = MembershipNode{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -981,7 +805,7 @@ func (x *MembershipNode) String() string {
 func (*MembershipNode) ProtoMessage() {}
 
 func (x *MembershipNode) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -994,7 +818,7 @@ func (x *MembershipNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MembershipNode.ProtoReflect.Descriptor instead.
 func (*MembershipNode) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{11}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *MembershipNode) GetName() string {
@@ -1039,6 +863,13 @@ func (x *MembershipNode) GetExpiresMs() int64 {
 	return 0
 }
 
+func (x *MembershipNode) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
 func (x *MembershipNode) GetRemoved() bool {
 	if x != nil {
 		return x.Removed
@@ -1060,29 +891,117 @@ func (x *MembershipNode) GetUpdatedMs() int64 {
 	return 0
 }
 
+// MembershipToken is a join token, without its secret.
+type MembershipToken struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 8 bytes.
+	Id       []byte `protobuf:"bytes,1,opt,name=id" json:"id,omitempty"`
+	Node     string `protobuf:"bytes,2,opt,name=node" json:"node,omitempty"`
+	Replaces string `protobuf:"bytes,3,opt,name=replaces" json:"replaces,omitempty"`
+	// SHA-256 of the secret, 32 bytes.
+	SecretHash []byte `protobuf:"bytes,4,opt,name=secret_hash,json=secretHash" json:"secret_hash,omitempty"`
+	ExpiresMs  int64  `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs" json:"expires_ms,omitempty"`
+	// SHA-256 of the public key that redeemed the token, 32 bytes; empty if unused.
+	KeyHash       []byte `protobuf:"bytes,6,opt,name=key_hash,json=keyHash" json:"key_hash,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MembershipToken) Reset() {
+	*x = MembershipToken{}
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MembershipToken) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MembershipToken) ProtoMessage() {}
+
+func (x *MembershipToken) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MembershipToken.ProtoReflect.Descriptor instead.
+func (*MembershipToken) Descriptor() ([]byte, []int) {
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *MembershipToken) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *MembershipToken) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *MembershipToken) GetReplaces() string {
+	if x != nil {
+		return x.Replaces
+	}
+	return ""
+}
+
+func (x *MembershipToken) GetSecretHash() []byte {
+	if x != nil {
+		return x.SecretHash
+	}
+	return nil
+}
+
+func (x *MembershipToken) GetExpiresMs() int64 {
+	if x != nil {
+		return x.ExpiresMs
+	}
+	return 0
+}
+
+func (x *MembershipToken) GetKeyHash() []byte {
+	if x != nil {
+		return x.KeyHash
+	}
+	return nil
+}
+
 // PactDigest summarizes one pact at one log index.
 type PactDigest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
-	Pact    string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	Version uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	Pact    string                 `protobuf:"bytes,1,opt,name=pact" json:"pact,omitempty"`
+	Version uint32                 `protobuf:"varint,2,opt,name=version" json:"version,omitempty"`
 	// Offset of the newest feed entry.
-	Head uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
+	Head uint64 `protobuf:"varint,3,opt,name=head" json:"head,omitempty"`
 	// Multiset digest of all current versions, 40 bytes (crdt.Multiset).
-	Registers []byte `protobuf:"bytes,4,opt,name=registers,proto3" json:"registers,omitempty"`
+	Registers []byte `protobuf:"bytes,4,opt,name=registers" json:"registers,omitempty"`
 	// The number of authors, the sum of their seen and reseeded seqs, and the number of
 	// refused seqs, modulo 2^64.
-	Authors        uint64 `protobuf:"varint,5,opt,name=authors,proto3" json:"authors,omitempty"`
-	AuthorsSeen    uint64 `protobuf:"fixed64,6,opt,name=authors_seen,json=authorsSeen,proto3" json:"authors_seen,omitempty"`
-	AuthorsRefused uint64 `protobuf:"fixed64,7,opt,name=authors_refused,json=authorsRefused,proto3" json:"authors_refused,omitempty"`
-	// Digest of the pact's ledger, 32 bytes; empty if it has none.
-	Ledger        []byte `protobuf:"bytes,8,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Authors        uint64 `protobuf:"varint,5,opt,name=authors" json:"authors,omitempty"`
+	AuthorsSeen    uint64 `protobuf:"fixed64,6,opt,name=authors_seen,json=authorsSeen" json:"authors_seen,omitempty"`
+	AuthorsRefused uint64 `protobuf:"fixed64,7,opt,name=authors_refused,json=authorsRefused" json:"authors_refused,omitempty"`
+	// Digest of the pact's ledger, 32 bytes.
+	Ledger        []byte `protobuf:"bytes,8,opt,name=ledger" json:"ledger,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PactDigest) Reset() {
 	*x = PactDigest{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1013,7 @@ func (x *PactDigest) String() string {
 func (*PactDigest) ProtoMessage() {}
 
 func (x *PactDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1026,7 @@ func (x *PactDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactDigest.ProtoReflect.Descriptor instead.
 func (*PactDigest) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{12}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PactDigest) GetPact() string {
@@ -1166,86 +1085,31 @@ func (x *PactDigest) GetLedger() []byte {
 	return nil
 }
 
-// SnapshotTrailer is the last record of a snapshot.
-type SnapshotTrailer struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// Number of preceding records, including the StateMeta.
-	Records uint64 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
-	// SHA-256 of all preceding bytes.
-	Sha256        []byte `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SnapshotTrailer) Reset() {
-	*x = SnapshotTrailer{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SnapshotTrailer) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SnapshotTrailer) ProtoMessage() {}
-
-func (x *SnapshotTrailer) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SnapshotTrailer.ProtoReflect.Descriptor instead.
-func (*SnapshotTrailer) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *SnapshotTrailer) GetRecords() uint64 {
-	if x != nil {
-		return x.Records
-	}
-	return 0
-}
-
-func (x *SnapshotTrailer) GetSha256() []byte {
-	if x != nil {
-		return x.Sha256
-	}
-	return nil
-}
-
 // BackupHeader describes a backup. It is never encrypted.
 type BackupHeader struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// As in the StateMeta of the snapshot that follows.
-	Hub   []byte `protobuf:"bytes,1,opt,name=hub,proto3" json:"hub,omitempty"`
-	Epoch uint64 `protobuf:"fixed64,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
+	Hub   []byte `protobuf:"bytes,1,opt,name=hub" json:"hub,omitempty"`
+	Epoch uint64 `protobuf:"fixed64,2,opt,name=epoch" json:"epoch,omitempty"`
+	Index uint64 `protobuf:"varint,3,opt,name=index" json:"index,omitempty"`
 	// Raft term of the entry at index, or a later one.
-	Term uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
+	Term uint64 `protobuf:"varint,4,opt,name=term" json:"term,omitempty"`
 	// Name and software version of the node that made the backup.
-	Node     string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
-	Software string `protobuf:"bytes,6,opt,name=software,proto3" json:"software,omitempty"`
+	Node     string `protobuf:"bytes,5,opt,name=node" json:"node,omitempty"`
+	Software string `protobuf:"bytes,6,opt,name=software" json:"software,omitempty"`
 	// That node's clock, in Unix milliseconds.
-	CreatedMs int64 `protobuf:"varint,7,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	CreatedMs int64 `protobuf:"varint,7,opt,name=created_ms,json=createdMs" json:"created_ms,omitempty"`
 	// The voters at that time, for display. A restore does not use them.
-	Voters []string `protobuf:"bytes,8,rep,name=voters,proto3" json:"voters,omitempty"`
+	Voters []string `protobuf:"bytes,8,rep,name=voters" json:"voters,omitempty"`
 	// Whether the body is encrypted with age.
-	Encrypted     bool `protobuf:"varint,9,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
+	Encrypted     bool `protobuf:"varint,9,opt,name=encrypted" json:"encrypted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1257,7 +1121,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[14]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1270,7 +1134,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{14}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BackupHeader) GetHub() []byte {
@@ -1340,15 +1204,15 @@ func (x *BackupHeader) GetEncrypted() bool {
 type Account_Day struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Days since 1970-01-01, in UTC.
-	Day           int64 `protobuf:"varint,1,opt,name=day,proto3" json:"day,omitempty"`
-	Bytes         int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Day           int64 `protobuf:"varint,1,opt,name=day" json:"day,omitempty"`
+	Bytes         int64 `protobuf:"varint,2,opt,name=bytes" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Account_Day) Reset() {
 	*x = Account_Day{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1360,7 +1224,7 @@ func (x *Account_Day) String() string {
 func (*Account_Day) ProtoMessage() {}
 
 func (x *Account_Day) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[15]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1373,7 +1237,7 @@ func (x *Account_Day) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account_Day.ProtoReflect.Descriptor instead.
 func (*Account_Day) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{6, 0}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{3, 0}
 }
 
 func (x *Account_Day) GetDay() int64 {
@@ -1394,45 +1258,37 @@ var File_entente_storage_v1_storage_proto protoreflect.FileDescriptor
 
 const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
-	" entente/storage/v1/storage.proto\x12\x12entente.storage.v1\"\x80\x01\n" +
-	"\x0eStoredRegister\x12\x0e\n" +
-	"\x02op\x18\x01 \x01(\fR\x02op\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12!\n" +
-	"\forigin_epoch\x18\x03 \x01(\x06R\voriginEpoch\x12#\n" +
-	"\rorigin_offset\x18\x04 \x01(\x04R\foriginOffset\"P\n" +
-	"\fRegisterPage\x12@\n" +
-	"\tregisters\x18\x01 \x03(\v2\".entente.storage.v1.StoredRegisterR\tregisters\"\x81\x01\n" +
-	"\x0eHistoryVersion\x12>\n" +
-	"\bregister\x18\x01 \x01(\v2\".entente.storage.v1.StoredRegisterR\bregister\x12\x13\n" +
-	"\x05at_ms\x18\x02 \x01(\x04R\x04atMs\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\x04R\breplaced\"\xf3\x01\n" +
+	" entente/storage/v1/storage.proto\x12\x12entente.storage.v1\"\xdf\x01\n" +
 	"\vAuthorState\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
-	"\x04site\x18\x02 \x01(\tR\x04site\x12\x14\n" +
-	"\x05agent\x18\x03 \x01(\tR\x05agent\x12 \n" +
-	"\vincarnation\x18\x04 \x01(\x04R\vincarnation\x12\x12\n" +
-	"\x04seen\x18\x05 \x01(\x04R\x04seen\x12\x18\n" +
-	"\aapplied\x18\x06 \x01(\x04R\aapplied\x12:\n" +
-	"\arefused\x18\a \x03(\v2 .entente.storage.v1.RefusedRangeR\arefused\x12\x1a\n" +
-	"\breseeded\x18\b \x01(\x04R\breseeded\"J\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
+	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x12\n" +
+	"\x04seen\x18\x04 \x01(\x04R\x04seen\x12\x18\n" +
+	"\aapplied\x18\x05 \x01(\x04R\aapplied\x12:\n" +
+	"\arefused\x18\x06 \x03(\v2 .entente.storage.v1.RefusedRangeR\arefused\x12\x1a\n" +
+	"\breseeded\x18\a \x01(\x04R\breseeded\"J\n" +
 	"\fRefusedRange\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xf6\x01\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xd4\x02\n" +
 	"\n" +
-	"StoredPact\x12\x12\n" +
-	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x1a\n" +
-	"\bdocument\x18\x02 \x01(\fR\bdocument\x122\n" +
-	"\alineage\x18\x03 \x03(\v2\x18.entente.storage.v1.ForkR\alineage\x12(\n" +
-	"\x10history_since_ms\x18\x04 \x01(\x04R\x0ehistorySinceMs\x12!\n" +
-	"\fhistory_head\x18\x05 \x01(\x04R\vhistoryHead\x127\n" +
-	"\baccounts\x18\n" +
-	" \x03(\v2\x1b.entente.storage.v1.AccountR\baccounts\"\xb3\x01\n" +
+	"StoredPact\x122\n" +
+	"\alineage\x18\x01 \x03(\v2\x18.entente.storage.v1.ForkR\alineage\x12(\n" +
+	"\x10history_since_ms\x18\x02 \x01(\x03R\x0ehistorySinceMs\x12!\n" +
+	"\fhistory_head\x18\x03 \x01(\x04R\vhistoryHead\x127\n" +
+	"\baccounts\x18\x04 \x03(\v2\x1b.entente.storage.v1.AccountR\baccounts\x12\x18\n" +
+	"\arecords\x18\x05 \x01(\x03R\arecords\x12\x17\n" +
+	"\arow_sum\x18\x06 \x01(\x06R\x06rowSum\x12\x16\n" +
+	"\x06pruned\x18\a \x01(\x04R\x06pruned\x12\x1b\n" +
+	"\tlast_link\x18\b \x01(\x04R\blastLink\x12$\n" +
+	"\x0eprune_after_ms\x18\t \x01(\x03R\fpruneAfterMs\"\xe7\x01\n" +
 	"\aAccount\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\tR\x04code\x12\x16\n" +
 	"\x06needed\x18\x03 \x01(\x03R\x06needed\x129\n" +
-	"\ahistory\x18\x04 \x03(\v2\x1f.entente.storage.v1.Account.DayR\ahistory\x1a-\n" +
+	"\ahistory\x18\x04 \x03(\v2\x1f.entente.storage.v1.Account.DayR\ahistory\x12\x18\n" +
+	"\acurrent\x18\x05 \x01(\x03R\acurrent\x12\x18\n" +
+	"\aorphans\x18\x06 \x01(\x03R\aorphans\x1a-\n" +
 	"\x03Day\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\x03R\x03day\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\"X\n" +
@@ -1440,7 +1296,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\x05child\x18\x01 \x01(\x06R\x05child\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\x06R\x06parent\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x04R\x02at\x12\x12\n" +
-	"\x04from\x18\x04 \x01(\x04R\x04from\"\xb3\x03\n" +
+	"\x04from\x18\x04 \x01(\x04R\x04from\"\xc5\x02\n" +
 	"\tStateMeta\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
 	"\x03hub\x18\x02 \x01(\fR\x03hub\x12\x14\n" +
@@ -1450,18 +1306,13 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"auditIndex\x12?\n" +
 	"\vaudit_pacts\x18\x06 \x03(\v2\x1e.entente.storage.v1.PactDigestR\n" +
 	"auditPacts\x12+\n" +
-	"\x11membership_digest\x18\a \x01(\fR\x10membershipDigest\x12\x14\n" +
-	"\x05pages\x18\b \x01(\x04R\x05pages\x12\x1b\n" +
-	"\tpages_sum\x18\t \x01(\x06R\bpagesSum\x12\x18\n" +
-	"\ahistory\x18\n" +
-	" \x01(\x04R\ahistory\x12\x1f\n" +
-	"\vhistory_sum\x18\v \x01(\x06R\n" +
-	"historySum\x12\x19\n" +
-	"\bclock_ms\x18\f \x01(\x04R\aclockMs\x12\x1a\n" +
-	"\berasures\x18\r \x01(\x04R\berasures\"\x83\x01\n" +
+	"\x11membership_digest\x18\a \x01(\fR\x10membershipDigest\x12\x19\n" +
+	"\bclock_ms\x18\b \x01(\x03R\aclockMs\x12\x1a\n" +
+	"\berasures\x18\t \x01(\x04R\berasures\"\xc0\x01\n" +
 	"\n" +
 	"Membership\x128\n" +
 	"\x05nodes\x18\x01 \x03(\v2\".entente.storage.v1.MembershipNodeR\x05nodes\x12;\n" +
+	"\x06tokens\x18\x02 \x03(\v2#.entente.storage.v1.MembershipTokenR\x06tokens\x12;\n" +
 	"\x06agents\x18\x03 \x03(\v2#.entente.storage.v1.MembershipAgentR\x06agents\"\xc3\x02\n" +
 	"\x0fMembershipAgent\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
@@ -1478,7 +1329,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"token_used\x18\t \x01(\bR\ttokenUsed\x12 \n" +
 	"\vfingerprint\x18\n" +
-	" \x01(\fR\vfingerprint\"\xb0\x02\n" +
+	" \x01(\fR\vfingerprint\"\xcc\x02\n" +
 	"\x0eMembershipNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
 	"\fnode_address\x18\x02 \x01(\tR\vnodeAddress\x12#\n" +
@@ -1486,12 +1337,22 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12'\n" +
 	"\x0ffeature_version\x18\x05 \x01(\rR\x0efeatureVersion\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x18\n" +
+	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x1a\n" +
+	"\breplaces\x18\a \x01(\tR\breplaces\x12\x18\n" +
 	"\aremoved\x18\b \x01(\bR\aremoved\x12%\n" +
 	"\x0eremoval_reason\x18\t \x01(\tR\rremovalReason\x12\x1d\n" +
 	"\n" +
 	"updated_ms\x18\n" +
-	" \x01(\x03R\tupdatedMs\"\xea\x01\n" +
+	" \x01(\x03R\tupdatedMs\"\xac\x01\n" +
+	"\x0fMembershipToken\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x1f\n" +
+	"\vsecret_hash\x18\x04 \x01(\fR\n" +
+	"secretHash\x12\x1d\n" +
+	"\n" +
+	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x19\n" +
+	"\bkey_hash\x18\x06 \x01(\fR\akeyHash\"\xea\x01\n" +
 	"\n" +
 	"PactDigest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -1501,10 +1362,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\aauthors\x18\x05 \x01(\x04R\aauthors\x12!\n" +
 	"\fauthors_seen\x18\x06 \x01(\x06R\vauthorsSeen\x12'\n" +
 	"\x0fauthors_refused\x18\a \x01(\x06R\x0eauthorsRefused\x12\x16\n" +
-	"\x06ledger\x18\b \x01(\fR\x06ledger\"C\n" +
-	"\x0fSnapshotTrailer\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x16\n" +
-	"\x06sha256\x18\x02 \x01(\fR\x06sha256\"\xe5\x01\n" +
+	"\x06ledger\x18\b \x01(\fR\x06ledger\"\xe5\x01\n" +
 	"\fBackupHeader\x12\x10\n" +
 	"\x03hub\x18\x01 \x01(\fR\x03hub\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x06R\x05epoch\x12\x14\n" +
@@ -1515,7 +1373,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"created_ms\x18\a \x01(\x03R\tcreatedMs\x12\x16\n" +
 	"\x06voters\x18\b \x03(\tR\x06voters\x12\x1c\n" +
-	"\tencrypted\x18\t \x01(\bR\tencryptedBDZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1b\x06proto3"
+	"\tencrypted\x18\t \x01(\bR\tencryptedBKZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_storage_v1_storage_proto_rawDescOnce sync.Once
@@ -1529,41 +1387,37 @@ func file_entente_storage_v1_storage_proto_rawDescGZIP() []byte {
 	return file_entente_storage_v1_storage_proto_rawDescData
 }
 
-var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_entente_storage_v1_storage_proto_goTypes = []any{
-	(*StoredRegister)(nil),  // 0: entente.storage.v1.StoredRegister
-	(*RegisterPage)(nil),    // 1: entente.storage.v1.RegisterPage
-	(*HistoryVersion)(nil),  // 2: entente.storage.v1.HistoryVersion
-	(*AuthorState)(nil),     // 3: entente.storage.v1.AuthorState
-	(*RefusedRange)(nil),    // 4: entente.storage.v1.RefusedRange
-	(*StoredPact)(nil),      // 5: entente.storage.v1.StoredPact
-	(*Account)(nil),         // 6: entente.storage.v1.Account
-	(*Fork)(nil),            // 7: entente.storage.v1.Fork
-	(*StateMeta)(nil),       // 8: entente.storage.v1.StateMeta
-	(*Membership)(nil),      // 9: entente.storage.v1.Membership
-	(*MembershipAgent)(nil), // 10: entente.storage.v1.MembershipAgent
-	(*MembershipNode)(nil),  // 11: entente.storage.v1.MembershipNode
-	(*PactDigest)(nil),      // 12: entente.storage.v1.PactDigest
-	(*SnapshotTrailer)(nil), // 13: entente.storage.v1.SnapshotTrailer
-	(*BackupHeader)(nil),    // 14: entente.storage.v1.BackupHeader
-	(*Account_Day)(nil),     // 15: entente.storage.v1.Account.Day
+	(*AuthorState)(nil),     // 0: entente.storage.v1.AuthorState
+	(*RefusedRange)(nil),    // 1: entente.storage.v1.RefusedRange
+	(*StoredPact)(nil),      // 2: entente.storage.v1.StoredPact
+	(*Account)(nil),         // 3: entente.storage.v1.Account
+	(*Fork)(nil),            // 4: entente.storage.v1.Fork
+	(*StateMeta)(nil),       // 5: entente.storage.v1.StateMeta
+	(*Membership)(nil),      // 6: entente.storage.v1.Membership
+	(*MembershipAgent)(nil), // 7: entente.storage.v1.MembershipAgent
+	(*MembershipNode)(nil),  // 8: entente.storage.v1.MembershipNode
+	(*MembershipToken)(nil), // 9: entente.storage.v1.MembershipToken
+	(*PactDigest)(nil),      // 10: entente.storage.v1.PactDigest
+	(*BackupHeader)(nil),    // 11: entente.storage.v1.BackupHeader
+	(*Account_Day)(nil),     // 12: entente.storage.v1.Account.Day
 }
 var file_entente_storage_v1_storage_proto_depIdxs = []int32{
-	0,  // 0: entente.storage.v1.RegisterPage.registers:type_name -> entente.storage.v1.StoredRegister
-	0,  // 1: entente.storage.v1.HistoryVersion.register:type_name -> entente.storage.v1.StoredRegister
-	4,  // 2: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRange
-	7,  // 3: entente.storage.v1.StoredPact.lineage:type_name -> entente.storage.v1.Fork
-	6,  // 4: entente.storage.v1.StoredPact.accounts:type_name -> entente.storage.v1.Account
-	15, // 5: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
-	12, // 6: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
-	12, // 7: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
-	11, // 8: entente.storage.v1.Membership.nodes:type_name -> entente.storage.v1.MembershipNode
-	10, // 9: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
-	10, // [10:10] is the sub-list for method output_type
-	10, // [10:10] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	1,  // 0: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRange
+	4,  // 1: entente.storage.v1.StoredPact.lineage:type_name -> entente.storage.v1.Fork
+	3,  // 2: entente.storage.v1.StoredPact.accounts:type_name -> entente.storage.v1.Account
+	12, // 3: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
+	10, // 4: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
+	10, // 5: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
+	8,  // 6: entente.storage.v1.Membership.nodes:type_name -> entente.storage.v1.MembershipNode
+	9,  // 7: entente.storage.v1.Membership.tokens:type_name -> entente.storage.v1.MembershipToken
+	7,  // 8: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_entente_storage_v1_storage_proto_init() }
@@ -1577,7 +1431,7 @@ func file_entente_storage_v1_storage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_storage_v1_storage_proto_rawDesc), len(file_entente_storage_v1_storage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,0 +1,150 @@
+package state
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/codec"
+)
+
+// A change row takes no more versions once it has reached one of these limits.
+const (
+	maxChangeVersions = 2 * crdt.ChangeOpsMax
+	maxChangeBytes    = 32 << 10
+)
+
+// change is the row that holds the ops of one record at consecutive offsets, usually one signed change.
+// The feed and the history both read it. A version stays in it while it is current or in the history.
+type change struct {
+	first    crdt.Offset // identifies the row, even after that version is gone
+	millis   int64       // log time at which the versions became current
+	versions []storedVersion
+	ops      []crdt.Op // one for each version; nil until decodeOps
+	encoded  []byte    // of ops, as they were read
+
+	// The other fields are not stored.
+	pact   *pactState
+	stored rowSum
+	dirty  bool
+}
+
+// storedVersion is the part of a version that is not in its op.
+type storedVersion struct {
+	offset   crdt.Offset
+	origin   crdt.Position
+	replaced versionRef // zero for the register's first version
+	// linked means that the replaced version was kept for the history. It exists until the pruning has
+	// passed this row.
+	linked bool
+}
+
+// versionRef locates a version.
+type versionRef struct {
+	offset crdt.Offset
+	change crdt.Offset // change.first of its row
+}
+
+func (r versionRef) append(b []byte) []byte {
+	return append(codec.AppendUvarint(b, uint64(r.offset)), byte(r.offset-r.change))
+}
+
+func readVersionRef(in *codec.Reader) versionRef {
+	offset := in.Uvarint(math.MaxUint64)
+	return versionRef{crdt.Offset(offset), crdt.Offset(offset - in.Uvarint(min(offset, maxChangeVersions-1)))}
+}
+
+func (c *change) append(b []byte) []byte {
+	b = codec.AppendUvarint(b, uint64(c.millis))
+	b = codec.AppendUvarint(b, uint64(len(c.versions)))
+	for _, v := range c.versions {
+		b = append(b, byte(v.offset-c.first), boolByte(v.linked))
+		b = v.replaced.append(appendPosition(b, v.origin))
+	}
+	return crdt.AppendChanges(b, c.ops)
+}
+
+// decodeChange decodes a row, except for its ops. The result aliases content.
+func decodeChange(first crdt.Offset, content []byte) (*change, error) {
+	in := codec.NewReader(content)
+	c := &change{first: first, millis: int64(in.Uvarint(math.MaxInt64))}
+	c.versions = make([]storedVersion, in.Uvarint(maxChangeVersions))
+	for i := range c.versions {
+		v := storedVersion{offset: first + crdt.Offset(in.Byte()), linked: in.Bool(), origin: readPosition(in), replaced: readVersionRef(in)}
+		if c.versions[i] = v; v.replaced.offset >= v.offset {
+			in.Fail()
+		}
+	}
+	if c.encoded = in.Take(in.Len()); !in.Done() {
+		return nil, malformedRow("change")
+	}
+	return c, nil
+}
+
+// readChange reads a row that must exist.
+func readChange(v View, name crdt.Pact, first crdt.Offset) (*change, error) {
+	content, sum, err := getRow(v, numberKey(kindChange, name, first))
+	if err != nil {
+		return nil, err
+	}
+	if sum == 0 {
+		return nil, fmt.Errorf("%w: the change at offset %d of pact %s is missing", ErrDamaged, first, name)
+	}
+	c, err := decodeChange(first, content)
+	if err != nil {
+		return nil, err
+	}
+	c.stored = sum
+	return c, nil
+}
+
+// decodeOps sets c.ops, unless they are set.
+func (c *change) decodeOps() error {
+	if c.ops != nil {
+		return nil
+	}
+	ops, err := crdt.DecodeChangesUpTo(nil, c.encoded, len(c.versions))
+	if err != nil {
+		return fmt.Errorf("%w: the change at offset %d: %w", ErrDamaged, c.first, err)
+	}
+	if len(ops) != len(c.versions) {
+		return malformedRow("change")
+	}
+	c.ops = ops
+	return nil
+}
+
+// find returns the index of a version that must be in the row.
+func (c *change) find(offset crdt.Offset) (int, error) {
+	i := slices.IndexFunc(c.versions, func(v storedVersion) bool { return v.offset == offset })
+	if i < 0 {
+		return 0, fmt.Errorf("%w: the version at offset %d is missing", ErrDamaged, offset)
+	}
+	return i, nil
+}
+
+// version returns a version that must be in the row.
+func (c *change) version(offset crdt.Offset) (FeedVersion, error) {
+	i, err := c.find(offset)
+	if err != nil {
+		return FeedVersion{}, err
+	}
+	if err := c.decodeOps(); err != nil {
+		return FeedVersion{}, err
+	}
+	return FeedVersion{Op: c.ops[i], Offset: offset, Origin: c.versions[i].origin}, nil
+}
+
+// remove removes the version with index i.
+func (c *change) remove(i int) error {
+	if len(c.versions) == 1 {
+		c.versions, c.ops, c.encoded = nil, nil, nil
+		return nil
+	}
+	if err := c.decodeOps(); err != nil {
+		return err
+	}
+	c.versions, c.ops = slices.Delete(c.versions, i, i+1), slices.Delete(c.ops, i, i+1)
+	return nil
+}

@@ -1,0 +1,76 @@
+package state
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/codec"
+)
+
+// feedMapSpan is the number of offsets in a feedMap.
+const feedMapSpan = 1024
+
+// feedMap lists which of feedMapSpan consecutive offsets are in the feed. Replacing a version therefore
+// need not touch its change row, and a reader notices if such a row is missing. No row spans two maps.
+type feedMap struct {
+	last    crdt.Offset // the highest offset that was assigned, which exposes a stale row
+	current offsetSet   // the current versions
+	starts  offsetSet   // the first offset of each change row
+	stored  rowSum
+}
+
+// offsetSet is a set of the offsets in one feedMap.
+type offsetSet [feedMapSpan / 8]byte
+
+func (s *offsetSet) has(o crdt.Offset) bool { return s[o%feedMapSpan/8]&(1<<(o%8)) != 0 }
+func (s *offsetSet) add(o crdt.Offset)      { s[o%feedMapSpan/8] |= 1 << (o % 8) }
+func (s *offsetSet) remove(o crdt.Offset)   { s[o%feedMapSpan/8] &^= 1 << (o % 8) }
+
+// feedMapStart returns the first offset of the map that covers o.
+func feedMapStart(o crdt.Offset) crdt.Offset { return o - o%feedMapSpan }
+
+// ref locates the version at an offset of the map.
+func (f *feedMap) ref(o crdt.Offset) versionRef {
+	first := o
+	for !f.starts.has(first) && first > feedMapStart(o) {
+		first--
+	}
+	return versionRef{o, first}
+}
+
+func (f *feedMap) append(b []byte) []byte {
+	return append(append(codec.AppendUvarint(b, uint64(f.last)), f.current[:]...), f.starts[:]...)
+}
+
+func decodeFeedMap(content []byte) (*feedMap, error) {
+	in := codec.NewReader(content)
+	f := &feedMap{last: crdt.Offset(in.Uvarint(math.MaxUint64))}
+	copy(f.current[:], in.Take(len(f.current)))
+	copy(f.starts[:], in.Take(len(f.starts)))
+	if !in.Done() {
+		return nil, malformedRow("feed map")
+	}
+	return f, nil
+}
+
+// readFeedMap returns the map that covers o, which is at most one beyond the head.
+func (p *pactState) readFeedMap(v View, o crdt.Offset) (*feedMap, error) {
+	start := feedMapStart(o)
+	if f := p.unsavedMaps[start]; f != nil {
+		return f, nil
+	}
+	if max(start, 1) > p.head {
+		return &feedMap{}, nil
+	}
+	content, sum, err := getRow(v, numberKey(kindFeedMap, p.pact.Name, start))
+	if err != nil {
+		return nil, err
+	}
+	f, err := decodeFeedMap(content)
+	if err != nil || f.last != min(p.head, start+feedMapSpan-1) {
+		return nil, fmt.Errorf("%w: the feed map at offset %d of pact %s is missing or stale", ErrDamaged, start, p.pact.Name)
+	}
+	f.stored = sum
+	return f, nil
+}
