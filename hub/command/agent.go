@@ -1,9 +1,6 @@
 package command
 
-import (
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
-)
+import "github.com/entente-sync/entente/crdt"
 
 // AgentAction selects the effect of an Agent command. The values are part of the format.
 type AgentAction uint8
@@ -42,26 +39,3 @@ type Agent struct {
 
 // Kind implements Command.
 func (*Agent) Kind() Kind { return KindAgent }
-
-const agentFormat = 1
-
-func (c *Agent) appendBody(b []byte) []byte {
-	b = append(b, agentFormat, byte(c.Action))
-	b = codec.AppendBytes(b, string(c.Site))
-	b = codec.AppendBytes(b, string(c.Name))
-	b = append(append(append(b, c.SecretHash[:]...), c.KeyHash[:]...), c.Fingerprint[:]...)
-	b = codec.AppendFixed64(b, uint64(c.Millis))
-	return codec.AppendBytes(b, c.Reason)
-}
-
-func readAgent(r *codec.Reader) (*Agent, error) {
-	if err := readBodyFormat(r, KindAgent, agentFormat); err != nil {
-		return nil, err
-	}
-	c := &Agent{Action: AgentAction(r.Byte()), Site: crdt.Site(r.String(crdt.NameBytesMax)), Name: crdt.AgentName(r.String(crdt.NameBytesMax))}
-	copy(c.SecretHash[:], r.Take(len(c.SecretHash)))
-	copy(c.KeyHash[:], r.Take(len(c.KeyHash)))
-	copy(c.Fingerprint[:], r.Take(len(c.Fingerprint)))
-	c.Millis, c.Reason = int64(r.Fixed64()), r.String(MaxRemovalReasonBytes)
-	return c, nil
-}

@@ -1,4 +1,4 @@
-// Package command defines the entries of the hub's Raft log and their binary encoding. An [Entry]
+// Package command defines the entries of the hub's Raft log and encodes them as in log.proto. An [Entry]
 // holds the leader's clock and a list of commands, which contain every nondeterministic input that
 // package state needs. The leader builds entries with a [Builder], and replicas read them with a
 // [Decoder]. The package does no I/O.
@@ -6,43 +6,33 @@ package command
 
 import (
 	"encoding/hex"
-	"fmt"
 
 	"github.com/entente-sync/entente/crdt"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
-// Kind identifies a type of command. The values are part of the format.
-type Kind uint8
+// Kind names a type of command.
+type Kind string
 
 // The command kinds.
 const (
-	KindBootstrap    Kind = 1
-	KindFork         Kind = 2
-	KindErasePact    Kind = 3
-	KindPublish      Kind = 4
-	KindAudit        Kind = 5
-	KindReseed       Kind = 6
-	KindAppendLedger Kind = 7
-	KindNode         Kind = 8
-	KindTally        Kind = 10
-	KindAgent        Kind = 11
+	KindBootstrap    Kind = "bootstrap"
+	KindFork         Kind = "fork"
+	KindErasePact    Kind = "erase-pact"
+	KindPublish      Kind = "publish"
+	KindAudit        Kind = "audit"
+	KindReseed       Kind = "reseed"
+	KindAppendLedger Kind = "append-ledger"
+	KindNode         Kind = "node"
+	KindTally        Kind = "tally"
+	KindAgent        Kind = "agent"
 )
 
-func (k Kind) String() string {
-	names := [...]string{
-		"none", "bootstrap", "fork", "erase-pact", "publish", "audit", "reseed", "append-ledger", "node", "token", "tally", "agent",
-	}
-	if int(k) < len(names) {
-		return names[k]
-	}
-	return fmt.Sprintf("kind(%d)", uint8(k))
-}
-
 // Command is one of *Bootstrap, *Fork, *Publish, *Audit, *Reseed, *AppendLedger, *Node,
-// *Token, *Tally, *Agent and *ErasePact. Commands are immutable once built.
+// *Tally, *Agent and *ErasePact. Commands are immutable once built.
 type Command interface {
 	Kind() Kind
-	appendBody(b []byte) []byte
+	message() *storagev1.Command
 }
 
 // FeatureVersion identifies the commands and pact formats that a node can apply. Each node
@@ -96,10 +86,7 @@ type Publish struct {
 	After crdt.OpID
 	Ops   []crdt.Op
 
-	// encoded caches the encoding of Ops. It is set by decoding and by Split.
-	encoded []byte
-	// canonical has the complete encoding of each op. It is set by decoding.
-	canonical [][]byte
+	changes []byte // the encoding of Ops, if Split has made it
 }
 
 // Audit makes every replica record its pact digests at this entry. The leader later collects them

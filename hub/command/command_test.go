@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"flag"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -100,27 +99,10 @@ func golden() map[string]command.Entry {
 func TestRoundTrip(t *testing.T) {
 	for name, e := range golden() {
 		got, err := command.Decode(e.Encode())
-		if err != nil || !reflect.DeepEqual(withoutCache(got), e) {
+		if err != nil || !reflect.DeepEqual(got, e) {
 			t.Errorf("%s: got %+v (%v), want %+v", name, got, err, e)
 		}
 	}
-}
-
-// withoutCache checks the cached encoding of each Publish in e, and then drops it.
-func withoutCache(e command.Entry) command.Entry {
-	for _, c := range e.Commands {
-		p, ok := c.(*command.Publish)
-		if !ok {
-			continue
-		}
-		for op, canonical := range p.All() {
-			if !bytes.Equal(crdt.EncodeOp(op), canonical) {
-				panic(fmt.Sprintf("op %s has other bytes in the entry", op.ID()))
-			}
-		}
-		command.DropEncoded(p)
-	}
-	return e
 }
 
 // The encoding of version 1 must not change.
@@ -146,7 +128,7 @@ func checkGolden(t *testing.T, file string, e command.Entry) {
 		t.Fatal(err)
 	}
 	got, err := command.Decode(old)
-	if err != nil || !reflect.DeepEqual(withoutCache(got), e) {
+	if err != nil || !reflect.DeepEqual(got, e) {
 		t.Fatalf("golden bytes decode to %+v (%v)", got, err)
 	}
 	if !bytes.Equal(e.Encode(), old) {
@@ -167,12 +149,6 @@ func TestDecodeRejectsInvalidEntries(t *testing.T) {
 func checkRejections(t *testing.T, e command.Entry) {
 	good := e.Encode()
 	body := good[:len(good)-4]
-	firstCommand := len(body) // start of the first command
-	for _, c := range e.Commands {
-		single := command.Entry{Commands: []command.Command{c}}
-		empty := command.Entry{}
-		firstCommand -= len(single.Encode()) - len(empty.Encode())
-	}
 	edited := func(f func(b []byte) []byte) []byte { return withChecksum(f(bytes.Clone(body))) }
 	for _, c := range []struct {
 		name string
@@ -183,13 +159,13 @@ func checkRejections(t *testing.T, e command.Entry) {
 		{"oversize", make([]byte, command.MaxEntryBytes+1), command.ErrMalformed},
 		{"newer format", edited(func(b []byte) []byte { b[0] = command.Format + 1; return b }), command.ErrNewer},
 		{"format zero", edited(func(b []byte) []byte { b[0] = 0; return b }), command.ErrMalformed},
-		{"unknown command", edited(func(b []byte) []byte { b[firstCommand] = 99; return b }), command.ErrKind},
+		{"unknown command", entryWithCommand(15<<3|2, 0), command.ErrKind},
 		{"command cut off", edited(func(b []byte) []byte { return b[:len(b)-1] }), command.ErrMalformed},
-		{"command too long", edited(func(b []byte) []byte { b[firstCommand+4]++; return b }), command.ErrMalformed},
-		{"newer body", entryWithBody(command.KindNode, 2, 1), command.ErrNewer},
-		{"body of format zero", entryWithBody(command.KindNode, 0, 1), command.ErrMalformed},
-		{"node cut off", entryWithBody(command.KindNode, 1, 4, 2, 'n'), command.ErrMalformed},
-		{"long reason", entryWithBody(command.KindNode, append(make([]byte, 17), 0x81, 2)...), command.ErrMalformed},
+		{"command too long", entryWithCommand(8<<3|2, 5), command.ErrMalformed},
+		{"short hub id", entryWithCommand(1<<3|2, 3, 1<<3|2, 1, 7), command.ErrMalformed},
+		{"invalid ops", entryWithCommand(4<<3|2, 3, 4<<3|2, 1, 0), command.ErrMalformed},
+		{"register without an op", entryWithCommand(6<<3|2, 2, 4<<3|2, 0), command.ErrMalformed},
+		{"long reason", (&command.Entry{Commands: []command.Command{&command.Node{RemovalReason: strings.Repeat("x", 257)}}}).Encode(), command.ErrMalformed},
 		{"trailing byte", edited(func(b []byte) []byte { return append(b, 1) }), command.ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -203,12 +179,9 @@ func checkRejections(t *testing.T, e command.Entry) {
 	}
 }
 
-func entryWithBody(kind command.Kind, body ...byte) []byte {
-	empty := command.Entry{}
-	b := empty.Encode()
-	b = append(b[:len(b)-4], byte(kind))
-	b = binary.BigEndian.AppendUint32(b, uint32(len(body)))
-	return withChecksum(append(b, body...))
+// entryWithCommand returns an entry with the given bytes as its Command message.
+func entryWithCommand(message ...byte) []byte {
+	return withChecksum(append([]byte{command.Format, 4<<3 | 2, byte(len(message))}, message...))
 }
 
 // Every flipped bit is reported as damage, not as a newer format.
@@ -267,7 +240,6 @@ func TestSplit(t *testing.T) {
 			if _, err := command.Decode(e.Encode()); err != nil {
 				t.Fatal(err)
 			}
-			withoutCache(e)
 			if len(part.Ops) > 0 {
 				after = part.Ops[len(part.Ops)-1].ID()
 			}
@@ -332,8 +304,8 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
-		if e = withoutCache(e); !bytes.Equal(e.Encode(), b) {
-			t.Fatalf("% x is decoded and encoded again as % x", b, e.Encode())
+		if again, err := command.Decode(e.Encode()); len(e.Encode()) <= command.MaxEntryBytes && (err != nil || !bytes.Equal(again.Encode(), e.Encode())) {
+			t.Fatalf("% x is decoded, but not its encoding: %v", b, err)
 		}
 	})
 }
@@ -361,7 +333,6 @@ func TestDecoderIsReused(t *testing.T) {
 			}
 			got, err := d.Decode(b)
 			want, wantErr := command.Decode(b)
-			got, want = withoutCache(got), withoutCache(want)
 			if (err == nil) != (wantErr == nil) || !bytes.Equal(got.Encode(), want.Encode()) {
 				t.Fatalf("%+v %v, want %+v %v", got, err, want, wantErr)
 			}

@@ -1,9 +1,6 @@
 package command
 
-import (
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
-)
+import "github.com/entente-sync/entente/crdt"
 
 // Flow identifies the site and pact on whose behalf a command is proposed. The leader queues each
 // flow separately, so that a busy one cannot starve the others. The zero Flow is for the hub's own
@@ -34,23 +31,14 @@ type Encoded []byte
 const MaxEncodedBytes = MaxEntryBytes - maxHeaderBytes - trailerBytes
 
 // EncodeCommand encodes c, so that it can be queued with a known size and added to an entry later.
-func EncodeCommand(c Command) Encoded {
-	var b []byte
-	if p, ok := c.(*Publish); ok { // preallocate, since these are large
-		b = make([]byte, 0, publishHeadBytes+len(p.encoded))
-	}
-	return appendCommand(b, c)
-}
+func EncodeCommand(c Command) Encoded { return appendCommand(nil, c) }
 
 // Validate returns the error that a replica would get when it decodes e. Encoding does not enforce
 // the limits of the format, such as the length of a name.
 func (e Encoded) Validate() error {
-	_, err := new(Decoder).readCommand(codec.NewReader(e))
+	_, err := new(Decoder).decodeMessage(e)
 	return err
 }
-
-// publishHeadBytes is an upper bound on the size of a Publish without its ops.
-const publishHeadBytes = 512
 
 // AddEncoded is like Add for an encoded command.
 func (b *Builder) AddEncoded(e Encoded) bool {

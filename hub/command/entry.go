@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 // Format is the version byte of an entry. In every version, an entry ends with the big-endian
@@ -18,9 +19,9 @@ const Format = 1
 const MaxEntryBytes = 256 << 10
 
 const (
-	maxHeaderBytes = 1 + 8 + 2*binary.MaxVarintLen64
+	maxHeaderBytes = 1 + 3*(1+binary.MaxVarintLen64)
 	trailerBytes   = 4
-	minEntryBytes  = 1 + 8 + 2 + trailerBytes
+	minEntryBytes  = 1 + trailerBytes
 )
 
 // Errors returned by Decode.
@@ -57,37 +58,19 @@ func (e *Entry) Encode() []byte {
 	return appendTrailer(b)
 }
 
-// Decode decodes b, which must be exactly one entry. The result may alias b. An
+// Decode decodes b, which must be exactly one entry. An
 // error wraps one of the errors above; no input causes a panic.
 func Decode(b []byte) (Entry, error) { return new(Decoder).Decode(b) }
 
 // Decoder decodes successive entries, reusing its memory. The zero value is ready to use. It is not
 // safe for concurrent use.
 type Decoder struct {
-	names     crdt.Interner
-	commands  []Command
-	publishes []*Publish // reused across entries
-	used      int        // number of publishes that the current entry uses
-	ops       []crdt.Op
-	canonical [][]byte // of each of ops, in restored
-	restored  []byte
-	omitted   int // see OmittedBytes
+	ops []crdt.Op // of the last entry
 }
 
-// nextPublish returns a Publish that the current entry does not use yet.
-func (d *Decoder) nextPublish() *Publish {
-	if d.used == len(d.publishes) {
-		d.publishes = append(d.publishes, new(Publish))
-	}
-	d.used++
-	return d.publishes[d.used-1]
-}
-
-// Decode is like the function Decode, but the entry and the values of its published ops are valid
-// only until the next call. Strings and slices that alias b stay valid.
+// Decode is like the function Decode, but the ops of the entry are valid only until the next call.
 func (d *Decoder) Decode(b []byte) (Entry, error) {
-	d.commands, d.used, d.ops = d.commands[:0], 0, d.ops[:0]
-	d.canonical, d.restored, d.omitted = d.canonical[:0], d.restored[:0], 0
+	d.ops = d.ops[:0]
 	if len(b) < minEntryBytes || len(b) > MaxEntryBytes {
 		return Entry{}, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
 	}
@@ -95,30 +78,14 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	if codec.Checksum(body) != binary.BigEndian.Uint32(trailer) {
 		return Entry{}, fmt.Errorf("%w: %d bytes", ErrChecksum, len(b))
 	}
-	r := codec.NewReader(body)
-	switch format := r.Byte(); {
+	switch format := body[0]; {
 	case format > Format:
 		return Entry{}, fmt.Errorf("%w: format %d, newest supported is %d", ErrNewer, format, Format)
 	case format == 0:
 		return Entry{}, fmt.Errorf("%w: format 0", ErrMalformed)
 	}
-	e := Entry{TimeMillis: int64(r.Fixed64()), MaxDriftMillis: r.Uvarint(1<<63 - 1), SiteStoredBytes: int64(r.Uvarint(1<<63 - 1))}
-	for r.Ok() && r.Len() > 0 {
-		c, err := d.readCommand(r)
-		if err != nil {
-			return Entry{}, err
-		}
-		d.commands = append(d.commands, c)
-	}
-	if !r.Done() {
-		return Entry{}, fmt.Errorf("%w: header", ErrMalformed)
-	}
-	e.Commands = d.commands
-	return e, nil
+	return d.decodeMessage(body[1:])
 }
-
-// OmittedBytes returns by how many bytes the last decoded entry has shortened the proofs of its ops.
-func (d *Decoder) OmittedBytes() int { return d.omitted }
 
 // Builder encodes commands into one entry of at most MaxEntryBytes. It is not safe for concurrent
 // use.
@@ -152,9 +119,7 @@ func (b *Builder) Add(c Command) bool {
 func (b *Builder) Bytes() []byte { return appendTrailer(b.buf) }
 
 func appendHeader(b []byte, timeMillis int64, maxDriftMillis uint64, siteStoredBytes int64) []byte {
-	b = append(b, Format)
-	b = codec.AppendFixed64(b, uint64(timeMillis))
-	return codec.AppendUvarint(codec.AppendUvarint(b, maxDriftMillis), uint64(siteStoredBytes))
+	return appendMessage(append(b, Format), &storagev1.LogEntry{TimeMs: timeMillis, MaxDriftMs: maxDriftMillis, SiteStoredBytes: siteStoredBytes})
 }
 
 func appendTrailer(b []byte) []byte {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/hub/command"
+	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 // Every command kind is either the hub's own or counts against the sending site in the proposal
@@ -24,7 +25,16 @@ func TestFlows(t *testing.T) {
 		command.KindAppendLedger: &command.AppendLedger{Pact: flow.Pact, Site: flow.Site},
 		command.KindReseed:       &command.Reseed{Pact: flow.Pact, Site: flow.Site},
 	}
-	for kind := command.KindBootstrap; kind <= command.KindAgent; kind++ {
+	kinds := map[command.Kind]bool{}
+	for _, e := range golden() {
+		for _, c := range e.Commands {
+			kinds[c.Kind()] = true
+		}
+	}
+	if want := new(storagev1.Command).ProtoReflect().Descriptor().Fields().Len(); len(kinds) != want {
+		t.Errorf("the golden entries have %d kinds of commands, want %d", len(kinds), want)
+	}
+	for kind := range kinds {
 		c := siteCommands[kind]
 		if (c == nil) == (hubKinds[kind] == "") {
 			t.Errorf("%s must be listed either as the hub's own or as a member's", kind)

@@ -2,7 +2,6 @@ package command
 
 import (
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
@@ -23,27 +22,6 @@ func (*AppendLedger) Kind() Kind { return KindAppendLedger }
 // Flow returns the flow of the calling site.
 func (c *AppendLedger) Flow() Flow { return Flow{c.Pact, c.Site} }
 
-func (c *AppendLedger) appendBody(b []byte) []byte {
-	b = codec.AppendBytes(codec.AppendBytes(codec.AppendBytes(b, c.Site), c.Agent), c.Pact)
-	b = codec.AppendUvarint(b, uint64(len(c.Entries)))
-	for _, e := range c.Entries {
-		b = codec.AppendBytes(b, e)
-	}
-	return b
-}
-
-func readAppendLedger(r *codec.Reader) *AppendLedger {
-	c := &AppendLedger{
-		Site:  crdt.Site(r.String(crdt.NameBytesMax)),
-		Agent: crdt.AgentName(r.String(crdt.NameBytesMax)),
-		Pact:  crdt.Pact(r.String(crdt.NameBytesMax + 1)),
-	}
-	for range r.Uvarint(MaxLedgerEntries) {
-		c.Entries = append(c.Entries, r.Bytes(ledger.MaxEntryBytes))
-	}
-	return c
-}
-
 // ErasePact is the operator's request to delete the data of a pact that has ended, or whose agents
 // are all revoked.
 type ErasePact struct {
@@ -52,5 +30,3 @@ type ErasePact struct {
 
 // Kind implements Command.
 func (*ErasePact) Kind() Kind { return KindErasePact }
-
-func (c *ErasePact) appendBody(b []byte) []byte { return codec.AppendBytes(b, c.Pact) }

@@ -1,10 +1,5 @@
 package command
 
-import (
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
-)
-
 // Limits on the text fields of a Node command.
 const (
 	MaxSoftwareBytes      = 64
@@ -40,28 +35,3 @@ type Node struct {
 
 // Kind implements Command.
 func (*Node) Kind() Kind { return KindNode }
-
-// nodeFormat is the version byte at the start of the body.
-const nodeFormat = 1
-
-func (c *Node) appendBody(b []byte) []byte {
-	b = append(b, nodeFormat, byte(c.Action))
-	b = codec.AppendBytes(b, c.Name)
-	b = codec.AppendBytes(b, c.NodeAddress)
-	b = codec.AppendBytes(b, c.AgentAddress)
-	b = codec.AppendBytes(b, c.Software)
-	b = append(b, byte(c.FeatureVersion))
-	b = codec.AppendFixed64(b, uint64(c.ExpiresMillis))
-	return codec.AppendBytes(b, c.RemovalReason)
-}
-
-func readNode(r *codec.Reader) (*Node, error) {
-	if err := readBodyFormat(r, KindNode, nodeFormat); err != nil {
-		return nil, err
-	}
-	return &Node{
-		Action: NodeAction(r.Byte()), Name: r.String(crdt.NameBytesMax),
-		NodeAddress: r.String(maxAddressBytes), AgentAddress: r.String(maxAddressBytes), Software: r.String(MaxSoftwareBytes),
-		FeatureVersion: FeatureVersion(r.Byte()), ExpiresMillis: int64(r.Fixed64()), RemovalReason: r.String(MaxRemovalReasonBytes),
-	}, nil
-}

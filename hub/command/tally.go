@@ -34,6 +34,19 @@ func DigestOf(pacts []PactDigest) AuditDigest {
 	return sha256.Sum256(b)
 }
 
+// append appends the bytes of d that DigestOf hashes.
+func (d *PactDigest) append(b []byte) []byte {
+	b = codec.AppendBytes(b, d.Pact)
+	b = codec.AppendUvarint(b, uint64(d.Version))
+	b = codec.AppendUvarint(b, uint64(d.Head))
+	sum := d.Registers.Bytes()
+	b = append(b, sum[:]...)
+	b = append(b, d.Ledger[:]...)
+	b = codec.AppendUvarint(b, d.Authors.Count)
+	b = codec.AppendFixed64(b, d.Authors.Seen)
+	return codec.AppendFixed64(b, d.Authors.Refused)
+}
+
 // Verdict is the outcome of a Tally.
 type Verdict uint8
 
@@ -96,55 +109,5 @@ func (c *Tally) Mismatch() bool {
 	return false
 }
 
-func boolInt(b bool) int {
-	if b {
-		return 1
-	}
-	return 0
-}
-
 // Kind implements Command.
 func (*Tally) Kind() Kind { return KindTally }
-
-// tallyFormat is the version byte at the start of the body.
-const tallyFormat = 1
-
-const (
-	voteVoter    = 1
-	voteAnswered = 2
-)
-
-func (c *Tally) appendBody(b []byte) []byte {
-	b = codec.AppendUvarint(append(b, tallyFormat), c.Index)
-	for _, v := range c.Votes {
-		b = codec.AppendBytes(b, v.Node)
-		b = append(b, byte(boolInt(v.Voter)*voteVoter+boolInt(v.Answered)*voteAnswered))
-		if v.Answered {
-			b = append(b, v.Digest[:]...)
-		}
-	}
-	return b
-}
-
-func readTally(r *codec.Reader) (*Tally, error) {
-	if err := readBodyFormat(r, KindTally, tallyFormat); err != nil {
-		return nil, err
-	}
-	c := &Tally{Index: r.Uvarint(maxUint64)}
-	for r.Ok() && r.Len() > 0 {
-		v := Vote{Node: r.String(maxNodeNameBytes)}
-		flags := r.Byte()
-		if flags > voteVoter|voteAnswered {
-			r.Fail()
-		}
-		v.Voter, v.Answered = flags&voteVoter != 0, flags&voteAnswered != 0
-		if v.Answered {
-			copy(v.Digest[:], r.Take(len(v.Digest)))
-		}
-		c.Votes = append(c.Votes, v)
-	}
-	return c, nil
-}
-
-// maxNodeNameBytes limits the length of a node name in a Tally.
-const maxNodeNameBytes = 255

@@ -585,8 +585,6 @@ type Membership struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by name.
 	Nodes []*MembershipNode `protobuf:"bytes,1,rep,name=nodes" json:"nodes,omitempty"`
-	// Sorted by id.
-	Tokens []*MembershipToken `protobuf:"bytes,2,rep,name=tokens" json:"tokens,omitempty"`
 	// Sorted by site and name.
 	Agents        []*MembershipAgent `protobuf:"bytes,3,rep,name=agents" json:"agents,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -626,13 +624,6 @@ func (*Membership) Descriptor() ([]byte, []int) {
 func (x *Membership) GetNodes() []*MembershipNode {
 	if x != nil {
 		return x.Nodes
-	}
-	return nil
-}
-
-func (x *Membership) GetTokens() []*MembershipToken {
-	if x != nil {
-		return x.Tokens
 	}
 	return nil
 }
@@ -766,7 +757,7 @@ func (x *MembershipAgent) GetFingerprint() []byte {
 	return nil
 }
 
-// MembershipNode is an admitted, current or removed node.
+// MembershipNode is a current or removed node.
 type MembershipNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
@@ -780,9 +771,7 @@ type MembershipNode struct {
 	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion" json:"feature_version,omitempty"`
 	// Expiry of its certificate, in Unix milliseconds.
 	ExpiresMs int64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs" json:"expires_ms,omitempty"`
-	// The node to remove once this one becomes a voter.
-	Replaces string `protobuf:"bytes,7,opt,name=replaces" json:"replaces,omitempty"`
-	Removed  bool   `protobuf:"varint,8,opt,name=removed" json:"removed,omitempty"`
+	Removed   bool  `protobuf:"varint,8,opt,name=removed" json:"removed,omitempty"`
 	// The operator's reason for removing it.
 	RemovalReason string `protobuf:"bytes,9,opt,name=removal_reason,json=removalReason" json:"removal_reason,omitempty"`
 	// Time of the last change by an operator, in Unix milliseconds.
@@ -863,13 +852,6 @@ func (x *MembershipNode) GetExpiresMs() int64 {
 	return 0
 }
 
-func (x *MembershipNode) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
-}
-
 func (x *MembershipNode) GetRemoved() bool {
 	if x != nil {
 		return x.Removed
@@ -889,94 +871,6 @@ func (x *MembershipNode) GetUpdatedMs() int64 {
 		return x.UpdatedMs
 	}
 	return 0
-}
-
-// MembershipToken is a join token, without its secret.
-type MembershipToken struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// 8 bytes.
-	Id       []byte `protobuf:"bytes,1,opt,name=id" json:"id,omitempty"`
-	Node     string `protobuf:"bytes,2,opt,name=node" json:"node,omitempty"`
-	Replaces string `protobuf:"bytes,3,opt,name=replaces" json:"replaces,omitempty"`
-	// SHA-256 of the secret, 32 bytes.
-	SecretHash []byte `protobuf:"bytes,4,opt,name=secret_hash,json=secretHash" json:"secret_hash,omitempty"`
-	ExpiresMs  int64  `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs" json:"expires_ms,omitempty"`
-	// SHA-256 of the public key that redeemed the token, 32 bytes; empty if unused.
-	KeyHash       []byte `protobuf:"bytes,6,opt,name=key_hash,json=keyHash" json:"key_hash,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *MembershipToken) Reset() {
-	*x = MembershipToken{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *MembershipToken) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*MembershipToken) ProtoMessage() {}
-
-func (x *MembershipToken) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use MembershipToken.ProtoReflect.Descriptor instead.
-func (*MembershipToken) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *MembershipToken) GetId() []byte {
-	if x != nil {
-		return x.Id
-	}
-	return nil
-}
-
-func (x *MembershipToken) GetNode() string {
-	if x != nil {
-		return x.Node
-	}
-	return ""
-}
-
-func (x *MembershipToken) GetReplaces() string {
-	if x != nil {
-		return x.Replaces
-	}
-	return ""
-}
-
-func (x *MembershipToken) GetSecretHash() []byte {
-	if x != nil {
-		return x.SecretHash
-	}
-	return nil
-}
-
-func (x *MembershipToken) GetExpiresMs() int64 {
-	if x != nil {
-		return x.ExpiresMs
-	}
-	return 0
-}
-
-func (x *MembershipToken) GetKeyHash() []byte {
-	if x != nil {
-		return x.KeyHash
-	}
-	return nil
 }
 
 // PactDigest summarizes one pact at one log index.
@@ -1001,7 +895,7 @@ type PactDigest struct {
 
 func (x *PactDigest) Reset() {
 	*x = PactDigest{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1013,7 +907,7 @@ func (x *PactDigest) String() string {
 func (*PactDigest) ProtoMessage() {}
 
 func (x *PactDigest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1026,7 +920,7 @@ func (x *PactDigest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactDigest.ProtoReflect.Descriptor instead.
 func (*PactDigest) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{10}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PactDigest) GetPact() string {
@@ -1109,7 +1003,7 @@ type BackupHeader struct {
 
 func (x *BackupHeader) Reset() {
 	*x = BackupHeader{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1121,7 +1015,7 @@ func (x *BackupHeader) String() string {
 func (*BackupHeader) ProtoMessage() {}
 
 func (x *BackupHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1134,7 +1028,7 @@ func (x *BackupHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupHeader.ProtoReflect.Descriptor instead.
 func (*BackupHeader) Descriptor() ([]byte, []int) {
-	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{11}
+	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *BackupHeader) GetHub() []byte {
@@ -1212,7 +1106,7 @@ type Account_Day struct {
 
 func (x *Account_Day) Reset() {
 	*x = Account_Day{}
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1224,7 +1118,7 @@ func (x *Account_Day) String() string {
 func (*Account_Day) ProtoMessage() {}
 
 func (x *Account_Day) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_storage_v1_storage_proto_msgTypes[12]
+	mi := &file_entente_storage_v1_storage_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,11 +1202,10 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"auditPacts\x12+\n" +
 	"\x11membership_digest\x18\a \x01(\fR\x10membershipDigest\x12\x19\n" +
 	"\bclock_ms\x18\b \x01(\x03R\aclockMs\x12\x1a\n" +
-	"\berasures\x18\t \x01(\x04R\berasures\"\xc0\x01\n" +
+	"\berasures\x18\t \x01(\x04R\berasures\"\x83\x01\n" +
 	"\n" +
 	"Membership\x128\n" +
 	"\x05nodes\x18\x01 \x03(\v2\".entente.storage.v1.MembershipNodeR\x05nodes\x12;\n" +
-	"\x06tokens\x18\x02 \x03(\v2#.entente.storage.v1.MembershipTokenR\x06tokens\x12;\n" +
 	"\x06agents\x18\x03 \x03(\v2#.entente.storage.v1.MembershipAgentR\x06agents\"\xc3\x02\n" +
 	"\x0fMembershipAgent\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
@@ -1329,7 +1222,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"token_used\x18\t \x01(\bR\ttokenUsed\x12 \n" +
 	"\vfingerprint\x18\n" +
-	" \x01(\fR\vfingerprint\"\xcc\x02\n" +
+	" \x01(\fR\vfingerprint\"\xb0\x02\n" +
 	"\x0eMembershipNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
 	"\fnode_address\x18\x02 \x01(\tR\vnodeAddress\x12#\n" +
@@ -1337,22 +1230,12 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12'\n" +
 	"\x0ffeature_version\x18\x05 \x01(\rR\x0efeatureVersion\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x1a\n" +
-	"\breplaces\x18\a \x01(\tR\breplaces\x12\x18\n" +
+	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x18\n" +
 	"\aremoved\x18\b \x01(\bR\aremoved\x12%\n" +
 	"\x0eremoval_reason\x18\t \x01(\tR\rremovalReason\x12\x1d\n" +
 	"\n" +
 	"updated_ms\x18\n" +
-	" \x01(\x03R\tupdatedMs\"\xac\x01\n" +
-	"\x0fMembershipToken\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
-	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
-	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x1f\n" +
-	"\vsecret_hash\x18\x04 \x01(\fR\n" +
-	"secretHash\x12\x1d\n" +
-	"\n" +
-	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x19\n" +
-	"\bkey_hash\x18\x06 \x01(\fR\akeyHash\"\xea\x01\n" +
+	" \x01(\x03R\tupdatedMs\"\xea\x01\n" +
 	"\n" +
 	"PactDigest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -1387,7 +1270,7 @@ func file_entente_storage_v1_storage_proto_rawDescGZIP() []byte {
 	return file_entente_storage_v1_storage_proto_rawDescData
 }
 
-var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_entente_storage_v1_storage_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_entente_storage_v1_storage_proto_goTypes = []any{
 	(*AuthorState)(nil),     // 0: entente.storage.v1.AuthorState
 	(*RefusedRange)(nil),    // 1: entente.storage.v1.RefusedRange
@@ -1398,26 +1281,24 @@ var file_entente_storage_v1_storage_proto_goTypes = []any{
 	(*Membership)(nil),      // 6: entente.storage.v1.Membership
 	(*MembershipAgent)(nil), // 7: entente.storage.v1.MembershipAgent
 	(*MembershipNode)(nil),  // 8: entente.storage.v1.MembershipNode
-	(*MembershipToken)(nil), // 9: entente.storage.v1.MembershipToken
-	(*PactDigest)(nil),      // 10: entente.storage.v1.PactDigest
-	(*BackupHeader)(nil),    // 11: entente.storage.v1.BackupHeader
-	(*Account_Day)(nil),     // 12: entente.storage.v1.Account.Day
+	(*PactDigest)(nil),      // 9: entente.storage.v1.PactDigest
+	(*BackupHeader)(nil),    // 10: entente.storage.v1.BackupHeader
+	(*Account_Day)(nil),     // 11: entente.storage.v1.Account.Day
 }
 var file_entente_storage_v1_storage_proto_depIdxs = []int32{
 	1,  // 0: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRange
 	4,  // 1: entente.storage.v1.StoredPact.lineage:type_name -> entente.storage.v1.Fork
 	3,  // 2: entente.storage.v1.StoredPact.accounts:type_name -> entente.storage.v1.Account
-	12, // 3: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
-	10, // 4: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
-	10, // 5: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
+	11, // 3: entente.storage.v1.Account.history:type_name -> entente.storage.v1.Account.Day
+	9,  // 4: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
+	9,  // 5: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
 	8,  // 6: entente.storage.v1.Membership.nodes:type_name -> entente.storage.v1.MembershipNode
-	9,  // 7: entente.storage.v1.Membership.tokens:type_name -> entente.storage.v1.MembershipToken
-	7,  // 8: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	7,  // 7: entente.storage.v1.Membership.agents:type_name -> entente.storage.v1.MembershipAgent
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_entente_storage_v1_storage_proto_init() }
@@ -1431,7 +1312,7 @@ func file_entente_storage_v1_storage_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_storage_v1_storage_proto_rawDesc), len(file_entente_storage_v1_storage_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
