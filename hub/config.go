@@ -116,7 +116,7 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.BytesPerSecond, 512*l.OpsPerSecond)
 	setDefault(&l.PactOpsPerSecond, 4*l.OpsPerSecond)
 	setDefault(&l.PactBytesPerSecond, 4*l.BytesPerSecond)
-	setDefault(&l.QueueBytes, 64<<20)
+	setDefault(&l.QueueBytes, 32<<20)
 	setDefault(&l.PactQueueBytes, l.QueueBytes/4)
 	setDefault(&l.AttachmentBytesPerSecond, 32<<20)
 	setDefault(&l.SiteStoredBytes, 64<<30)

@@ -12,7 +12,7 @@ type limitsFile struct {
 	BytesPerSecond           int64 `yaml:"bytes_per_second" doc:"bytes per second from each site in a pact, unless the pact sets its own limit; default 512 times ops_per_second"`
 	PactOpsPerSecond         int64 `yaml:"pact_ops_per_second" doc:"ops per second in each pact, from all sites together; default 4 times ops_per_second"`
 	PactBytesPerSecond       int64 `yaml:"pact_bytes_per_second" doc:"bytes per second in each pact, from all sites together; default 4 times bytes_per_second"`
-	QueueBytes               int64 `yaml:"queue_bytes" doc:"size of the queue of commands that wait for the Raft log; default 64 MiB"`
+	QueueBytes               int64 `yaml:"queue_bytes" doc:"size of the queue of commands that wait for the Raft log; default 32 MiB"`
 	PactQueueBytes           int64 `yaml:"pact_queue_bytes" doc:"one pact's share of that queue; default 1/4"`
 	AttachmentBytesPerSecond int64 `yaml:"attachment_bytes_per_second" doc:"attachment download rate of each site; default 32 MiB"`
 	SiteStoredBytes          int64 `yaml:"site_stored_bytes" doc:"bytes that each site may store in all of its pacts together, whatever the pacts allow; default 64 GiB; see docs/operate/storage-limits.md"`
