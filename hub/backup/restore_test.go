@@ -157,8 +157,8 @@ func TestRestoreHistory(t *testing.T) {
 	apply(now+5000, &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{second}})
 	b := encode(t, m)
 	report, err := Check(bytes.NewReader(b), nil)
-	if err != nil || report.History != 2 {
-		t.Fatalf("%d versions of history, want 2: %v", report.History, err)
+	if err != nil || report.History != 1 {
+		t.Fatalf("%d replaced versions, want 1: %v", report.History, err)
 	}
 	opts := newRestoreOptions(t)
 	if _, err := Restore(bytes.NewReader(b), opts); err != nil {

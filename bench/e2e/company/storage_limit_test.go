@@ -70,10 +70,8 @@ func TestHostileMemberFillsTheHub(t *testing.T) {
 	_, epoch := state.Hub()
 	feed, err := state.Feed(company.Pact, crdt.Position{Epoch: epoch}, 1000, 1<<20)
 	must(t, err)
-	registers, err := feed.Decode()
-	must(t, err)
 	titles := 0
-	for _, r := range registers {
+	for _, r := range feed.Registers() {
 		if op := &r.Register.Op; op.Key.Field == "title" {
 			titles++
 			_, unreadable := keys.Open(op)

@@ -168,7 +168,7 @@ func (a *agent) readFeed(p *partner) bool {
 		return false
 	}
 	e := event.FeedBatch{NowMillis: a.w.now, Pact: name, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
-	for _, stored := range must(batch.Decode()) {
+	for _, stored := range batch.Registers() {
 		check(a.cfg.Keyring.Verify(name, &stored.Register.Op, &a.w.signatures))
 		e.Entries = append(e.Entries, stored.Register)
 	}

@@ -156,7 +156,7 @@ each pact's digest.`,
 		if err != nil {
 			return err
 		}
-		return newReportView(&r).show(c, fmt.Sprintf("verified: %d pacts, %d registers, %d authors, %d history versions\nsha256 %x",
+		return newReportView(&r).show(c, fmt.Sprintf("verified: %d pacts, %d registers, %d authors, %d replaced versions\nsha256 %x",
 			r.Pacts, r.Registers, r.Authors, r.History, r.SHA256))
 	})
 }
