@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -24,7 +25,6 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
 	"github.com/entente-sync/entente/agent/monitor"
-	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
@@ -36,6 +36,7 @@ import (
 
 const (
 	system   = "stub"
+	pactName = "records"
 	envAgent = "ENTENTE_BENCH_AGENT" // set in a child process, to the agent's directory
 )
 
@@ -55,12 +56,14 @@ type response struct {
 	// a request before it applies changes. SinceStart ends at the last write.
 	SinceStart, CPUSinceStart float64 `json:",omitempty"`
 	Ops                       int64   `json:",omitempty"` // ops that the hub has acked since the start
+	Sent, Received            int64   `json:",omitempty"` // bytes to and from the hub since the start, at the socket
 	Error                     string  `json:",omitempty"`
 }
 
 // childConfig is the content of config.json in an agent's directory.
 type childConfig struct {
 	Site, Hub  string
+	Fields     int
 	PollMillis int
 	Profile    string // directory for a profile of each request; empty for none
 	Plain      bool   // no keyring, so no encryption and no signatures
@@ -76,6 +79,7 @@ type worker struct {
 	startCPU time.Duration        // CPU time of the process at that moment
 	acked    atomic.Int64         // number of ops that the hub acked
 	lastAck  atomic.Int64         // time of the latest ack, in Unix nanoseconds
+	traffic  traffic              // on all connections to the hub
 	counters *prometheus.Registry // the agent's counters
 }
 
@@ -102,8 +106,7 @@ func runChild(dir string) error {
 	if err := json.Unmarshal(text, &cfg); err != nil {
 		return err
 	}
-	s := &worker{stub: newStub(), profile: cfg.Profile, counters: prometheus.NewRegistry()}
-	s.stub.bulk = cfg.Bulk
+	s := &worker{stub: newStub(cfg.Fields, cfg.Bulk), profile: cfg.Profile, counters: prometheus.NewRegistry()}
 	if err := s.loadStub(dir); err != nil {
 		return err
 	}
@@ -132,6 +135,7 @@ func (s *worker) serve() error {
 		resp, err := s.handleProfiled(req)
 		after := processCPU()
 		resp.CPU, resp.CPUSinceStart, resp.Ops = (after - before).Seconds(), (after - s.startCPU).Seconds(), s.acked.Load()
+		resp.Sent, resp.Received = s.traffic.sent.Load(), s.traffic.received.Load()
 		if err != nil {
 			resp.Error = err.Error()
 		}
@@ -196,12 +200,12 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 	if err := json.Unmarshal(read("ledger.json"), &entries); err != nil {
 		return fmt.Errorf("ledger.json: %w", err)
 	}
-	l, err := ledger.Load(workload.Pact, entries)
+	l, err := ledger.Load(pactName, entries)
 	if err != nil {
 		return err
 	}
 	p, self := l.Active().Pact, identity.Agent{Site: crdt.Site(cfg.Site), Name: "main"}
-	bound, findings := binding.Load("binding.yaml", []byte(bindingText()), p)
+	bound, findings := binding.Load("binding.yaml", []byte(bindingText(s.stub.fields)), p)
 	if len(findings) > 0 {
 		return fmt.Errorf("binding: %v", findings)
 	}
@@ -212,7 +216,7 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 	s.agent, err = agent.Open(agent.Config{
 		Site: self.Site, Name: self.Name, Dir: filepath.Join(dir, "store"), Hub: []string{cfg.Hub},
 		Dial: func(address string) (*grpc.ClientConn, error) {
-			return grpc.NewClient(address, append(wire.DialOptions(),
+			return grpc.NewClient(address, append(wire.DialOptions(), grpc.WithContextDialer(s.traffic.dial),
 				grpc.WithTransportCredentials(credentials.NewTLS(tls)), grpc.WithChainStreamInterceptor(s.intercept))...)
 		},
 		Pacts: []*pact.Pact{p}, Keyring: keys, Software: "bench", Metrics: s,
@@ -223,14 +227,42 @@ func (s *worker) open(dir string, cfg *childConfig) error {
 	return err
 }
 
-func bindingText() string {
+func bindingText(fields []string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: %[2]s}\npact: %[1]s@1\nsystem: {name: %[2]s, connector: memory}\n"+
-		"brakes: {create_in: none, create_out: none, change_in: none, change_out: none}\nfields:\n", workload.Pact, system)
-	for _, f := range fields() {
+		"brakes: {create_in: none, create_out: none, change_in: none, change_out: none}\nfields:\n", pactName, system)
+	for _, f := range fields {
 		fmt.Fprintf(&b, "  %[1]s: %[1]s\n", f)
 	}
 	return b.String()
+}
+
+// traffic counts the bytes of TCP connections, which include the overhead of TLS and gRPC.
+type traffic struct{ sent, received atomic.Int64 }
+
+func (t *traffic) dial(ctx context.Context, address string) (net.Conn, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return &countedConn{conn, t}, nil
+}
+
+type countedConn struct {
+	net.Conn
+	traffic *traffic
+}
+
+func (c *countedConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.traffic.received.Add(int64(n))
+	return n, err
+}
+
+func (c *countedConn) Write(b []byte) (int, error) {
+	n, err := c.Conn.Write(b)
+	c.traffic.sent.Add(int64(n))
+	return n, err
 }
 
 // intercept is a gRPC interceptor that records the arrival times of acks and feed batches.

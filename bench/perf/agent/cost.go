@@ -192,5 +192,5 @@ func costTable(r *report.Run) string {
 	}
 	s := r.Settings.(*settings)
 	return fmt.Sprintf("%s.\nMedians of %d rounds with %d records of %d fields and %d single edits. Durability: %s.\n\n%s",
-		r.Machine, len(r.Figures[0].Rounds), s.Records, boundFields, s.Singles, r.Durability, report.Table(rows))
+		r.Machine, len(r.Figures[0].Rounds), s.Records, s.fields, s.Singles, r.Durability, report.Table(rows))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/ledger"
 )
 
 // process is an agent running in a child process of this program.
@@ -27,11 +28,11 @@ type process struct {
 }
 
 // createAgentDir writes the certificates and configuration of a site's agent.
-func createAgentDir(c *nodes.Cluster, dir string, cfg childConfig) error {
+func createAgentDir(c *nodes.Cluster, l *ledger.Ledger, dir string, cfg childConfig) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := c.WriteAgentFiles(identity.Agent{Site: crdt.Site(cfg.Site), Name: "main"}, dir); err != nil {
+	if err := c.WriteAgentFiles(identity.Agent{Site: crdt.Site(cfg.Site), Name: "main"}, l, dir); err != nil {
 		return err
 	}
 	text, err := json.Marshal(cfg)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -23,6 +24,8 @@ type testbed struct {
 	target *process
 	dirs   [2]string
 	bulk   bool // see stub.bulk
+
+	emptyHub int64 // bytes on disk before the first record
 }
 
 // open starts a hub and the source agent. With plain, the agents have no keyring.
@@ -33,10 +36,24 @@ func (b *testbed) open(ctx context.Context, dir string, plain bool) (err error) 
 	if err := b.hub.Start(ctx); err != nil {
 		return err
 	}
-	for i, site := range []string{"acme", "aida"} {
+	sites := []string{"acme", "aida"}
+	l, err := nodes.NewLedger(pactName, sites, fieldNames(b.s.fields), "main")
+	if err != nil {
+		return err
+	}
+	if err := b.hub.Found(ctx, l); err != nil {
+		return err
+	}
+	if b.emptyHub, err = nodes.DiskBytes(b.hub.Nodes[0].Dir()); err != nil {
+		return err
+	}
+	for i, site := range sites {
 		b.dirs[i] = filepath.Join(dir, site)
-		cfg := childConfig{Site: site, Hub: b.hub.Nodes[0].Agents, PollMillis: int(pollInterval.Milliseconds()), Profile: b.s.profile, Plain: plain, Bulk: b.bulk}
-		if err := createAgentDir(b.hub, b.dirs[i], cfg); err != nil {
+		cfg := childConfig{
+			Site: site, Hub: b.hub.Nodes[0].Agents, Fields: b.s.fields, PollMillis: int(pollInterval.Milliseconds()),
+			Profile: b.s.profile, Plain: plain, Bulk: b.bulk,
+		}
+		if err := createAgentDir(b.hub, l, b.dirs[i], cfg); err != nil {
 			return err
 		}
 	}
@@ -71,6 +88,7 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 		func() error { return b.capture("captured with changes", "edit", tenth/2) },
 		b.scan,
 		func() error { return b.atRest(ctx, s.Records) },
+		func() error { return b.disk(s.Records, tenth) },
 	} {
 		if err := part(); err != nil {
 			return err
@@ -79,16 +97,38 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 	return nil
 }
 
-// capture measures the rate at which changed records become ops in the agent's store, and the rate
-// at which the hub acks them.
+// capture measures the rate at which changed records become ops in the agent's store, the rate at
+// which the hub acks them, and the source's traffic.
 func (b *testbed) capture(name, action string, n int) error {
+	before, err := b.source.call("idle", 1)
+	if err != nil {
+		return err
+	}
 	a, err := b.source.call(action, n)
 	if err != nil {
 		return err
 	}
 	b.r.Add(name, "records/s", float64(n)/a.Seconds)
 	b.r.Add(name+", until acked", "records/s", float64(n)/a.Acked)
+	b.addTraffic(name, a.Sent-before.Sent, a.Received-before.Received, n)
 	return nil
+}
+
+func (b *testbed) addTraffic(name string, sent, received int64, records int) {
+	b.r.Add(name+", to the hub", "B/record", float64(sent)/float64(records))
+	b.r.Add(name+", from the hub", "B/record", float64(received)/float64(records))
+}
+
+// disk records the space that each store takes for a record. The hub's includes its Raft log and its
+// history, but not the reserve that an empty hub has too.
+func (b *testbed) disk(linked, applied int) error {
+	source, errSource := nodes.DiskBytes(filepath.Join(b.dirs[0], "store"))
+	target, errTarget := nodes.DiskBytes(filepath.Join(b.dirs[1], "store"))
+	hub, errHub := nodes.DiskBytes(b.hub.Nodes[0].Dir())
+	b.r.Add("disk of the source agent", "B/record", float64(source)/float64(linked))
+	b.r.Add("disk of the target agent", "B/record", float64(target)/float64(applied))
+	b.r.Add("disk of the hub", "B/record", float64(hub-b.emptyHub)/float64(linked))
+	return errors.Join(errSource, errTarget, errHub)
 }
 
 func (b *testbed) scan() error {
@@ -118,6 +158,7 @@ func (b *testbed) apply(ctx context.Context, n int) error {
 			return err
 		}
 		b.r.Add(part.name, "records/s", float64(n)/a.Seconds)
+		b.addTraffic(part.name, a.Sent, a.Received, n)
 		if part.before != "" {
 			if err := b.singles(); err != nil {
 				return err

@@ -49,6 +49,8 @@ func TestSmall(t *testing.T) {
 		"scale: peak memory at 200 linked records", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
 		"from the feed to the system's write, p99", "scale: memory at rest at 300 linked records",
 		"scale: changes at 300 linked records, ratio to 20", "scale: disk per record at 300 linked records",
+		"captured with changes, to the hub", "applied: created, from the hub", "disk of the target agent",
+		"30 fields: applied: created", "30 fields: first capture of new records, to the hub",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)

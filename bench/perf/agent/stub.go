@@ -11,22 +11,26 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// boundFields is the number of fields that the binding maps.
-const boundFields = 5
-
-func fields() []string { return workload.Fields()[:boundFields] }
+// fieldNames returns the names of the n fields of a record, which the pact shares and the binding maps.
+func fieldNames(n int) []string {
+	names := make([]string, n)
+	for i := range names {
+		names[i] = fmt.Sprintf("attribute_%02d", i+1)
+	}
+	return names
+}
 
 // stub is an in-memory system with negligible cost, so that the benchmark measures the agent. It
 // generates field values on demand and stores only those that the agent wrote. It is safe for
 // concurrent use.
 type stub struct {
-	bulk bool // listings include the records and reads are batched, as with a database
+	fields []string
+	bulk   bool // listings include the records and reads are batched, as with a database
 
 	mu        sync.Mutex
 	rows      []row
@@ -54,7 +58,9 @@ type writeEvent struct {
 
 const pageSize = 1000
 
-func newStub() *stub { return &stub{writes: make(chan writeEvent, 1<<14)} }
+func newStub(fields int, bulk bool) *stub {
+	return &stub{fields: fieldNames(fields), bulk: bulk, writes: make(chan writeEvent, 1<<14)}
+}
 
 func (d *stub) Capabilities() connectors.Capabilities {
 	c := connectors.Capabilities{Revisions: true, Conditional: true, WriteRevision: true, Correlation: true}
@@ -120,7 +126,7 @@ func (d *stub) Changes(_ context.Context, q connectors.Query) (connectors.Page, 
 	for _, index := range d.log[from:to] {
 		item := connectors.Item{Key: keyOf(index), Revision: revisionOf(&d.rows[index])}
 		if d.bulk {
-			item.Record = new(recordOf(index, &d.rows[index]))
+			item.Record = new(d.recordOf(index, &d.rows[index]))
 		}
 		page.Items = append(page.Items, item)
 	}
@@ -166,15 +172,15 @@ func (d *stub) read(_ context.Context, key connectors.Key, _ connectors.Selectio
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	return recordOf(index, r), nil
+	return d.recordOf(index, r), nil
 }
 
-func recordOf(index uint32, r *row) connectors.Record {
+func (d *stub) recordOf(index uint32, r *row) connectors.Record {
 	rec := connectors.Record{
-		Key: keyOf(index), Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, boundFields),
+		Key: keyOf(index), Revision: revisionOf(r), Correlation: r.Correlation, Fields: make(map[string]value.Value, len(d.fields)),
 		Created: createdAt, Updated: createdAt.Add(time.Duration(r.Version) * time.Second),
 	}
-	for i, name := range fields() {
+	for i, name := range d.fields {
 		rec.Fields[name] = value.Text(textOf(index, r, i))
 	}
 	return rec
@@ -190,7 +196,7 @@ func textOf(index uint32, r *row, field int) string {
 	case field == 0: // the field that edit changes
 		return fmt.Sprintf("%d printer %d is on fire, version %d", r.Edited, index, r.Version)
 	}
-	return fmt.Sprintf("field %s of record %d: about forty bytes of it", fields()[field][:4], index)
+	return fmt.Sprintf("field %04d of record %d: about forty bytes of it", field, index)
 }
 
 func (d *stub) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
@@ -206,7 +212,7 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 	var index uint32
 	if w.Kind == connectors.WriteCreate {
 		index = uint32(len(d.rows))
-		d.rows = append(d.rows, row{Correlation: w.Correlation, Values: make([]string, boundFields)})
+		d.rows = append(d.rows, row{Correlation: w.Correlation, Values: make([]string, len(d.fields))})
 		r = &d.rows[index]
 	} else {
 		var err error
@@ -218,11 +224,11 @@ func (d *stub) write(_ context.Context, w connectors.Write) (connectors.Receipt,
 		}
 	}
 	if r.Values == nil {
-		for i := range fields() {
+		for i := range d.fields {
 			r.Values = append(r.Values, textOf(index, r, i))
 		}
 	}
-	for i, name := range fields() {
+	for i, name := range d.fields {
 		if v, ok := w.Fields[name]; ok {
 			r.Values[i] = v.AsText()
 		}

@@ -20,6 +20,7 @@ kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
 record: ticket
+limits: {history_days: 30}
 fields:
   title: {type: text, max: 255, required: true}
   description: {type: richtext, max: 500}

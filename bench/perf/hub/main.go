@@ -54,13 +54,13 @@ func (s *settings) has(part string) bool {
 func parse(args []string) (*settings, error) {
 	s := &settings{Writers: 4, Nodes: 3}
 	f := flag.NewFlagSet("hub", flag.ContinueOnError)
-	f.IntVar(&s.Registers, "registers", 1_000_000, "number of registers")
+	f.IntVar(&s.Registers, "registers", 1_000_000, "number of registers, a multiple of 8")
 	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
 	f.DurationVar(&s.warmUp, "warm-up", time.Second, "warm-up time before each measurement")
 	f.DurationVar(&s.idle, "idle", 25*time.Second, "idle time before memory at rest is measured; a hub releases unused memory every 10 s")
 	f.StringVar(&s.scale, "scale", "10000,100000,10000000", "register counts for the scale part; those above 2 million run only in the first round")
 	f.StringVar(&s.sites, "sites", "100,1000", "numbers of sites for the sites part, which has a pact for each pair")
-	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one in this many ops is concurrent with another")
+	f.IntVar(&s.Contested, "contested", 100, "in the contested part, one in this many changes is concurrent with another")
 	f.DurationVar(&s.checkpoint, "checkpoint", 0, "checkpoint interval (default: the hub's)")
 	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
 	f.StringVar(&s.Parts, "parts", allParts, "parts to run, separated by commas")
@@ -113,7 +113,7 @@ func table(s *settings, r *report.Run) string {
 	ceiling := r.Figure("ceiling")
 	for _, f := range r.Figures {
 		share := ""
-		if ceiling != nil && f.Unit == "ops/s" {
+		if ceiling != nil && f.Unit == "fields/s" {
 			share = fmt.Sprintf("%.2f", f.Median/ceiling.Median)
 		}
 		rows = append(rows, []string{f.Name, f.String(), f.FormatSpread(), share})

@@ -74,6 +74,6 @@ func compareWithFlood(ctx context.Context, r *report.Run, quiet, flooder *client
 	r.Add("p99 of a quiet pact alone", "ms", a.p99)
 	r.Add("p50 during a flood, relative to alone", "times", b.p50/a.p50)
 	r.Add("p99 during a flood, relative to alone", "times", b.p99/a.p99)
-	r.Add("flood throughput", "ops/s", float64(flooder.Applied())/flooded.Seconds())
+	r.Add("flood throughput", "fields/s", float64(flooder.Applied())/flooded.Seconds())
 	return nil
 }

@@ -24,8 +24,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// measureContested measures throughput when some ops are concurrent with the current version. Each
-// of those creates a conflict record.
+// measureContested measures throughput when some changes are concurrent with the current version. Each
+// of their fields creates a conflict record.
 func measureContested(ctx context.Context, r *report.Run, b *testbed) error {
 	for _, p := range b.publishers {
 		p.Writer().Contest(b.s.Contested)
@@ -35,7 +35,7 @@ func measureContested(ctx context.Context, r *report.Run, b *testbed) error {
 		p.Writer().Contest(0)
 	}
 	if err == nil {
-		r.Add(fmt.Sprintf("merged, 1 op in %d concurrent", b.s.Contested), "ops/s", got.rate)
+		r.Add(fmt.Sprintf("merged, 1 change in %d concurrent", b.s.Contested), "fields/s", got.rate)
 	}
 	return err
 }
@@ -99,7 +99,7 @@ func (b *testbed) fanOut(ctx context.Context, r *report.Run, n int) error {
 		return err
 	}
 	took := time.Since(began).Seconds()
-	r.Add(fmt.Sprintf("burst to %d subscribers", n), "ops/s", float64(b.publishers.Acked()-before)/took)
+	r.Add(fmt.Sprintf("burst to %d subscribers", n), "fields/s", float64(b.publishers.Acked()-before)/took)
 	return nil
 }
 
@@ -318,7 +318,7 @@ func measureSize(ctx context.Context, s *settings, r *report.Run, dir string) (e
 		return err
 	}
 	size := report.Short(float64(s.Registers))
-	r.Add("merged, "+size+" registers", "ops/s", got.rate)
+	r.Add("merged, "+size+" registers", "fields/s", got.rate)
 	r.Add("memory per register, "+size+" registers", "B", (full[0]-b.emptyRSS[0])/float64(s.Registers))
 	if s.Registers <= largeRegisters {
 		return nil

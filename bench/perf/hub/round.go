@@ -80,7 +80,7 @@ func measureCeiling(ctx context.Context, s *settings, r *report.Run, dir string)
 	if err != nil {
 		return err
 	}
-	r.Add("ceiling", "ops/s", rate)
+	r.Add("ceiling", "fields/s", rate)
 	return os.RemoveAll(dir)
 }
 
@@ -95,7 +95,7 @@ func measureFilled(ctx context.Context, s *settings, r *report.Run, dir string) 
 	if err != nil {
 		return fmt.Errorf("fill: %w", err)
 	}
-	r.Add("fill", "ops/s", rate)
+	r.Add("fill", "fields/s", rate)
 	if err := measureMemory(s, r, b); err != nil {
 		return err
 	}
@@ -158,10 +158,10 @@ func measureThroughput(ctx context.Context, s *settings, r *report.Run, b *testb
 	if err != nil {
 		return 0, err
 	}
-	r.Add("merged", "ops/s", got.rate)
-	r.Add("leader CPU", "µs/op", got.leader)
-	r.Add("follower CPU", "µs/op", got.follower)
-	r.Add("client CPU", "µs/op", got.clients)
+	r.Add("merged", "fields/s", got.rate)
+	r.Add("leader CPU", "µs/field", got.leader)
+	r.Add("follower CPU", "µs/field", got.follower)
+	r.Add("client CPU", "µs/field", got.clients)
 	return got.rate, nil
 }
 

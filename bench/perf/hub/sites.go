@@ -90,7 +90,7 @@ func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n
 	if err != nil {
 		return err
 	}
-	r.Add("merged"+suffix, "ops/s", rate)
+	r.Add("merged"+suffix, "fields/s", rate)
 	rss, err := b.leader.RSS()
 	r.Add("memory after the load"+suffix, "MB", float64(rss)/1e6)
 	return err
@@ -115,7 +115,7 @@ func foundPairs(ctx context.Context, c *nodes.Cluster, sites int) ([]*ledger.Led
 	for i := range ledgers {
 		group.Go(func() (err error) {
 			name := fmt.Sprintf("pair%d", i)
-			if ledgers[i], err = nodes.NewLedger(name, []string{name + "a", name + "b"}, "main"); err != nil {
+			if ledgers[i], err = nodes.NewLedger(name, []string{name + "a", name + "b"}, workload.Fields(), "main"); err != nil {
 				return err
 			}
 			return c.Found(ctx, ledgers[i])

@@ -161,8 +161,8 @@ func (b *testbed) fill(ctx context.Context) (float64, error) {
 
 // throughput is the result of one window at full load.
 type throughput struct {
-	rate                      float64 // ops/s
-	leader, follower, clients float64 // CPU time in µs/op
+	rate                      float64 // fields/s
+	leader, follower, clients float64 // CPU time in µs/field
 }
 
 // throughput measures one window at full load.

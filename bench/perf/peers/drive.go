@@ -118,7 +118,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (result, error) {
 	return got, verify(ctx, shape, writers, to)
 }
 
-// measureWindow returns the ops per second over d, extended until an op is acked.
+// measureWindow returns the fields per second over d, extended until an op is acked.
 func measureWindow(ctx context.Context, d time.Duration, acked *atomic.Int64) (float64, error) {
 	if err := nodes.Sleep(ctx, warmUp); err != nil {
 		return 0, err

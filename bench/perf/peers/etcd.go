@@ -26,7 +26,7 @@ func etcdSystems() []system {
 	return []system{
 		row("put, 256 clients", func(e *etcd) store { return etcdWatched{etcdPut{e}} }, load{clients: 256, batch: 1}),
 		row("compare and put (last writer wins), 256 clients", func(e *etcd) store { return etcdSwap{e} }, load{clients: 256, batch: 1}),
-		row("transactions of 128 puts", func(e *etcd) store { return etcdPut{e} }, load{clients: 16, batch: 128}),
+		row("transactions of 128 puts", func(e *etcd) store { return etcdWatched{etcdPut{e}} }, load{clients: 16, batch: 128}),
 	}
 }
 

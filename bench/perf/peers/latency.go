@@ -18,7 +18,7 @@ import (
 const latencyRate = 1_000
 
 const latencyNote = "Latency is from sending a single op until a subscriber has it, at 1,000 ops/s from four writers. All are connected " +
-	"to the leader. Its window begins one second after the system's throughput window"
+	"to the leader. Its window begins one second after the burst, which is the system's throughput window"
 
 // watchedStore is a store whose latency is measured.
 type watchedStore interface {

@@ -4,7 +4,11 @@
 // register is written once before the window starts. Afterwards, systems that merge by version must
 // return the expected winners for a sample of registers.
 //
-// The hub, etcd and NATS KV then get a window of single ops, whose latency is measured.
+// Rates are in fields per second. Every system gets the same changes, each of several fields of a
+// record. The others store one key for each field, because that keeps concurrent edits of a record.
+//
+// One second after that burst, the hub, etcd and NATS KV get a window of single ops, whose latency is
+// measured.
 //
 // The hub does more work than the others: it uses mutual TLS on every connection, its values are
 // encrypted and signed, which makes them larger, and an op counts only once a subscriber has
@@ -52,7 +56,7 @@ func (s *settings) shape() workload.Shape {
 func parse(args []string) (*settings, error) {
 	s := &settings{}
 	f := flag.NewFlagSet("peers", flag.ContinueOnError)
-	f.IntVar(&s.Registers, "registers", 20_000, "number of registers")
+	f.IntVar(&s.Registers, "registers", 20_000, "number of registers, a multiple of 8")
 	f.DurationVar(&s.Window, "window", 5*time.Second, "duration of each measurement")
 	f.Uint64Var(&s.Seed, "seed", 1, "seed of the workload")
 	f.StringVar(&s.Only, "only", "", "run only systems with these name prefixes, separated by semicolons")
@@ -89,7 +93,7 @@ type system struct {
 
 // result holds the figures of one system in one round.
 type result struct {
-	rate      float64           // ops/s
+	rate      float64           // fields/s
 	latencies *client.Latencies // nil if they were not measured
 }
 
@@ -102,7 +106,7 @@ func latencyName(percentile int, system string) string {
 var percentiles = []int{50, 99}
 
 func (got result) addTo(r *report.Run, system string) {
-	r.Add(system, "ops/s", got.rate)
+	r.Add(system, "fields/s", got.rate)
 	if got.latencies == nil {
 		return
 	}
@@ -185,7 +189,7 @@ func table(s *settings, r *report.Run, all []system) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s.\n%d writers, %s registers, keys of %d and values of %d bytes, %d rounds, windows of %s.\n\n",
 		r.Machine, workload.MaxWriters, report.Short(float64(s.Registers)), workload.KeyBytes, workload.ValueBytes, s.Rounds, s.Window)
-	rows := [][]string{{"system", "nodes", "durability before the ack", "ops/s", "spread", "hub/system", "p50", "p99"}}
+	rows := [][]string{{"system", "nodes", "durability before the ack", "fields/s", "spread", "hub/system", "p50 after the burst", "p99 after the burst"}}
 	hub := r.Figure(hubName)
 	for _, system := range all {
 		f, ratio := r.Figure(system.name), ""

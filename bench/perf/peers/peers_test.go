@@ -42,10 +42,10 @@ func (m *memory) Read(_ context.Context, register uint32) (workload.Version, err
 }
 
 func TestDriveDetectsWrongWinners(t *testing.T) {
-	s := &settings{Registers: 300, Window: 50 * time.Millisecond, Seed: 1}
+	s := &settings{Registers: 320, Window: 50 * time.Millisecond, Seed: 1}
 	got, err := drive(t.Context(), s, &memory{rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
 	if err != nil || got.rate <= 0 {
-		t.Errorf("%v ops/s, %v", got.rate, err)
+		t.Errorf("%v fields/s, %v", got.rate, err)
 	}
 	_, err = drive(t.Context(), s, &memory{keepFirst: true, rows: map[uint32][]byte{}}, load{clients: 8, batch: 16})
 	if err == nil || !strings.Contains(err.Error(), " has ") {
@@ -125,7 +125,7 @@ func (d *delayed) Apply(ctx context.Context, ops []workload.Op) error {
 }
 
 func TestLatencyEndsAtTheWatcher(t *testing.T) {
-	s := &settings{Registers: 300, Window: 50 * time.Millisecond, Seed: 1}
+	s := &settings{Registers: 320, Window: 50 * time.Millisecond, Seed: 1}
 	to := &delayed{memory: memory{rows: map[uint32][]byte{}}, delay: 20 * time.Millisecond}
 	got, err := drive(t.Context(), s, to, load{clients: 8, batch: 16})
 	if err != nil {

@@ -128,7 +128,7 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, br
 		},
 	}
 	for i, text := range examples(t, "kind: Binding") {
-		agreed, findings := pactfile.Load("pact.yaml", []byte(examples(t, "kind: Pact")[i]))
+		agreed, findings := pactfile.Load("pact.yaml", []byte(examples(t, "kind: Pact")[i]+"limits: {history_days: 30}\n"))
 		if len(findings) > 0 {
 			t.Fatal(findings)
 		}

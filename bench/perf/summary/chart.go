@@ -40,7 +40,7 @@ var charts = []chart{
 		databasePanel("Rows of 100 that keep two concurrent edits", "rows that keep two concurrent edits"),
 	}},
 	{"hub.svg", []panel{
-		{"Writes per second, in batches", []bar{{"Entente", hub}, {"etcd", etcdBatches}, {"NATS KV", natsBatches}}},
+		{"Fields per second, in batches", []bar{{"Entente", hub}, {"etcd", etcdBatches}, {"NATS KV", natsBatches}}},
 		{"p99 latency at 1,000 writes/s, in ms (less is better)", []bar{
 			{"Entente", latencyOfAny + hub}, {"etcd", latencyOfAny + etcdPut}, {"NATS KV", latencyOfAny + natsPut},
 		}},

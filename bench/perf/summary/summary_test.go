@@ -27,12 +27,12 @@ func TestVerdicts(t *testing.T) {
 		got[strings.TrimSpace(cells[1])] = strings.Join(strings.Fields(cells[4]+cells[5]), " ")
 	}
 	for name, want := range map[string]string{
-		"Inserts per second, ratio to Bucardo":            "0.25 met",
-		"Updates per second, ratio to Bucardo":            "0.39 **missed**",
-		"Time of one edit, ratio to Bucardo":              "0.02 goal met",
-		"Agent's memory at rest with 100,000 records, MB": "81 **missed**",
-		"Hub's ops per second, ratio to etcd's best":      "5 met",
-		"Hub's ops per second, ratio to NATS KV's best":   "not measured",
+		"Inserts per second, ratio to Bucardo":             "0.25 met",
+		"Updates per second, ratio to Bucardo":             "0.39 **missed**",
+		"Time of one edit, ratio to Bucardo":               "0.02 goal met",
+		"Agent's memory at rest with 100,000 records, MB":  "81 **missed**",
+		"Hub's fields per second, ratio to etcd's best":    "5 met",
+		"Hub's fields per second, ratio to NATS KV's best": "not measured",
 	} {
 		if got[name] != want {
 			t.Errorf("%s: got %q, want %q", name, got[name], want)

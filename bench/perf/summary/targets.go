@@ -46,10 +46,10 @@ var targets = []target{
 		name:    "Agent's changes per second with 1 million records, ratio to 10,000",
 		figures: []string{"scale: changes at 1 M linked records, ratio to 10 k"}, required: 0.7, goal: 0.9,
 	},
-	{name: "Hub's ops per second, ratio to etcd's best", figures: []string{hub}, against: []string{etcdPut, etcdBatches}, required: 3, goal: 7},
-	{name: "Hub's ops per second, ratio to NATS KV's best", figures: []string{hub}, against: []string{natsPut, natsBatches}, required: 3, goal: 7},
+	{name: "Hub's fields per second, ratio to etcd's best", figures: []string{hub}, against: []string{etcdPut, etcdBatches}, required: 3, goal: 7},
+	{name: "Hub's fields per second, ratio to NATS KV's best", figures: []string{hub}, against: []string{natsPut, natsBatches}, required: 3, goal: 7},
 	{
-		name: "Hub's p99 latency at 1,000 ops/s, ratio to etcd", figures: []string{latencyOfAny + hub}, against: []string{latencyOfAny + etcdPut},
+		name: "Hub's p99 latency at 1,000 ops/s after a burst, ratio to etcd", figures: []string{latencyOfAny + hub}, against: []string{latencyOfAny + etcdPut},
 		atMost: true, required: 1, goal: 0.4,
 	},
 }

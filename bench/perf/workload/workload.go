@@ -1,10 +1,11 @@
 // Package workload generates the load for bench/perf/hub and bench/perf/peers. For a given seed,
 // every system gets the same keys, values and stamps.
 //
-// Each register is owned by one writer. A writer first writes each of its registers once (the fill)
-// and then random ones, always based on its own previous version. One op in Shape.Contested goes to
-// another writer's register instead, with no base version. The op with the greatest stamp, then
-// author, must win: see Winner.
+// A change sets several fields of one record, with one op for each. Each record is owned by one writer.
+// A writer first writes all fields of each of its records (the fill), and then ChangeFields fields of
+// random ones, always based on its own previous versions. One change in Shape.Contested goes to another
+// writer's record instead, with no base versions. The op with the greatest stamp, then author, must
+// win: see Winner.
 package workload
 
 import (
@@ -20,9 +21,14 @@ import (
 
 // Sizes and names of the workload.
 const (
-	KeyBytes   = 60 // length of Shape.Key
-	ValueBytes = 100
-	Batch      = 256 // ops per batch or transaction, if the system supports them
+	KeyBytes     = 60 // length of Shape.Key
+	ValueBytes   = 100
+	RecordFields = 8   // fields of a record
+	ChangeFields = 4   // fields of a change after the fill
+	Batch        = 256 // ops per batch or transaction, if the system supports them
+
+	// HistoryDays is limits.history_days in the pacts of all benchmarks, as in the built-in pacts.
+	HistoryDays = 30
 
 	Pact = "tickets"
 	Type = "ticket"
@@ -42,8 +48,6 @@ func Fields() []string {
 	}
 }
 
-const fieldsPerRecord = 8
-
 // Sites returns the sorted site names. Writer n is the agent "main" of site n.
 func Sites() []string { return []string{"acme", "aida", "apex", "aria"} }
 
@@ -52,9 +56,9 @@ const MaxWriters = 4
 
 // Shape defines a workload.
 type Shape struct {
-	Registers int
+	Registers int // a multiple of RecordFields
 	Writers   int // 1 to MaxWriters
-	Contested int // one in this many ops is concurrent; 0 for none
+	Contested int // one in this many changes is concurrent; 0 for none
 	Seed      uint64
 }
 
@@ -63,10 +67,12 @@ func (s Shape) Validate() error {
 	switch {
 	case s.Writers < 1 || s.Writers > MaxWriters:
 		return fmt.Errorf("workload: %d writers, want 1 to %d", s.Writers, MaxWriters)
-	case s.Registers < s.Writers || s.Registers > 1<<31:
+	case s.Registers < s.Writers*RecordFields || s.Registers > 1<<31:
 		return fmt.Errorf("workload: %d registers are out of range for %d writers", s.Registers, s.Writers)
+	case s.Registers%RecordFields != 0:
+		return fmt.Errorf("workload: %d registers, want a multiple of %d", s.Registers, RecordFields)
 	case s.Contested < 0 || s.Contested > 0 && s.Writers == 1:
-		return fmt.Errorf("workload: cannot contest one op in %d with %d writers", s.Contested, s.Writers)
+		return fmt.Errorf("workload: cannot contest one change in %d with %d writers", s.Contested, s.Writers)
 	}
 	return nil
 }
@@ -84,14 +90,14 @@ type Op struct {
 // Record returns the record ID of a register. It starts with a hash, so that consecutive records
 // are not adjacent in a sorted store.
 func (s Shape) Record(register uint32) (id [16]byte) {
-	n := uint64(register / fieldsPerRecord)
+	n := uint64(register / RecordFields)
 	binary.BigEndian.PutUint64(id[:8], mix(s.Seed^n))
 	binary.BigEndian.PutUint64(id[8:], n+1) // IDs are never zero
 	return id
 }
 
 // Field returns the name of a register within its record.
-func (s Shape) Field(register uint32) string { return fieldNames[register%fieldsPerRecord] }
+func (s Shape) Field(register uint32) string { return fieldNames[register%RecordFields] }
 
 var fieldNames = Fields()
 
@@ -99,7 +105,7 @@ var fieldNames = Fields()
 func (s Shape) Register(record [16]byte, field string) (register uint32, ok bool) {
 	n := binary.BigEndian.Uint64(record[8:]) - 1
 	for i, name := range fieldNames {
-		if r := n*fieldsPerRecord + uint64(i); name == field && r < uint64(s.Registers) {
+		if r := n*RecordFields + uint64(i); name == field && r < uint64(s.Registers) {
 			return uint32(r), true
 		}
 	}
@@ -112,8 +118,23 @@ func (s Shape) Key(register uint32) string {
 	return Pact + "/" + Type + "/" + hex.EncodeToString(id[:]) + "/" + s.Field(register)
 }
 
-// owned returns the number of registers of a writer. Register r belongs to writer r % Writers.
-func (s Shape) owned(writer int) int { return (s.Registers - writer + s.Writers - 1) / s.Writers }
+// Owner returns the writer that owns a register's record.
+func (s Shape) Owner(register uint32) int { return int(register) / RecordFields % s.Writers }
+
+// records returns the number of records that a writer owns.
+func (s Shape) records(writer int) int {
+	return (s.Registers/RecordFields - writer + s.Writers - 1) / s.Writers
+}
+
+// index returns the position of a register among those of its owner.
+func (s Shape) index(register uint32) int {
+	return int(register)/RecordFields/s.Writers*RecordFields + int(register)%RecordFields
+}
+
+// firstRegister returns the first register of the nth record of a writer.
+func (s Shape) firstRegister(writer, n int) uint32 {
+	return uint32((n*s.Writers + writer) * RecordFields)
+}
 
 // Writer generates the ops of one writer. It is not safe for concurrent use.
 type Writer struct {
@@ -121,6 +142,9 @@ type Writer struct {
 	number  int
 	seq     uint64
 	filled  int
+	changes int    // begun since the fill
+	next    uint32 // register of the current change's next op
+	left    int    // ops that remain in the current change
 	random  *rand.Rand
 	values  [][]byte
 	last    []uint32          // latest Seq for each owned register; 0 for none
@@ -131,7 +155,7 @@ type Writer struct {
 func (s Shape) Writer(number int) *Writer {
 	return &Writer{
 		shape: s, number: number, random: rand.New(rand.NewPCG(s.Seed, uint64(number))),
-		values: valuePool(), last: make([]uint32, s.owned(number)), foreign: map[uint32]uint64{},
+		values: valuePool(), last: make([]uint32, s.records(number)*RecordFields), foreign: map[uint32]uint64{},
 	}
 }
 
@@ -141,33 +165,44 @@ func (w *Writer) Filled() bool { return w.filled == len(w.last) }
 // Seq returns the sequence number of the latest op.
 func (w *Writer) Seq() uint64 { return w.seq }
 
-// Next returns the next op.
+// Next returns the next op. The ops of a change are consecutive.
 func (w *Writer) Next() Op {
+	if w.left == 0 {
+		w.next, w.left = w.chooseChange()
+	}
 	w.seq++
 	op := Op{
-		Writer: w.number, Seq: w.seq, Stamp: stampOf(w.seq),
+		Register: w.next, Writer: w.number, Seq: w.seq, Stamp: stampOf(w.seq),
 		Value: w.values[mix(w.seq<<2|uint64(w.number))%poolSize],
 	}
-	s := &w.shape
-	if w.Filled() && s.Contested > 0 && w.seq%uint64(s.Contested) == 0 {
-		owner := (w.number + 1 + w.random.IntN(s.Writers-1)) % s.Writers
-		op.Register = uint32(w.random.IntN(s.owned(owner))*s.Writers + owner)
+	w.next, w.left = w.next+1, w.left-1
+	if !w.Filled() {
+		w.filled++
+	}
+	if w.shape.Owner(op.Register) != w.number {
 		w.foreign[op.Register] = w.seq
 		return op
 	}
-	n := w.filled
-	if w.Filled() {
-		n = w.random.IntN(len(w.last))
-	} else {
-		w.filled++
-	}
-	op.Register = uint32(n*s.Writers + w.number)
-	op.Pred = uint64(w.last[n])
-	w.last[n] = uint32(w.seq)
+	n := w.shape.index(op.Register)
+	op.Pred, w.last[n] = uint64(w.last[n]), uint32(w.seq)
 	return op
 }
 
-// Contest makes one in oneIn ops concurrent from now on; 0 turns that off.
+// chooseChange returns the first register and the number of fields of the next change. The first field
+// varies, so that most changes replace only a part of an earlier one.
+func (w *Writer) chooseChange() (first uint32, fields int) {
+	s, owner := &w.shape, w.number
+	if !w.Filled() {
+		return s.firstRegister(owner, w.filled/RecordFields), RecordFields
+	}
+	w.changes++
+	if s.Contested > 0 && w.changes%s.Contested == 0 {
+		owner = (owner + 1 + w.random.IntN(s.Writers-1)) % s.Writers
+	}
+	return s.firstRegister(owner, w.random.IntN(s.records(owner))) + w.random.Uint32N(RecordFields-ChangeFields+1), ChangeFields
+}
+
+// Contest makes one in oneIn changes concurrent from now on; 0 turns that off.
 func (w *Writer) Contest(oneIn int) { w.shape.Contested = oneIn }
 
 func stampOf(seq uint64) uint64 { return uint64(firstStamp) + seq }
@@ -189,8 +224,8 @@ func (v Version) Less(u Version) bool {
 func Winner(writers []*Writer, register uint32) (v Version) {
 	for _, w := range writers {
 		seq := w.foreign[register]
-		if int(register)%w.shape.Writers == w.number {
-			seq = uint64(w.last[int(register)/w.shape.Writers])
+		if w.shape.Owner(register) == w.number {
+			seq = uint64(w.last[w.shape.index(register)])
 		}
 		if u := (Version{stampOf(seq), w.number}); seq > 0 && v.Less(u) {
 			v = u

@@ -13,7 +13,7 @@ import (
 func shapes() *rapid.Generator[workload.Shape] {
 	return rapid.Custom(func(t *rapid.T) workload.Shape {
 		s := workload.Shape{Writers: rapid.IntRange(1, workload.MaxWriters).Draw(t, "writers"), Seed: rapid.Uint64().Draw(t, "seed")}
-		s.Registers = rapid.IntRange(s.Writers, 200).Draw(t, "registers")
+		s.Registers = workload.RecordFields * rapid.IntRange(s.Writers, 25).Draw(t, "records")
 		if s.Writers > 1 {
 			s.Contested = rapid.IntRange(0, 9).Draw(t, "contested")
 		}
@@ -42,7 +42,7 @@ func TestWinner(t *testing.T) {
 			if own[n] == nil {
 				own[n] = map[uint32]uint64{}
 			}
-			switch mine := int(op.Register)%s.Writers == n; {
+			switch mine := s.Owner(op.Register) == n; {
 			case op.Seq != w.Seq() || op.Writer != n || int(op.Register) >= s.Registers:
 				t.Fatalf("op %+v of writer %d at seq %d", op, n, w.Seq())
 			case op.Pred != own[n][op.Register], !mine && op.Pred != 0:
@@ -65,7 +65,7 @@ func TestWinner(t *testing.T) {
 }
 
 func TestFillCoversEverythingOnce(t *testing.T) {
-	s := workload.Shape{Registers: 1003, Writers: 4, Contested: 7, Seed: 1}
+	s := workload.Shape{Registers: 1000, Writers: 4, Contested: 7, Seed: 1}
 	seen := map[uint32]bool{}
 	for i := range s.Writers {
 		for w := s.Writer(i); !w.Filled(); {
@@ -75,6 +75,27 @@ func TestFillCoversEverythingOnce(t *testing.T) {
 	if len(seen) != s.Registers {
 		t.Errorf("the fill writes %d of %d registers", len(seen), s.Registers)
 	}
+}
+
+func TestChangesSetSeveralFieldsOfOneRecord(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := shapes().Draw(t, "shape")
+		w := s.Writer(rapid.IntRange(0, s.Writers-1).Draw(t, "writer"))
+		for range 100 {
+			want := workload.RecordFields
+			if w.Filled() {
+				want = workload.ChangeFields
+			}
+			records, fields := map[[16]byte]bool{}, map[string]bool{}
+			for range want {
+				op := w.Next()
+				records[s.Record(op.Register)], fields[s.Field(op.Register)] = true, true
+			}
+			if len(records) != 1 || len(fields) != want {
+				t.Fatalf("a change has %d records and %d fields, want 1 and %d", len(records), len(fields), want)
+			}
+		}
+	})
 }
 
 func TestKeysHaveFixedLengthAndRoundTrip(t *testing.T) {
@@ -113,11 +134,12 @@ func TestOpsAreDeterministic(t *testing.T) {
 
 func TestValidateRejectsInvalidShapes(t *testing.T) {
 	for _, s := range []workload.Shape{
-		{Registers: 10},
-		{Registers: 10, Writers: workload.MaxWriters + 1},
-		{Registers: 1, Writers: 2},
-		{Registers: 10, Writers: 1, Contested: 2},
-		{Registers: 10, Writers: 2, Contested: -1},
+		{Registers: 80},
+		{Registers: 80, Writers: workload.MaxWriters + 1},
+		{Registers: 8, Writers: 2},
+		{Registers: 81, Writers: 2},
+		{Registers: 80, Writers: 1, Contested: 2},
+		{Registers: 80, Writers: 2, Contested: -1},
 	} {
 		if s.Validate() == nil {
 			t.Errorf("Validate accepted %+v", s)

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// senderRegisters is the number of registers that a Sender cycles through.
+// senderRegisters is the number of registers that a Sender cycles through, record by record.
 const senderRegisters = 10_000
 
 // Sender publishes to any pact, either slowly (Trickle) or ignoring backpressure (Flood). Each op
@@ -50,7 +50,7 @@ func (s *Sender) batch(after uint64, n int) (wire.Batch, error) {
 		op := s.first
 		op.Seq = after + 1 + uint64(i)
 		op.Stamp += op.Seq
-		op.Register, op.Pred = uint32(op.Seq%senderRegisters), op.Seq-min(op.Seq, senderRegisters)
+		op.Register, op.Pred = uint32((op.Seq-1)%senderRegisters), op.Seq-min(op.Seq, senderRegisters)
 		b.Ops[i] = s.shape.CRDT(op, s.sealer.Author)
 	}
 	return b, s.sealer.Seal(b.Ops)

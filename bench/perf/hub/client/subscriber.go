@@ -97,7 +97,7 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 	}
 }
 
-// verifyOneIn is odd, so that the sample has the registers of all writers.
+// verifyOneIn is odd, so that the sample has all fields and the records of all writers.
 const verifyOneIn = 1001
 
 // CatchUp reads the whole feed as a new subscriber and compares every register with its expected

@@ -15,9 +15,10 @@ import (
 // prepared before it begins. It is in ops per second.
 const NominalRate = 100_000
 
-// SealingNote describes the ops of a throughput measurement, for reports.
-const SealingNote = "Entente's ops are encrypted and signed as agents do it, which makes a value of 100 bytes about 400. " +
-	"For throughput, that happens before the window, which has 100,000 ops for each of its seconds. " +
+// SealingNote describes the load of a throughput measurement, for reports.
+const SealingNote = "A change sets four of a record's eight fields, and each field counts. Entente's changes are encrypted and signed " +
+	"as agents do it, and its pact keeps 30 days of history. " +
+	"For throughput, they are prepared before the window, which has 100,000 fields for each of its seconds. " +
 	"As in production, the hub authenticates the sender and checks the pact, and leaves signatures to the receivers"
 
 // Window is a measurement of throughput.
@@ -26,7 +27,7 @@ type Window struct {
 	Took time.Duration
 }
 
-// Rate returns the ops per second.
+// Rate returns the fields per second.
 func (w Window) Rate() float64 { return float64(w.Ops) / w.Took.Seconds() }
 
 // Throughput prepares the ops for warmUp and window at NominalRate, and sends them at full speed. The

@@ -89,14 +89,15 @@ func createFiles(c *Cluster, size int) (*Cluster, error) {
 	return c, nil
 }
 
-func pactText(name string, members []string) string {
+func pactText(name string, members, fields []string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\nmembers: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n",
 		name, strings.Join(members, ", "), workload.Type)
-	for _, f := range workload.Fields() {
+	for _, f := range fields {
 		fmt.Fprintf(&b, "  %s: {type: text, max: 255}\n", f)
 	}
-	fmt.Fprintf(&b, "limits: {member_stored_bytes: %d}\n", int64(pact.StoredBytesMax)) // the workload creates no lifecycle registers
+	// The limit is raised because the workload creates no lifecycle registers.
+	fmt.Fprintf(&b, "limits: {history_days: %d, member_stored_bytes: %d}\n", workload.HistoryDays, int64(pact.StoredBytesMax))
 	return b.String()
 }
 
@@ -172,13 +173,13 @@ func (c *Cluster) ledger(name string) (*ledger.Ledger, error) {
 	for _, n := range c.Nodes {
 		agents = append(agents, crdt.AgentName(n.Name))
 	}
-	return NewLedger(name, workload.Sites(), agents...)
+	return NewLedger(name, workload.Sites(), workload.Fields(), agents...)
 }
 
-// NewLedger returns the ledger of a pact with the workload's fields, in which each member has the given
+// NewLedger returns the ledger of a pact with the given text fields, in which each member has the given
 // agents.
-func NewLedger(name string, members []string, agents ...crdt.AgentName) (*ledger.Ledger, error) {
-	p, findings := pactfile.Load("pact.yaml", []byte(pactText(name, members)))
+func NewLedger(name string, members, fields []string, agents ...crdt.AgentName) (*ledger.Ledger, error) {
+	p, findings := pactfile.Load("pact.yaml", []byte(pactText(name, members, fields)))
 	if len(findings) > 0 {
 		return nil, yamlfile.Err(findings)
 	}
@@ -255,13 +256,9 @@ func (c *Cluster) Connect(n *Node, agent identity.Agent) (*grpc.ClientConn, erro
 }
 
 // WriteAgentFiles writes agent.crt, agent.key, ca.crt and ledger.json for an agent into dir. The last
-// has the ledger entries of the workload's pact.
-func (c *Cluster) WriteAgentFiles(agent identity.Agent, dir string) error {
+// has the entries of l.
+func (c *Cluster) WriteAgentFiles(agent identity.Agent, l *ledger.Ledger, dir string) error {
 	pair, err := c.ca.Issue(agent)
-	if err != nil {
-		return err
-	}
-	l, err := c.ledger(workload.Pact)
 	if err != nil {
 		return err
 	}
