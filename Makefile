@@ -11,6 +11,10 @@ SEED ?= 1
 # agent's part of make bench.
 RESULTS = $(CURDIR)/bench/perf/results
 TABLES = $(CURDIR)/docs/develop/benchmarks.md
+# A comparison that ARGS limits to some tools or tables does not replace the stored results.
+PARTIAL = $(filter -tools% -columns% -only%,$(ARGS))
+store = $(if $(PARTIAL),,-json $(RESULTS)/$(1).json -markdown $(TABLES))
+SUMMARY = $(if $(PARTIAL),,go run ./bench/perf/summary)
 # How long make fuzz-markup runs each reader.
 FUZZTIME ?= 5m
 # Regular expression that selects the mutants for make mutants.
@@ -149,11 +153,11 @@ bench: ## benchmark merging, mapping, a hub and an agent
 bench-encryption: ## the cost of encryption and signatures for an agent, in 2 minutes
 	go run ./bench/perf/agent -cost -rounds 9 -records 2000 -singles 100 $(ARGS)
 
-bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); updates the docs
+bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, root); updates the docs; ARGS="-baseline FILE"
 	CI=true .ci/setup-postgres peers
 	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -args \
-		-rows 100000 -rounds 3 -pgbench 10s -rest 30s -json $(RESULTS)/replication.json -markdown $(TABLES) $(ARGS)
-	go run ./bench/perf/summary
+		-rows 100000 -rounds 3 -pgbench 10s -rest 30s $(call store,replication) $(ARGS)
+	$(SUMMARY)
 
 bench-scale: ## one agent's rate, memory and disk space with up to a million records; updates the docs
 	go run ./bench/perf/agent -scale -json $(RESULTS)/scale.json -markdown $(TABLES) $(ARGS)
@@ -171,8 +175,8 @@ bench-console: ## response time of each console page with 100,000 records and 10
 
 peers: ## run the hub's workload on etcd, NATS, Redis and PostgreSQL (Debian, root); updates the docs
 	.ci/setup-peers
-	cd bench/perf/peers && go run . -json $(RESULTS)/peers.json -markdown $(TABLES) $(ARGS)
-	go run ./bench/perf/summary
+	cd bench/perf/peers && go run . $(call store,peers) $(ARGS)
+	$(SUMMARY)
 
 verify: ## linters, generated code, and the fast, integration and short system tests
 	.ci/run

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -22,21 +23,24 @@ import (
 )
 
 var (
-	rows     = flag.Int("rows", 2000, "rows to insert and update")
+	rows     = flag.Int("rows", 2000, "rows of 5 columns to insert and update; a wider table gets as many values in fewer rows")
+	columns  = flag.String("columns", "5,30", "the number of text columns in each table, separated by commas")
 	rounds   = flag.Int("rounds", 1, "number of rounds; the report shows their medians")
 	edits    = flag.Int("edits", 20, "single edits to time")
 	load     = flag.Duration("pgbench", 2*time.Second, "how long pgbench writes to both sides; 0 skips it")
 	rest     = flag.Duration("rest", 0, "how long the agents of the last round idle before they are measured at rest; 0 skips it")
 	only     = flag.String("tools", "Entente,Bucardo,pglogical", "the tools to run")
+	baseline = flag.String("baseline", "", "another entente binary, which runs as the tool \"baseline\"; a relative path starts at the top directory")
 	profiles = flag.String("profile", "", "directory for CPU profiles of the agents and the hub")
 	jsonFile = flag.String("json", "", "write all figures to this file")
 	markdown = flag.String("markdown", "", "replace the table in this Markdown file")
 )
 
 // tools start a two-way sync of the empty table items, which ends with the test.
-var tools = map[string]func(*round){"Entente": startEntente, "Bucardo": startBucardo, "pglogical": startPglogical}
+var tools = map[string]func(*round){"Entente": startEntente, baselineTool: startEntente, "Bucardo": startBucardo, "pglogical": startPglogical}
 
-const schema = "CREATE TABLE items (id bigint PRIMARY KEY, a text, b text, c text, d text, e text)"
+// baselineTool is the name under which the binary of -baseline runs.
+const baselineTool = "baseline"
 
 // waitLimit bounds every wait.
 const waitLimit = 30 * time.Minute
@@ -45,14 +49,17 @@ const waitLimit = 30 * time.Minute
 type round struct {
 	*testing.T
 	tool           string
+	items          table
 	source, target *pgtest.Database
 	results        *report.Run
 	last           bool   // no round follows
-	binary         string // of Entente
+	binary         string // of Entente; empty for other tools
 	// processes has the ID of each process whose CPU time is reported, including its descendants'.
 	processes map[string]int
 	// idle reports whether the tool has no work left. It may be nil.
 	idle func() bool
+	// bytes, if set, returns the bytes that the tool has transferred and stored so far, by name.
+	bytes func() map[string]int64
 	// finish, if set, takes the measurements that follow the workload.
 	finish func()
 	// profile, if set, starts profiles of a phase, and returns the function that ends them.
@@ -86,43 +93,73 @@ func TestReplication(t *testing.T) {
 	dir, err := new(report.Flags).Begin(results)
 	must(t, err)
 	must(t, os.Remove(dir))
-	names, binary := strings.Split(*only, ","), ""
+	if *rows < minRows || *edits < 1 {
+		t.Fatalf("-rows must be at least %d, and -edits at least 1", minRows)
+	}
+	tables, err := parseTables(*columns, *rows)
+	must(t, err)
+	names, binaries := selectTools(t)
+	source, target := startServer(t), startServer(t)
+	if slices.Contains(names, "Entente") {
+		binaries["Entente"] = deploytest.Binary(t)
+	}
+	for i := range *rounds {
+		for _, items := range tables {
+			for _, name := range names {
+				t.Run(fmt.Sprintf("%s-%d-columns-%d", name, items.columns, i+1), func(t *testing.T) {
+					r := &round{
+						T: t, tool: name, items: items, results: results, last: i == *rounds-1, binary: binaries[name],
+						processes: map[string]int{"source database": source.PID(), "target database": target.PID()},
+					}
+					r.source, r.target = r.newDatabase(source), r.newDatabase(target)
+					tools[name](r)
+					r.run()
+				})
+				if *jsonFile != "" { // an interrupted run keeps the figures that it has
+					must(t, results.WriteJSON(*jsonFile))
+				}
+			}
+		}
+	}
+	text := fmt.Sprintf("\n%s.\nDurability: %s.\n", results.Machine, results.Durability)
+	for _, items := range tables {
+		text += fmt.Sprintf("\n%d rows of %d text columns:\n\n%s", items.rows, items.columns, compare(results, items.prefix(), names))
+	}
+	fmt.Print(text)
+	if *markdown != "" {
+		must(t, report.Insert(*markdown, "replication", text))
+	}
+}
+
+// selectTools returns the names of the tools to run, and the binary of the baseline by its name. The
+// baseline runs right after the first tool, so that both meet the same load on the machine.
+func selectTools(t *testing.T) (names []string, binaries map[string]string) {
+	names = strings.Split(*only, ",")
 	for _, name := range names {
 		if tools[name] == nil {
 			t.Fatalf("unknown tool %q; want one of %v", name, slices.Sorted(maps.Keys(tools)))
 		}
 	}
-	if *rows < 100 || *edits < 1 {
-		t.Fatal("-rows must be at least 100, and -edits at least 1")
-	}
-	source, target := startServer(t), startServer(t)
-	if slices.Contains(names, "Entente") {
-		binary = deploytest.Binary(t)
-	}
-	for i := range *rounds {
-		for _, name := range names {
-			t.Run(fmt.Sprintf("%s-%d", name, i+1), func(t *testing.T) {
-				r := &round{
-					T: t, tool: name, results: results, last: i == *rounds-1, binary: binary,
-					processes: map[string]int{"source database": source.PID(), "target database": target.PID()},
-				}
-				r.source, r.target = r.newDatabase(source), r.newDatabase(target)
-				tools[name](r)
-				r.run()
-			})
-			if *jsonFile != "" { // an interrupted run keeps the figures that it has
-				must(t, results.WriteJSON(*jsonFile))
-			}
+	if *baseline == "" {
+		if slices.Contains(names, baselineTool) {
+			t.Fatalf("the tool %q needs -baseline", baselineTool)
 		}
+		return names, map[string]string{}
 	}
-	fmt.Print(table(results, names))
-	if *markdown != "" {
-		must(t, report.Insert(*markdown, "replication", table(results, names)))
+	path := *baseline
+	if !filepath.IsAbs(path) {
+		path = filepath.Join(deploytest.Root(t), path)
 	}
+	_, err := os.Stat(path)
+	must(t, err)
+	if !slices.Contains(names, baselineTool) {
+		names = slices.Insert(names, 1, baselineTool)
+	}
+	return names, map[string]string{baselineTool: path}
 }
 
 func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
-	db, err := server.NewDatabase(r.Context(), schema, "items")
+	db, err := server.NewDatabase(r.Context(), r.items.schema(), "items")
 	must(r, err)
 	// Slots, decoders and the vacuuming of the tables would burden the later rounds. The database stays,
 	// because DROP DATABASE waits forever for the supervisor process of pglogical 2.4.2.
@@ -140,8 +177,7 @@ func (r *round) newDatabase(server *pgtest.Server) *pgtest.Database {
 }
 
 func (r *round) run() {
-	r.bulk("inserts", "true", "INSERT INTO items SELECT n, 'name ' || n, 'user' || n || '@example.com', 'open', md5(n::text), 'a note of some length' "+
-		"FROM generate_series(1, $1::int) n")
+	r.bulk("inserts", "true", r.items.insert())
 	r.bulk("updates", "c = 'closed'", "UPDATE items SET c = 'closed' WHERE id <= $1")
 	r.singleEdits()
 	r.concurrentEdits()
@@ -154,29 +190,41 @@ func (r *round) run() {
 }
 
 // bulk measures the time from the commit of a statement at the source until all rows of the target
-// meet a condition. The CPU time includes the statement and the work that remains after that.
+// meet a condition. The CPU time and the bytes include the statement and the work that remains after that.
 func (r *round) bulk(phase, condition, statement string) {
 	if r.profile != nil {
 		defer r.profile(phase)()
 	}
+	bytesBefore := r.countBytes()
 	before := cpuTimes(r.T, r.processes)
-	r.exec(r.source, statement, *rows)
+	r.exec(r.source, statement, r.items.rows)
 	start := time.Now()
 	// Counting all rows at every poll would be a large part of the target's CPU time.
 	const samples = 20
 	count := "SELECT count(*) FROM items WHERE " + condition
-	sample := fmt.Sprintf("SELECT sum((%s AND id = %d * n / %d))::int FROM generate_series(1, %[3]d) n", count, *rows, samples)
-	r.await(phase, func() bool { return r.count(r.target, sample) == samples && r.count(r.target, count) == *rows })
-	r.add(phase, "rows/s", float64(*rows)/time.Since(start).Seconds())
+	sample := fmt.Sprintf("SELECT sum((%s AND id = %d * n / %d))::int FROM generate_series(1, %[3]d) n", count, r.items.rows, samples)
+	r.await(phase, func() bool { return r.count(r.target, sample) == samples && r.count(r.target, count) == r.items.rows })
+	r.add(phase, "rows/s", float64(r.items.rows)/time.Since(start).Seconds())
 	r.awaitIdle()
 	after, total := cpuTimes(r.T, r.processes), 0.0
 	for _, name := range slices.Sorted(maps.Keys(after)) {
-		perRow := (after[name] - before[name]) * 1e6 / float64(*rows)
+		perRow := (after[name] - before[name]) * 1e6 / float64(r.items.rows)
 		r.add(phase+", CPU of "+name, "µs/row", perRow)
 		total += perRow
 	}
 	r.add(phase+", CPU in total", "µs/row", total)
-	r.add(phase+", size of the target's transactions", "rows", float64(*rows)/float64(r.count(r.target, "SELECT count(DISTINCT xmin::text) FROM items")))
+	r.add(phase+", size of the target's transactions", "rows", float64(r.items.rows)/float64(r.count(r.target, "SELECT count(DISTINCT xmin::text) FROM items")))
+	bytes := r.countBytes()
+	for _, name := range slices.Sorted(maps.Keys(bytes)) {
+		r.add(phase+", "+name, "B/row", float64(bytes[name]-bytesBefore[name])/float64(r.items.rows))
+	}
+}
+
+func (r *round) countBytes() map[string]int64 {
+	if r.bytes == nil {
+		return nil
+	}
+	return r.bytes()
 }
 
 // singleEdits measures the time from the commit of one edit until the target shows it.
@@ -185,10 +233,10 @@ func (r *round) singleEdits() {
 	for i := range *edits {
 		time.Sleep(time.Duration(20+i*37%100) * time.Millisecond) // not in step with any timer
 		value := fmt.Sprint("edit ", i)
-		r.exec(r.source, "UPDATE items SET e = $1 WHERE id = $2", value, 1+i%*rows)
+		r.exec(r.source, "UPDATE items SET e = $1 WHERE id = $2", value, 1+i%r.items.rows)
 		start := time.Now()
 		r.await("one edit", func() bool {
-			return r.count(r.target, "SELECT count(*) FROM items WHERE e = $1 AND id = $2", value, 1+i%*rows) == 1
+			return r.count(r.target, "SELECT count(*) FROM items WHERE e = $1 AND id = $2", value, 1+i%r.items.rows) == 1
 		})
 		latencies = append(latencies, time.Since(start))
 	}
@@ -209,14 +257,14 @@ func (r *round) concurrentEdits() {
 	const kept = "SELECT count(*) FROM items WHERE a = 'source' AND b = 'target'"
 	both := min(r.count(r.source, kept), r.count(r.target, kept))
 	r.add("rows that keep two concurrent edits", "of 100", float64(both))
-	if r.tool == "Entente" && both != 100 {
+	if r.binary != "" && both != 100 {
 		r.Errorf("%d of 100 rows keep both edits", both)
 	}
 }
 
 func (r *round) add(name, unit string, value float64) {
 	r.Logf("%s: %s %s", name, report.Short(value), unit)
-	r.results.Add(r.tool+": "+name, unit, value)
+	r.results.Add(r.items.prefix()+r.tool+": "+name, unit, value)
 }
 
 func (r *round) exec(db *pgtest.Database, statement string, args ...any) {
@@ -267,23 +315,24 @@ func (r *round) settle() {
 	})
 }
 
-// table formats the medians, and the ratio of the first tool to each other one.
-func table(results *report.Run, names []string) string {
+// compare formats the medians of the figures that have a prefix, and the ratio of the first tool to each
+// other one.
+func compare(results *report.Run, prefix string, names []string) string {
 	header := append([]string{""}, names...)
 	for _, name := range names[1:] {
 		header = append(header, names[0]+"/"+name)
 	}
 	lines, seen := [][]string{header}, map[string]bool{}
 	for _, f := range results.Figures {
-		_, measure, _ := strings.Cut(f.Name, ": ")
-		if seen[measure] {
+		owner, measure, _ := strings.Cut(f.Name, ": ")
+		if seen[measure] || !slices.ContainsFunc(names, func(name string) bool { return owner == prefix+name }) {
 			continue
 		}
 		seen[measure] = true
-		line, first := make([]string, len(header)), results.Figure(names[0]+": "+measure)
+		line, first := make([]string, len(header)), results.Figure(prefix+names[0]+": "+measure)
 		line[0] = measure
 		for i, name := range names {
-			if f := results.Figure(name + ": " + measure); f != nil {
+			if f := results.Figure(prefix + name + ": " + measure); f != nil {
 				line[1+i] = f.String() + " (" + f.FormatSpread() + ")"
 				if i > 0 && first != nil && f.Median != 0 {
 					line[len(names)+i] = fmt.Sprintf("%.3g", first.Median/f.Median)
@@ -292,5 +341,5 @@ func table(results *report.Run, names []string) string {
 		}
 		lines = append(lines, line)
 	}
-	return fmt.Sprintf("\n%s.\n%d rows. Durability: %s.\n\n%s\n", results.Machine, *rows, results.Durability, report.Table(lines))
+	return report.Table(lines)
 }

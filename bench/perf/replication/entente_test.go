@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -23,29 +24,32 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/perf/hub/nodes"
+	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
+// pact takes the days of history and the text columns.
 const pact = `apiVersion: entente/v1
 kind: Pact
 metadata: {name: items, version: 1}
 members: [source, target]
 record: item
 key: [id]
-fields: {id: {type: number, required: true}, a: {type: text}, b: {type: text}, c: {type: text}, d: {type: text}, e: {type: text}}
+limits: {history_days: %d}
+fields: {id: {type: number, required: true}%s}
 `
 
-// binding differs from the defaults only in its brakes, which would stop the bulk changes.
+// binding takes the text columns. It differs from the defaults only in its brakes, which would stop the bulk changes.
 const binding = `apiVersion: entente/v1
 kind: Binding
 metadata: {name: items}
 pact: items@1
 system: {name: items, connection: db, scope: {table: public.items}}
 brakes: {change_in: none, change_out: none, create_in: none, create_out: none}
-fields: {id: id, a: a, b: b, c: c, d: d, e: e}
+fields: {id: id%s}
 `
 
 const agentFile = `apiVersion: entente/v1
@@ -60,28 +64,34 @@ connections:
 
 var (
 	hubSection     = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
+	loopback       = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 	invitationCode = regexp.MustCompile(`entente-invite-\S+`)
+	// connection matches the two lines that ss prints for a connection. The groups are the process ID,
+	// the bytes that the peer has acknowledged, and those received.
+	connection = regexp.MustCompile(`pid=(\d+),.*\n.* bytes_acked:(\d+) bytes_received:(\d+)`)
 )
 
 // startEntente runs a hub of one node and two agents, as separate processes with default settings.
 func startEntente(r *round) {
 	hub := deploytest.StartHub(r.T, r.binary)
 	servers := map[string]*deploytest.Server{"hub": hub}
+	var hubAddress string
 	join := func(site string, db *pgtest.Database) *deploytest.Server {
 		agent := deploytest.NewServer(r.T, r.binary, "agent")
 		agent.Entente("agent", "init", hub.Token(site))
 		path := filepath.Join(agent.Dir, "agent.yaml")
 		written, err := os.ReadFile(path)
 		must(r, err)
+		hubAddress = string(loopback.Find(hubSection.Find(written)))
 		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "secret"), pgtest.Password)
-		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "bindings", "items.yaml"), binding)
+		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "bindings", "items.yaml"), fmt.Sprintf(binding, r.items.eachColumn(", %[1]s: %[1]s")))
 		deploytest.WriteFile(r.T, path, fmt.Sprintf(agentFile, site, agent.Metrics, hubSection.Find(written), db.URL(db.Server.Addr), db.Name))
 		agent.Start()
 		servers[site+" agent"] = agent
 		return agent
 	}
 	source, target := join("source", r.source), join("target", r.target)
-	deploytest.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), pact)
+	deploytest.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), fmt.Sprintf(pact, workload.HistoryDays, r.items.eachColumn(", %s: {type: text}")))
 	target.Entente("pact", "accept", invitationCode.FindString(source.Entente("pact", "invite", "target", "--pact", "pact.yaml")), "--yes")
 	for name, s := range servers {
 		r.processes[name] = s.PID()
@@ -91,7 +101,39 @@ func startEntente(r *round) {
 	if *profiles != "" {
 		r.profile = func(phase string) func() { return r.startProfiles(servers, phase) }
 	}
-	r.watchResources(map[string]*deploytest.Server{"source agent": source, "target agent": target})
+	agents := map[string]*deploytest.Server{"source agent": source, "target agent": target}
+	r.bytes = func() map[string]int64 {
+		bytes := r.traffic(hubAddress, agents)
+		for name, s := range servers {
+			bytes["disk of "+name] = r.diskUsage(s)
+		}
+		return bytes
+	}
+	r.watchResources(servers)
+}
+
+// traffic returns the bytes that each agent has sent to the hub and received from it, including the
+// overhead of TLS and gRPC. It reads the kernel's counters, which costs the measured processes nothing.
+func (r *round) traffic(hubAddress string, agents map[string]*deploytest.Server) map[string]int64 {
+	number := func(text string) int64 {
+		n, err := strconv.ParseInt(text, 10, 64)
+		must(r, err)
+		return n
+	}
+	out := deploytest.Run(r.T, "", "ss", "--tcp", "--info", "--numeric", "--processes", "dst", hubAddress)
+	bytes := map[string]int64{}
+	for _, c := range connection.FindAllStringSubmatch(out, -1) {
+		for name, agent := range agents {
+			if number(c[1]) == int64(agent.PID()) {
+				bytes["wire from "+name+" to hub"] += number(c[2])
+				bytes["wire from hub to "+name] += number(c[3])
+			}
+		}
+	}
+	if len(bytes) != 2*len(agents) {
+		r.Fatalf("not every agent is connected to the hub at %s:\n%s", hubAddress, out)
+	}
+	return bytes
 }
 
 func socket(s *deploytest.Server) string { return filepath.Join(s.Dir, "data", "admin.sock") }
@@ -106,15 +148,21 @@ func (r *round) isIdle(agent *deploytest.Server) bool {
 		!slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Outbox > 0 || p.Cursor != p.Head })
 }
 
-// watchResources reports the agents' memory and the size of their files on disk when the round ends.
-func (r *round) watchResources(agents map[string]*deploytest.Server) {
-	peaks := map[string]float64{}
+// watchResources reports the servers' memory, and how much their files have grown when the round ends.
+func (r *round) watchResources(servers map[string]*deploytest.Server) {
+	peaks, empty := map[string]float64{}, map[string]int64{}
+	for name, s := range servers {
+		empty[name] = r.diskUsage(s)
+	}
+	diskPerRow := func(name string) float64 {
+		return float64(r.diskUsage(servers[name])-empty[name]) / float64(r.items.rows)
+	}
 	ctx, stop := context.WithCancel(r.Context())
 	var sampling errgroup.Group
 	sampling.Go(func() error {
 		for retry.Sleep(ctx, 50*time.Millisecond) {
-			for name, agent := range agents {
-				now, err := memoryMB(agent)
+			for name, s := range servers {
+				now, err := memoryMB(s)
 				if err != nil {
 					return err
 				}
@@ -126,20 +174,20 @@ func (r *round) watchResources(agents map[string]*deploytest.Server) {
 	r.finish = func() {
 		stop()
 		must(r, sampling.Wait())
-		names := slices.Sorted(maps.Keys(agents))
+		names := slices.Sorted(maps.Keys(servers))
 		for _, name := range names {
 			r.add("memory of "+name+" at its peak", "MB", peaks[name])
-			r.add("disk of "+name, "B/row", float64(r.diskUsage(agents[name]))/float64(*rows))
+			r.add("disk of "+name, "B/row", diskPerRow(name))
 		}
 		if !r.last || *rest == 0 {
 			return
 		}
 		time.Sleep(*rest)
 		for _, name := range names {
-			now, err := memoryMB(agents[name])
+			now, err := memoryMB(servers[name])
 			must(r, err)
 			r.add("memory of "+name+" at rest", "MB", now)
-			r.add("disk of "+name+" at rest", "B/row", float64(r.diskUsage(agents[name]))/float64(*rows))
+			r.add("disk of "+name+" at rest", "B/row", diskPerRow(name))
 		}
 	}
 }
@@ -154,15 +202,16 @@ func memoryMB(s *deploytest.Server) (float64, error) {
 	return float64(status.RssAnon) / 1e6, err
 }
 
-func (r *round) diskUsage(agent *deploytest.Server) int64 {
-	size, err := nodes.DiskBytes(filepath.Join(agent.Dir, "data"))
+func (r *round) diskUsage(s *deploytest.Server) int64 {
+	size, err := nodes.DiskBytes(s.Dir)
 	must(r, err)
 	return size
 }
 
 // startProfiles records the CPU profile of each server until the returned function is called.
 func (r *round) startProfiles(servers map[string]*deploytest.Server, phase string) func() {
-	must(r, os.MkdirAll(*profiles, 0o755))
+	dir := filepath.Join(*profiles, fmt.Sprintf("%s-%d-columns", r.tool, r.items.columns))
+	must(r, os.MkdirAll(dir, 0o755))
 	var running sync.WaitGroup
 	var bodies []io.Closer
 	for name, s := range servers {
@@ -178,7 +227,7 @@ func (r *round) startProfiles(servers map[string]*deploytest.Server, phase strin
 			defer resp.Body.Close()
 			profile, err := io.ReadAll(resp.Body)
 			if err == nil {
-				err = os.WriteFile(filepath.Join(*profiles, phase+"-"+strings.ReplaceAll(name, " ", "-")+".pprof"), profile, 0o600)
+				err = os.WriteFile(filepath.Join(dir, phase+"-"+strings.ReplaceAll(name, " ", "-")+".pprof"), profile, 0o600)
 			}
 			if err != nil {
 				r.Error(err)

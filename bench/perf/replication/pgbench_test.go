@@ -34,7 +34,7 @@ func (r *round) pgbench() {
 	var transactions [2]int
 	for i, db := range []*pgtest.Database{r.source, r.target} {
 		script := filepath.Join(r.TempDir(), "script.sql")
-		deploytest.WriteFile(r.T, script, fmt.Sprintf(pgbenchScript, *rows, []string{"a", "b"}[i]))
+		deploytest.WriteFile(r.T, script, fmt.Sprintf(pgbenchScript, r.items.rows, []string{"a", "b"}[i]))
 		group.Go(func() error {
 			out, err := exec.CommandContext(r.Context(), db.Server.Program("pgbench"), "--no-vacuum", "--client=2", "--max-tries=10", "--file="+script,
 				fmt.Sprint("--rate=", pgbenchRate), fmt.Sprint("--time=", int(*load/time.Second)), superuserURL(db)).CombinedOutput()
@@ -56,7 +56,7 @@ func (r *round) pgbench() {
 	}
 	r.add("pgbench on both sides, transactions", "in total", float64(transactions[0]+transactions[1]))
 	r.add("pgbench on both sides, differences afterward", "rows", float64(differing))
-	if r.tool == "Entente" && differing > 0 {
+	if r.binary != "" && differing > 0 {
 		r.Errorf("%d rows differ after pgbench", differing)
 	}
 }
