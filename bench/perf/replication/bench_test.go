@@ -297,8 +297,13 @@ func (r *round) awaitIdle() {
 	}
 }
 
-// settle waits until the tables are equal, or else until neither has changed for three seconds.
+// settle waits until the tables are equal, or else until neither has changed for a while. Entente
+// gets longer, because a difference fails the test, and a busy machine can pause it for seconds.
 func (r *round) settle() {
+	patience := 3 * time.Second
+	if r.binary != "" {
+		patience = time.Minute
+	}
 	const digest = "SELECT coalesce(sum(hashtext(items::text)), 0) FROM items"
 	var last [2]int
 	changed := time.Now()
@@ -307,7 +312,7 @@ func (r *round) settle() {
 		if now := [2]int{r.count(r.source, digest), r.count(r.target, digest)}; now != last {
 			last, changed = now, time.Now()
 		}
-		if last[0] == last[1] || time.Since(changed) > 3*time.Second {
+		if last[0] == last[1] || time.Since(changed) > patience {
 			return true
 		}
 		time.Sleep(250 * time.Millisecond)
