@@ -15,8 +15,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -27,8 +25,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/queries"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/driver/webhook"
@@ -36,44 +35,46 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/service/status"
+	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/systems"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-const reasonStartedPaused = "the agent was started paused"
+// The types of an agent's configuration.
+type (
+	// Config configures an agent.
+	Config = spec.Config
+	// System is one object of a connection together with its binding.
+	System = spec.System
+	// Connection is one account on a business system.
+	Connection = spec.Connection
+	// Hub is one of the hubs that an agent has joined.
+	Hub = spec.Hub
+)
 
 // Agent is one site's sync process. It can be run only once.
 type Agent struct {
-	config     Config
-	store      *store.Badger
-	engine     *engine.Engine
-	hubs       hubSet
-	spool      *spool.Spool
-	wakeTimer  *wakeTimer
-	webhooks   *webhook.Service
-	systems    map[string]*system
-	configured []System                   // config.Systems, including the stopped ones
-	stopped    []stoppedSystem            // the configured systems that do not run
-	unloaded   map[string]*unloadedSystem // the stopped systems whose connector has not started
-	gates      map[string]*authgate.Gate  // by connection
-	status     *status.Service
-	metrics    *monitor.Metrics
-	activity   *activity.Counts
-	api        *admin.API
-
-	keyring     atomic.Pointer[keyring.Keyring]
-	configureMu sync.Mutex // keeps a stale core configuration from replacing a newer one
+	config    Config
+	store     *store.Badger
+	engine    *engine.Engine
+	hubs      hubSet
+	spool     *spool.Spool
+	wakeTimer *engine.WakeTimer
+	webhooks  *webhook.Service
+	systems   *systems.Set
+	status    *status.Service
+	metrics   *monitor.Metrics
+	activity  *activity.Counts
+	api       *admin.API
 
 	// reload means that an earlier agent of this process has run the open store, and stopped in order.
-	reload bool
-	// known holds the systems that an agent of this process has started.
-	known    map[string]bool
-	started  chan struct{} // closed when Run has started the drivers
-	draining atomic.Bool
-	batches  []func() error // opened by dispatch and not started yet; the engine serializes the accesses
+	reload  bool
+	started chan struct{}  // closed when Run has started the drivers
+	batches []func() error // opened by dispatch and not started yet; the engine serializes the accesses
 
 	// Run sets these before the first step.
 	abort func() // ends ctx, without time for the writes in progress
@@ -86,17 +87,17 @@ func Open(c Config) (*Agent, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("agent configuration: %w", err)
 	}
-	c.setDefaults()
-	db, err := c.openStore()
+	c.SetDefaults()
+	db, err := datadir.OpenStore(&c)
 	if err != nil {
-		return nil, c.addAdvice(err)
+		return nil, datadir.AddAdvice(&c, err)
 	}
-	c.metrics = monitor.NewMetrics(c.process)
+	c.Hooks.Metrics = monitor.NewMetrics(c.Process)
 	a, err := build(c, db, nil)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	if err := c.Metrics.Register(c.metrics); err != nil {
+	if err := c.Metrics.Register(c.Hooks.Metrics); err != nil {
 		return nil, errors.Join(fmt.Errorf("agent metrics: %w", err), db.Close())
 	}
 	return a, nil
@@ -112,27 +113,29 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 			c.Log.Info("erased the local data of an earlier pact with the same name", "pact", p.Name)
 		}
 	}
-	a := &Agent{config: c, store: db, metrics: c.metrics, known: map[string]bool{}, started: make(chan struct{})}
-	a.keyring.Store(c.Keyring)
+	a := &Agent{config: c, store: db, metrics: c.Hooks.Metrics, started: make(chan struct{})}
 	a.activity = activity.Load(c.Dir, c.Log)
-	if err := a.loadSystems(); err != nil {
+	var err error
+	if a.systems, err = systems.Load(&a.config, db, a.checkLock); err != nil {
 		return nil, err
 	}
-	a.engine = engine.New(engine.Config{Store: db, Core: a.coreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit, Guard: a.checkLock})
-	a.wakeTimer = newWakeTimer(c.Now, a.engine.Step)
+	a.engine = engine.New(engine.Config{Store: db, Core: a.systems.CoreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit, Guard: a.checkLock})
+	a.wakeTimer = engine.NewWakeTimer(c.Now, a.engine.Step)
 	pacts := make([]crdt.Pact, len(c.Pacts))
 	for i, p := range c.Pacts {
 		pacts[i] = p.Name
 	}
-	for _, h := range c.hubs() {
+	for _, h := range c.Hubs() {
 		a.hubs = append(a.hubs, a.newHubDrivers(h))
 	}
 	if err := a.openTransfers(pacts); err != nil {
 		return nil, err
 	}
-	for _, s := range a.systems {
-		a.buildDrivers(s)
-	}
+	a.systems.Connect(systems.Drivers{
+		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Connected: a.hubs.isConnected,
+		Transfers: func(name crdt.Pact) writer.LargeValues { return a.hubs.of(name).transfers },
+		Context:   func() context.Context { return a.ctx },
+	})
 	if err := a.openWebhooks(); err != nil {
 		return nil, err
 	}
@@ -140,17 +143,14 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if previous != nil {
 		a.inherit(previous)
 	}
-	scope := monitor.Scope{Pacts: pacts, Systems: map[string]crdt.Pact{}, Failing: map[string]func() (polls, writes bool){}}
-	for name, s := range a.systems {
-		scope.Systems[name], scope.Failing[name] = s.Pact.Name, s.failing
-	}
-	a.metrics.Attach(a.status.Status, scope)
+	a.metrics.Attach(a.status.Status, a.systems.MetricsScope(pacts))
 	return a, nil
 }
 
 // inherit continues the counters of an agent that has stopped.
 func (a *Agent) inherit(previous *Agent) {
-	a.reload, a.known = previous.store == a.store && !previous.engine.Failed() && !a.config.TakeOver, previous.known
+	a.reload = previous.store == a.store && !previous.engine.Failed() && !a.config.TakeOver
+	a.systems.Inherit(previous.systems)
 	for _, h := range a.hubs {
 		if i := slices.IndexFunc(previous.hubs, func(old *hubDrivers) bool { return old.Name == h.Name }); i >= 0 {
 			h.presence.Inherit(previous.hubs[i].presence)
@@ -159,26 +159,16 @@ func (a *Agent) inherit(previous *Agent) {
 	a.webhooks.Inherit(previous.webhooks)
 	steps, _ := previous.engine.Progress()
 	a.status.EarlierSteps = previous.status.EarlierSteps + steps
-	for name, s := range a.systems {
-		if old := previous.systems[name]; old != nil {
-			s.Sent.Store(old.Sent.Load())
-			s.Written.Store(old.Written.Load())
-			s.LastWriteMillis.Store(old.LastWriteMillis.Load())
-			s.Lag = old.Lag
-			s.Reach.Inherit(old.Reach)
-			s.Streak.Inherit(old.Streak)
-		}
-	}
 }
 
 // openTransfers opens the spool, deletes the files of the pacts that have ended, and creates the transfer
 // services.
 func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	c := &a.config
-	if a.spool, err = spool.Open(c.spoolDir(), c.SpoolBytes, c.Now); err != nil {
+	if a.spool, err = spool.Open(datadir.Spool(c.Dir), c.SpoolBytes, c.Now); err != nil {
 		return err
 	}
-	a.spool.CheckSpace = c.checkSpoolSpace
+	a.spool.CheckSpace = func(bytes int64) error { return datadir.CheckSpoolSpace(c, bytes) }
 	_ = a.spool.KeepPacts(active) // cleanSpool tries again, and logs the error
 	objects := map[string]connectors.Object{}
 	for _, s := range c.Systems {
@@ -186,7 +176,7 @@ func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	}
 	for _, h := range a.hubs {
 		h.transfers = transfer.New(transfer.Config{
-			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: attachmentReader{a.engine}, Keyring: a.keyring.Load, Systems: objects, Log: c.Log,
+			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: queries.Attachments{Engine: a.engine}, Keyring: a.systems.Keyring, Systems: objects, Log: c.Log,
 		})
 	}
 	return nil
@@ -202,19 +192,12 @@ func (a *Agent) cleanSpool(ctx context.Context) error {
 	return nil
 }
 
-// SetKeyring replaces the keyring, which must be for the same versions of the pacts. New ops are
-// sealed with its current keys, and received values that waited for its keys are processed.
-func (a *Agent) SetKeyring(k *keyring.Keyring) {
-	a.keyring.Store(k)
-	a.reconfigure()
-}
+// SetKeyring replaces the keyring; see [systems.Set.SetKeyring].
+func (a *Agent) SetKeyring(k *keyring.Keyring) { a.systems.SetKeyring(k) }
 
-// handOverKeys makes an agent that is about to be replaced seal only with the current keys of next. If
-// none fits, a step that would seal an op fails with keyring.ErrRetired. That stops the agent and, like
-// a crash, loses nothing.
-func (a *Agent) handOverKeys(next *keyring.Keyring) {
-	a.keyring.Store(a.keyring.Load().WithKeysOf(next))
-	a.reconfigure()
+// Hint makes the systems of a connection read the hinted records; see [systems.Set.Hint].
+func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
+	return a.systems.Hint(connection, hints)
 }
 
 // Admin returns the agent's admin API, for use in this process. Only its methods that
@@ -231,19 +214,13 @@ func (a *Agent) Handler(gatherer prometheus.Gatherer) http.Handler {
 func (a *Agent) Run(ctx context.Context) error {
 	opened := event.Opened{
 		Recovery: a.config.Recovery.Seed, RecoveryUnused: credentials.IsUnused(a.config.Dir), Reload: a.reload, TakeOver: a.config.TakeOver,
+		Pauses: a.systems.InitialPauses(),
 	}
 	if _, err := io.ReadFull(a.config.Random, opened.Entropy[:]); err != nil {
 		return fmt.Errorf("agent: read random bytes: %w", err)
 	}
-	if err := a.checkSeed(); err != nil {
+	if err := datadir.CheckSeed(&a.config, a.store); err != nil {
 		return err
-	}
-	for _, s := range a.config.Systems {
-		if s.AwaitStart {
-			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: pausedBySetup, Reason: admin.ReasonAwaitStart})
-		} else if by := a.config.PausedBy; by != "" && !a.known[s.Name] {
-			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: by, Reason: reasonStartedPaused})
-		}
 	}
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
@@ -252,8 +229,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	a.group.Go(func() error {
 		select {
 		case <-ctx.Done():
-			a.draining.Store(true)
-			a.reconfigure()
+			a.systems.Drain()
 			stop(nil)
 		case <-a.ctx.Done():
 		}
@@ -261,7 +237,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	})
 	a.group.Go(func() error { return a.start(opened) })
 	defer a.activity.Save()
-	return a.config.addAdvice(a.group.Wait())
+	return datadir.AddAdvice(&a.config, a.group.Wait())
 }
 
 // spawn runs task in the agent's group. An error stops the agent.
@@ -282,21 +258,14 @@ func (a *Agent) start(opened event.Opened) error {
 	if err := credentials.SetUnused(a.config.Dir, false); err != nil {
 		return fmt.Errorf("mark the recovery key as used: %w", err)
 	}
-	for _, c := range a.config.Systems {
-		if err := a.endSetupPause(&c); err != nil {
-			return err
-		}
-		a.known[c.Name] = true
-		if err := a.catchUp(a.systems[c.Name]); err != nil {
-			return err
-		}
+	if err := a.systems.CatchUp(); err != nil {
+		return err
 	}
 	a.spawn(a.engine.Wait)
 	a.spawn(a.watchLock)
-	a.spawn(a.config.watchSpace)
-	a.spawn(a.wakeTimer.run)
+	a.spawn(func(ctx context.Context) error { return datadir.WatchSpace(ctx, &a.config) })
+	a.spawn(a.wakeTimer.Run)
 	a.spawn(a.webhooks.Run)
-	a.spawn(a.watchLag)
 	a.spawn(a.cleanSpool)
 	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
 	for _, h := range a.hubs {
@@ -306,27 +275,7 @@ func (a *Agent) start(opened event.Opened) error {
 			a.spawn(h.transfers.Run)
 		}
 	}
-	for _, s := range a.systems {
-		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
-		if s.AwaitStart { // only a preview or a dry run reads its records; starting it replaces this agent
-			continue
-		}
-		a.spawn(s.Poller.Run)
-		a.spawn(func(ctx context.Context) error { return s.Poller.WatchScope(ctx, storeReader{a.store}) })
-		a.spawn(s.Poller.WatchDeletes)
-		a.spawn(s.Poller.RunPast)
-		if s.Notes != nil {
-			a.spawn(s.Notes.Run)
-		}
-		a.spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
-		a.spawn(func(ctx context.Context) error { a.probe(ctx, s); return nil })
-	}
-	for _, conn := range a.config.Connections {
-		a.spawn(func(ctx context.Context) error { a.watchTables(ctx, conn); return nil })
-	}
-	for _, s := range a.unloaded {
-		a.spawn(func(ctx context.Context) error { a.awaitObject(ctx, s); return nil })
-	}
+	a.systems.Start(a.spawn)
 	if a.config.AdminSocket != "" {
 		a.spawn(func(ctx context.Context) error { return admin.Serve(ctx, a.config.AdminSocket, admin.Handler(a.api)) })
 	}
@@ -342,26 +291,16 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	case effect.Publish:
 		a.hubs.of(e.Pact).uplink.Publish(e)
 	case effect.Wake:
-		a.wakeTimer.schedule(e.AtMillis)
+		a.wakeTimer.Schedule(e.AtMillis)
 	case effect.Notice:
 		a.metrics.Count(e)
-		if s := a.systems[e.System]; s != nil {
-			s.countNotice(e.Kind, a.activity, a.config.Now)
-			if took, measured := s.Lag.Handle(e); measured {
-				a.metrics.ObserveLag(s.Pact.Name, s.Name, took)
-			}
-			s.Notes.HandleNotice(e)
-			if e.Kind == effect.NoticeSharedAccount {
-				e.Repeated = s.accountShared.Swap(true)
-			}
-		}
-		logNotice(a.config.Log, e)
+		monitor.LogNotice(a.config.Log, a.systems.HandleNotice(e, a.activity))
 	case effect.Read:
-		if s := a.systems[e.System]; s != nil && !stopping {
+		if s := a.systems.Running[e.System]; s != nil && !stopping {
 			a.addBatch(s.Poller.Read(a.ctx, e))
 		}
 	case effect.List:
-		if s := a.systems[e.System]; s != nil && !stopping {
+		if s := a.systems.Running[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.Poller.List(a.ctx, e) })
 		}
 	case effect.Write:
@@ -369,12 +308,12 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		// Otherwise it would be in doubt at the next start, and a counter that changed meanwhile
 		// would be held. After a failure, creates are left for the next start to look up: the core is
 		// not draining then, so reporting one would make it request the next.
-		if s := a.systems[e.System]; s != nil && (!stopping || a.draining.Load() || e.Write.Kind != connectors.WriteCreate) {
-			a.addBatch(s.writer.Write(a.ctx, e))
+		if s := a.systems.Running[e.System]; s != nil && (!stopping || a.systems.IsDraining() || e.Write.Kind != connectors.WriteCreate) {
+			a.addBatch(s.Writer.Write(a.ctx, e))
 		}
 	case effect.Find:
-		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.writer.Find(a.ctx, e) })
+		if s := a.systems.Running[e.System]; s != nil && !stopping {
+			a.group.Go(func() error { return s.Writer.Find(a.ctx, e) })
 		}
 	case effect.ReadAttachment:
 		if !stopping { // a download needs no hub
@@ -406,7 +345,7 @@ func (a *Agent) startBatches() {
 func (a *Agent) onCommit(e event.Event) {
 	a.metrics.CountOps(e, a.config.Site, a.config.Name)
 	if batch, ok := e.(event.FeedBatch); ok {
-		for _, s := range a.systems {
+		for _, s := range a.systems.Running {
 			s.Notes.HandleFeedBatch(&batch)
 		}
 	}
@@ -417,5 +356,5 @@ func (a *Agent) onCommit(e event.Event) {
 func (a *Agent) Close() error {
 	a.config.Metrics.Unregister(a.metrics)
 	a.metrics.Detach()
-	return errors.Join(a.store.Close(), a.config.closeConnections())
+	return errors.Join(a.store.Close(), a.config.CloseConnections())
 }

@@ -1,15 +1,12 @@
 package agent
 
 import (
-	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/effect"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -109,20 +106,5 @@ func TestRunFailsWithoutRandomBytes(t *testing.T) {
 	}
 	if err := a.Close(); err != nil {
 		t.Error(err)
-	}
-}
-
-func TestNoticeIsLoggedWithItsLocation(t *testing.T) {
-	var log strings.Builder
-	logger := slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	logNotice(logger, effect.Notice{Kind: effect.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
-	logNotice(logger, effect.Notice{Kind: effect.NoticeEdit, System: "desk"})
-	for _, want := range []string{
-		`level=WARN msg="opened a hold; see entente holds" kind=held system=desk pact=tickets record=`, "field=title code=value.unmapped",
-		`level=DEBUG msg="captured a local edit" kind=edited system=desk` + "\n",
-	} {
-		if !strings.Contains(log.String(), want) {
-			t.Errorf("no %q in\n%s", want, log.String())
-		}
 	}
 }

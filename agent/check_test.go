@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
@@ -14,11 +15,11 @@ import (
 
 func TestCheckWarnsOfAMissingRelay(t *testing.T) {
 	c := newConfig(t, &hub{}, newDesk())
-	if node := Check(t.Context(), &c)[1]; !node.OK || len(node.Warnings) > 0 {
+	if node := check.All(t.Context(), &c)[1]; !node.OK || len(node.Warnings) > 0 {
 		t.Errorf("without webhooks: %+v", node)
 	}
 	c.Connections = []Connection{{Name: "desk", Webhook: &webhook.Settings{Relay: true}}}
-	if node := Check(t.Context(), &c)[1]; !node.OK || !strings.Contains(strings.Join(node.Warnings, ""), "relay is not enabled") {
+	if node := check.All(t.Context(), &c)[1]; !node.OK || !strings.Contains(strings.Join(node.Warnings, ""), "relay is not enabled") {
 		t.Errorf("with relay: %+v", node)
 	}
 }
@@ -34,7 +35,7 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 	c := newConfig(t, &hub{}, newDesk())
 	s := &c.Systems[0]
 	s.Object = readOnlyAccount{s.Object}
-	if got := Check(t.Context(), &c)[0]; got.OK || !strings.Contains(got.Message, "title") || got.Next != "grant it" {
+	if got := check.All(t.Context(), &c)[0]; got.OK || !strings.Contains(got.Message, "title") || got.Next != "grant it" {
 		t.Errorf("a binding that receives: %+v", got)
 	}
 
@@ -47,7 +48,7 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 	if s.Binding == nil {
 		t.Fatal(findings)
 	}
-	if got := Check(t.Context(), &c)[0]; !got.OK {
+	if got := check.All(t.Context(), &c)[0]; !got.OK {
 		t.Errorf("a binding that only sends: %+v", got)
 	}
 }
@@ -73,7 +74,7 @@ func TestCheckWarnsOfUnguardedFields(t *testing.T) {
 		{connectors.Capabilities{Conditional: true}, false},
 	} {
 		c.Systems[0].Object = withCapabilities{source, test.caps}
-		notes := strings.Join(Check(t.Context(), &c)[0].Notes, "\n")
+		notes := strings.Join(check.All(t.Context(), &c)[0].Notes, "\n")
 		if warned := strings.Contains(notes, "nor a history") && strings.Contains(notes, "title"); warned != test.warn {
 			t.Errorf("with %+v the notes are %q", test.caps, notes)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/systems"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -33,7 +34,7 @@ func (d *deferredObject) Load(ctx context.Context) (connectors.Object, error) {
 }
 
 func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
-	s := startSite(t, func(c *Config) { c.loadWait = 10 * time.Millisecond })
+	s := startSite(t, func(c *Config) { c.LoadWait = 10 * time.Millisecond })
 	wiki := &deferredObject{object: s.systems["wiki"].Connector()}
 	s.mu.Lock()
 	s.deferred = map[string]connectors.Object{"wiki": wiki}
@@ -44,7 +45,7 @@ func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
 	s.reload("wiki", bindingOf("wiki"))
 	s.waitFor("the reason", func(status *adminv1.AgentStatus) bool {
 		return slices.ContainsFunc(status.Problems, func(p *adminv1.AgentProblem) bool {
-			return p.Subject == "wiki" && strings.Contains(p.Message, codeUnloaded) && strings.Contains(p.Message, "the program is broken")
+			return p.Subject == "wiki" && strings.Contains(p.Message, systems.CodeUnloaded) && strings.Contains(p.Message, "the program is broken")
 		})
 	})
 	s.systems["desk"].Create("ana", map[string]value.Value{"title": value.Text("meanwhile")}, time.Time{})

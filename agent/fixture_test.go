@@ -287,9 +287,9 @@ func start(t *testing.T, c Config) *runningAgent {
 }
 
 // supervise runs a supervisor until the test ends, and waits until its agent has reached the hub.
-func supervise(t *testing.T, s *Supervisor) *runningAgent {
+func supervise(t *testing.T, s *Supervisor, socket string) *runningAgent {
 	t.Helper()
-	r := &runningAgent{API: admin.NewClient(s.config.Setup.Config.AdminSocket), t: t}
+	r := &runningAgent{API: admin.NewClient(socket), t: t}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- s.Run(ctx) }()

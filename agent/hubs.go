@@ -2,74 +2,17 @@ package agent
 
 import (
 	"context"
-	"fmt"
-	"maps"
 	"slices"
 	"sync"
-	"time"
-
-	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/driver/presence"
+	"github.com/entente-sync/entente/agent/driver/queries"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
-
-// Hub is one of the hubs that an agent has joined.
-type Hub struct {
-	// Name is the agent's own name for the hub. The first hub has none.
-	Name string
-	// Addresses are those of the hub's nodes, and Dial connects to one.
-	Addresses []string
-	Dial      uplink.Dialer
-	// CertificateExpiry is like that of Config. It may be nil.
-	CertificateExpiry func() (agent, root time.Time)
-}
-
-// hubs returns the first hub, the further ones, and one that cannot be dialed for each other name in
-// PactHubs.
-func (c *Config) hubs() []Hub {
-	all := append([]Hub{{Addresses: c.Hub, Dial: c.Dial, CertificateExpiry: c.CertificateExpiry}}, c.FurtherHubs...)
-	for _, name := range slices.Sorted(maps.Values(c.PactHubs)) {
-		if !slices.ContainsFunc(all, func(h Hub) bool { return h.Name == name }) {
-			all = append(all, Hub{Name: name, Addresses: []string{name}, Dial: func(string) (*grpc.ClientConn, error) {
-				return nil, fmt.Errorf("a pact is on this hub, but the agent's file lacks hubs.%s; restore that key", name)
-			}})
-		}
-	}
-	return all
-}
-
-// pactsOn returns the names of the pacts of one hub.
-func (c *Config) pactsOn(hub string) (names []crdt.Pact) {
-	for _, p := range c.Pacts {
-		if c.PactHubs[p.Name] == hub {
-			names = append(names, p.Name)
-		}
-	}
-	return names
-}
-
-// firstExpiry returns when the first of the agent's certificates expires, and likewise for the root CAs of
-// its hubs. Each is zero if it is unknown.
-func (c *Config) firstExpiry() (agent, root time.Time) {
-	lower := func(first *time.Time, t time.Time) {
-		if first.IsZero() || !t.IsZero() && t.Before(*first) {
-			*first = t
-		}
-	}
-	for _, h := range c.hubs() {
-		if h.CertificateExpiry != nil {
-			a, r := h.CertificateExpiry()
-			lower(&agent, a)
-			lower(&root, r)
-		}
-	}
-	return agent, root
-}
 
 // hubDrivers are the drivers that connect to one hub. They share nothing with those of another hub but
 // the engine and the spool, so an outage affects only the pacts of this one.
@@ -83,7 +26,7 @@ type hubDrivers struct {
 
 func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	c := &a.config
-	d, log := &hubDrivers{Hub: h, pacts: c.pactsOn(h.Name)}, c.Log
+	d, log := &hubDrivers{Hub: h, pacts: c.PactsOn(h.Name)}, c.Log
 	var details []any
 	if h.Name != "" {
 		details = []any{"hub", h.Name}
@@ -91,16 +34,16 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	}
 	config := uplink.Config{
 		Addresses: h.Addresses, Dial: h.Dial, Site: c.Site, Software: c.Software, Pacts: d.pacts,
-		Engine: a.engine, Store: &outboxReader{storeReader{a.store}, a.engine.ViewRecent, map[crdt.Pact]readAhead{}},
-		CheckDocument: c.checkDocument, Pace: a.paceFeed, Now: c.Now, Log: log,
+		Engine: a.engine, Store: queries.NewOutbox(a.store, a.engine.ViewRecent),
+		CheckDocument: c.CheckDocument, Pace: a.systems.PaceFeed, Now: c.Now, Log: log,
 		OnRevoked: sync.OnceFunc(func() { audit.New(c.Dir, c.Log, c.Now).Record(audit.ByHub, "revoked", "", details...) }),
 	}
-	if c.awaitKeys != nil {
-		config.AwaitKeys = func(ctx context.Context) error { return c.awaitKeys(ctx, h.Name) }
+	if c.Hooks.AwaitKeys != nil {
+		config.AwaitKeys = func(ctx context.Context) error { return c.Hooks.AwaitKeys(ctx, h.Name) }
 	}
 	partners := map[crdt.Pact][]crdt.Site{}
 	for _, name := range d.pacts {
-		partners[name] = slices.DeleteFunc(slices.Clone(c.pact(name).Members), func(site crdt.Site) bool { return site == c.Site })
+		partners[name] = slices.DeleteFunc(slices.Clone(c.Pact(name).Members), func(site crdt.Site) bool { return site == c.Site })
 	}
 	d.uplink = uplink.New(config)
 	d.presence = presence.New(presence.Config{
@@ -118,6 +61,8 @@ type hubSet []*hubDrivers
 func (s hubSet) of(name crdt.Pact) *hubDrivers {
 	return s[max(0, slices.IndexFunc(s, func(d *hubDrivers) bool { return slices.Contains(d.pacts, name) }))]
 }
+
+func (s hubSet) isConnected(name crdt.Pact) bool { return s.of(name).uplink.Status().Connected }
 
 // History implements service.HubHistory.
 func (s hubSet) History(ctx context.Context, query wire.HistoryQuery) (wire.HistoryPage, error) {

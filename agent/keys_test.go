@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -92,6 +91,17 @@ func TestBindingMustNotMapAFieldOfOtherReaders(t *testing.T) {
 	}
 }
 
+// stalledClient keeps a request open until release is closed. It closes entered when the response begins.
+type stalledClient struct {
+	http.ResponseWriter
+	entered, release chan struct{}
+}
+
+func (c stalledClient) WriteHeader(int) {
+	close(c.entered)
+	<-c.release
+}
+
 // The old agent cannot stop while a request is open, and meanwhile reads a new ticket.
 func TestNoOpUsesTheOldKeyWhileTheAgentIsReplaced(t *testing.T) {
 	for _, suspended := range []bool{false, true} {
@@ -106,29 +116,24 @@ func TestNoOpUsesTheOldKeyWhileTheAgentIsReplaced(t *testing.T) {
 			s.waitForLine("has no binding")
 			s.reload("desk", bindingOf("desk"))
 			s.waitUntilIdle(0)
-			var old *Agent
-			if err := s.supervisor.do(t.Context(), func(context.Context) error { old = s.supervisor.agent; return nil }); err != nil {
-				t.Fatal(err)
-			}
+			old := s.last.Load()
 
 			entered, release := make(chan struct{}), make(chan struct{})
 			finish := sync.OnceFunc(func() { close(release) })
 			defer finish()
-			go s.supervisor.gate.serve(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil), func(*backend) http.Handler {
-				return http.HandlerFunc(func(http.ResponseWriter, *http.Request) { close(entered); <-release })
-			})
+			go s.supervisor.AdminHandler().ServeHTTP(stalledClient{httptest.NewRecorder(), entered, release}, httptest.NewRequest("GET", "/", nil))
 			<-entered
-			keysBefore, head := old.engine.Core().Keyring, s.hub.head.Load()
+			keysBefore, head := old.Engine.Core().Keyring, s.hub.head.Load()
 			if suspended {
 				s.setPacts(keyring.New())
 			} else {
 				s.setPacts(keyring.New(newKeys), second)
 			}
-			eventually(t, "the old agent to get other keys", func() bool { return old.engine.Core().Keyring != keysBefore })
+			eventually(t, "the old agent to get other keys", func() bool { return old.Engine.Core().Keyring != keysBefore })
 			s.systems["desk"].Create("ana", titled("printer"), time.Time{})
-			eventually(t, "the old agent to read the ticket", func() bool { return old.engine.Failed() || s.hub.head.Load() > head })
-			if old.engine.Failed() != suspended {
-				t.Errorf("the old agent has failed: %v", old.engine.Failed())
+			eventually(t, "the old agent to read the ticket", func() bool { return old.Engine.Failed() || s.hub.head.Load() > head })
+			if old.Engine.Failed() != suspended {
+				t.Errorf("the old agent has failed: %v", old.Engine.Failed())
 			}
 			s.hub.mu.Lock()
 			s.hub.document = second.Encode()

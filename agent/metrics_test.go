@@ -224,7 +224,7 @@ func TestAnIdleWriteOnlySystemIsProbed(t *testing.T) {
 	system := &outage{Connector: newDesk().Connector()}
 	system.down.Store(true)
 	c := newConfig(t, &hub{}, newDesk())
-	c.probeInterval = 10 * time.Millisecond
+	c.ProbeInterval = 10 * time.Millisecond
 	c.Systems[0].Object, c.Systems[0].Binding = writeOnly{system, system, system}, loadBinding(t, bindingText+"write_only: true\n", c.Pacts[0])
 	a := start(t, c)
 	a.awaitMetric("system_up"+ofDesk, 0)

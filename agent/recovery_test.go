@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/store"
 )
 
@@ -96,7 +97,7 @@ func TestOnlyAnEmptyStoreAfterTheFirstIsARebuild(t *testing.T) {
 			return nil
 		})
 		a.stop()
-		if err := errors.Join(err, os.RemoveAll(c.storeDir())); err != nil {
+		if err := errors.Join(err, os.RemoveAll(datadir.Store(c.Dir))); err != nil {
 			t.Fatal(err)
 		}
 		c.Dial = newConfig(t, &hub{}, newDesk()).Dial // a hub that does not reveal the loss
@@ -124,7 +125,7 @@ func TestDamagedStoreWithoutRecoveryKeyFailsToOpen(t *testing.T) {
 	if err := errors.Join(a.Close(), os.Remove(filepath.Join(c.Dir, "store", "db", "000001.sst"))); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(c); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "recovery key") {
+	if _, err := Open(c); !errors.Is(err, datadir.ErrDamaged) || !strings.Contains(err.Error(), "recovery key") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -26,6 +25,8 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/supervisor"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
@@ -45,6 +46,7 @@ type site struct {
 	systems    map[string]*sandbox.System
 	changed    chan struct{}
 	over       atomic.Bool
+	last       atomic.Pointer[supervisor.Agent] // the agent that was built last
 
 	mu            sync.Mutex
 	files         map[string]string            // the bindings, by system
@@ -77,9 +79,21 @@ func startSite(t *testing.T, change func(*Config)) *site {
 	if change != nil {
 		change(&s.config)
 	}
-	s.supervisor = NewSupervisor(SupervisorConfig{Setup: Setup{Config: s.config}, Loader: s, Pacts: s, watchInterval: 5 * time.Millisecond})
-	s.runningAgent = supervise(t, s.supervisor)
+	s.supervisor = supervisor.New(SupervisorConfig{Setup: Setup{Config: s.config}, Loader: s, Pacts: s, WatchInterval: 5 * time.Millisecond}, s.recording(builderAfter(nil)))
+	s.runningAgent = supervise(t, s.supervisor, s.config.AdminSocket)
 	return s
+}
+
+// recording returns a builder that stores its agents, and all later ones, in s.last.
+func (s *site) recording(build supervisor.Builder) supervisor.Builder {
+	return func(c Config, db *store.Badger) (*supervisor.Agent, error) {
+		a, err := build(c, db)
+		if err == nil {
+			a.Next = s.recording(a.Next)
+			s.last.Store(a)
+		}
+		return a, err
+	}
 }
 
 func (s *site) Load() (Setup, error) {
@@ -232,10 +246,10 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 	s, _ := startPair(t, "")
 	incarnation := s.waitUntilIdle(1).Incarnation
 	want := []string{"printer"}
-	stop := make(chan struct{})
+	var stop atomic.Bool
 	var users sync.WaitGroup
 	users.Go(func() { // status requests never fail
-		for !isClosed(stop) {
+		for !stop.Load() {
 			if _, err := s.Status(t.Context()); err != nil {
 				t.Error(err)
 			}
@@ -266,7 +280,7 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 			}
 		}
 	}
-	close(stop)
+	stop.Store(true)
 	users.Wait()
 	for name := range s.systems {
 		s.waitForValues(name, "title", want...)
@@ -404,38 +418,6 @@ func TestBindingWaitsForItsPact(t *testing.T) {
 	if status, err := s.Status(t.Context()); err != nil || status.Systems[0].Linked != 0 {
 		t.Errorf("the data of an erased pact was kept: %v, %v", status, err)
 	}
-}
-
-func TestWebhookListenerOutlivesAgents(t *testing.T) {
-	shared, err := listenShared("127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer shared.close()
-	first, err := shared.lend()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := first.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := first.Accept(); !errors.Is(err, net.ErrClosed) {
-		t.Errorf("Accept after Close: %v", err)
-	}
-	client, err := net.Dial("tcp", first.Addr().String())
-	if err != nil {
-		t.Fatalf("dial between two agents: %v", err)
-	}
-	defer client.Close()
-	second, err := shared.lend()
-	if err != nil {
-		t.Fatal(err)
-	}
-	conn, err := second.Accept()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
 }
 
 func TestWebhookPortInUseRejectsTheReload(t *testing.T) {

@@ -31,7 +31,7 @@ func TestEveryMethodEnforcesLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := supervise(t, NewSupervisor(SupervisorConfig{Setup: Setup{Config: c}, Pacts: fixedPacts(c.Pacts), Services: pactService.Handle}))
+	a := supervise(t, NewSupervisor(SupervisorConfig{Setup: Setup{Config: c}, Pacts: fixedPacts(c.Pacts), Services: pactService.Handle}), c.AdminSocket)
 	api := reflect.ValueOf(a.API)
 	for i := range api.NumMethod() {
 		method, name := api.Method(i), api.Type().Method(i).Name

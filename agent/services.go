@@ -8,7 +8,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/service/bindings"
 	"github.com/entente-sync/entente/agent/service/conflicts"
@@ -21,67 +20,66 @@ import (
 	"github.com/entente-sync/entente/agent/service/records"
 	"github.com/entente-sync/entente/agent/service/status"
 	"github.com/entente-sync/entente/agent/service/undo"
+	"github.com/entente-sync/entente/agent/systems"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // buildServices creates the services of the admin API. It needs all drivers.
 func (a *Agent) buildServices() {
 	c := &a.config
-	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.coreConfig, Now: c.Now, Log: c.Log}
+	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.systems.CoreConfig, Now: c.Now, Log: c.Log}
 	env.AuditLog = audit.New(c.Dir, c.Log, c.Now)
 	a.status = &status.Service{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Presence: a.hubs, Webhooks: a.webhooks}
 	for _, h := range a.hubs {
 		a.status.Hubs = append(a.status.Hubs, status.Hub{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
 	}
-	for _, s := range a.stopped {
-		a.status.StoppedSystems = append(a.status.StoppedSystems, &adminv1.SystemStatus{System: s.name, Pact: string(s.header.Pact())})
-	}
-	a.status.Stopped, a.status.Notices, a.status.PactProblems = a.stoppedSystems, a.notices, c.problems
-	a.status.Activity, a.status.CertificateExpiry = a.activity, c.firstExpiry
+	a.status.StoppedSystems = a.systems.Stopped()
+	a.status.Stopped, a.status.Notices, a.status.PactProblems = a.systems.Problems, a.notices, c.Hooks.Problems
+	a.status.Activity, a.status.CertificateExpiry = a.activity, c.FirstExpiry
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
-		s := a.systems[config.Name]
+		s := a.systems.Running[config.Name]
 		env.Systems, a.status.Systems = append(env.Systems, s.System.System), append(a.status.Systems, &s.System)
 		inUse[s.Connection] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(inUse)) {
-		conn := status.Connection{Name: name, Gate: a.gates[name]}
+		conn := status.Connection{Name: name, Gate: a.systems.Gates[name]}
 		if i := slices.IndexFunc(c.Connections, func(conn Connection) bool { return conn.Name == name }); i >= 0 {
 			conn.Quota, _ = c.Connections[i].Connection.(connectors.QuotaReporter)
 		}
 		a.status.Connections = append(a.status.Connections, conn)
 	}
+	hooks := serviceHooks{a.systems, a}
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
-		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.hubs),
-		ConfigServiceClient:   fixedConfig{},
+		BindingServiceClient:  bindings.New(env, hooks, a.hubs),
+		ConfigServiceClient:   admin.FixedConfig{},
 		ConflictServiceClient: conflicts.New(env),
 		ErasureServiceClient:  erasures.New(env),
 		HistoryServiceClient:  history.New(env, a.hubs, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
 		JobServiceClient:      jobs.New(env, a.hubs),
-		MappingServiceClient:  editor.New(env, serviceHooks{a}),
+		MappingServiceClient:  editor.New(env, hooks),
 		PersonServiceClient:   people.New(env, a.hubs, a.status.StoppedSystems),
-		RecordServiceClient:   records.New(env, serviceHooks{a}),
+		RecordServiceClient:   records.New(env, hooks),
 		UndoServiceClient:     undo.New(env, a.hubs),
 	}
 }
 
 // notices returns the notices of the status.
 func (a *Agent) notices() (all []*adminv1.AgentProblem) {
-	if a.config.notices != nil {
-		all = a.config.notices()
+	if a.config.Hooks.Notices != nil {
+		all = a.config.Hooks.Notices()
 	}
-	if len(a.config.Pacts) == 0 && len(a.stopped) == 0 {
+	if len(a.config.Pacts) == 0 && len(a.status.StoppedSystems) == 0 {
 		all = append(all, pactNotice("", "no pact is active; invite a partner with entente pact invite, or accept an invitation with entente pact accept"))
 	}
 	for _, p := range a.config.Pacts {
-		if len(a.stopped) == 0 && len(a.status.Env.SystemsOf(p.Name)) == 0 {
+		if len(a.status.StoppedSystems) == 0 && len(a.status.Env.SystemsOf(p.Name)) == 0 {
 			all = append(all, pactNotice(p.Name, fmt.Sprintf("pact %s has no binding, so nothing syncs here; write one with entente binding init", p.Name)))
 		}
 	}
@@ -98,33 +96,12 @@ func pactNotice(name crdt.Pact, message string) *adminv1.AgentProblem {
 	return &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_PACT_NOTICE, Subject: string(name), Message: message}
 }
 
-// fixedConfig is the ConfigService of an agent that was not configured from files.
-type fixedConfig struct{}
-
-func (fixedConfig) ReloadConfig(context.Context, *adminv1.ReloadConfigRequest) (*adminv1.ReloadConfigResponse, error) {
-	return nil, adminrpc.Errorf(adminrpc.Refused, "config.no_file", "this agent was not started from a configuration file").
-		WithHint("change its bindings with entente binding apply")
-}
-
 // serviceHooks implements bindings.Agent, editor.Agent and records.Agent.
-type serviceHooks struct{ *Agent }
-
-func (h serviceHooks) Go(task func(context.Context) error) { h.spawn(task) }
-func (h serviceHooks) Problems() []*adminv1.AgentProblem   { return h.status.Problems() }
-
-func (h serviceHooks) HubConnected(name crdt.Pact) bool {
-	return h.hubs.of(name).uplink.Status().Connected
+type serviceHooks struct {
+	*systems.Set
+	agent *Agent
 }
 
-func (h serviceHooks) LoadSchema(ctx context.Context, system string) error {
-	return h.loadSchema(ctx, h.systems[system])
-}
-
-func (h serviceHooks) BindingWithSchema(system string) *binding.Binding {
-	b, _ := h.systems[system].withSchema(h.systems[system].Binding())
-	return b
-}
-
-func (h serviceHooks) RefreshNotes(system string, record crdt.RecordID) error {
-	return h.systems[system].Notes.Refresh(record)
-}
+func (h serviceHooks) Go(task func(context.Context) error) { h.agent.spawn(task) }
+func (h serviceHooks) Problems() []*adminv1.AgentProblem   { return h.agent.status.Problems() }
+func (h serviceHooks) HubConnected(name crdt.Pact) bool    { return h.agent.hubs.isConnected(name) }

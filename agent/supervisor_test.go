@@ -16,7 +16,7 @@ import (
 // setFull fills or frees the disk.
 func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull func(bool)) {
 	t.Helper()
-	c.spaceCheckInterval = 5 * time.Millisecond
+	c.SpaceCheckInterval = 5 * time.Millisecond
 	supervisor := NewSupervisor(SupervisorConfig{Setup: Setup{Config: c}, Pacts: fixedPacts(c.Pacts)})
 	get := func(path string) (int, string) {
 		w := httptest.NewRecorder()
@@ -77,7 +77,7 @@ func TestFullDiskPausesTheAgentUntilThereIsSpace(t *testing.T) {
 	desk := newDesk()
 	c := newConfig(t, &hub{}, desk)
 	var full atomic.Bool
-	c.space = func(string) (free, total int64, err error) {
+	c.Space = func(string) (free, total int64, err error) {
 		if full.Load() {
 			return 0, 1 << 30, nil
 		}

@@ -63,7 +63,7 @@ type Config struct {
 }
 
 // Service manages the pacts of one agent. It is safe for concurrent use, and implements
-// agent.PactSource and adminv1.PactServiceHandler.
+// supervisor.PactSource and adminv1.PactServiceHandler.
 type Service struct {
 	config  Config
 	self    ledger.PublicKey

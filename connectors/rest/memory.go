@@ -115,7 +115,7 @@ func (f *field) pathText() string {
 	return f.Path
 }
 
-// Warnings implements agent.Warner.
+// Warnings implements check.Warner.
 func (o *object) Warnings(ctx context.Context) ([]string, error) {
 	warnings, err := o.warnOfEmptyPaths(ctx)
 	if o.missesComments() {

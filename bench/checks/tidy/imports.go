@@ -39,10 +39,11 @@ func Layers() [][]string {
 		},
 		{
 			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/rowlog", "agent/store/sorted", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding", "agent/binding/tables",
-			"agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/driver/presence", "agent/lag", "agent/activity", "agent/admin",
+			"agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/driver/presence", "agent/driver/queries", "agent/lag", "agent/activity", "agent/admin",
 			"agent/notes", "agent/driver/webhook", "agent/service", "agent/service/lookup", "agent/service/pairing", "agent/service/plan",
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/erasures", "agent/service/undo", "agent/service/jobs",
-			"agent/bindingfile", "agent/service/editor", "agent/service/bindings", "agent/service/people", "agent/service/records", "agent/service/status", "agent/monitor", "agent/failover", "agent/pacts", "agent",
+			"agent/bindingfile", "agent/service/editor", "agent/service/bindings", "agent/service/people", "agent/service/records", "agent/service/status", "agent/monitor",
+			"agent/spec", "agent/datadir", "agent/check", "agent/failover", "agent/systems", "agent/supervisor", "agent/pacts", "agent",
 		},
 		{
 			"agent/core/redaction", "agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/checkpoint", "agent/core/txn", "agent/core/queue",

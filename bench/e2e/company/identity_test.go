@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/bench/e2e/company"
 )
 
@@ -67,7 +67,7 @@ func TestTwoCopiesOfOneAgent(t *testing.T) {
 	running, superseded := acme, clone
 	stopped := func(m *company.Company) bool {
 		ended, err := m.CheckExit()
-		if ended && !errors.Is(err, agent.ErrSuperseded) {
+		if ended && !errors.Is(err, datadir.ErrSuperseded) {
 			t.Fatalf("the agent exited with %v, want ErrSuperseded", err)
 		}
 		return ended

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
@@ -284,7 +284,7 @@ func (b *bench) measureIdle(ctx context.Context) (*idle, error) {
 	scale := time.Duration(b.IdleScale)
 	b.source.offset.Store(int64(idleRamp)) // the last edit ages as it would in real time
 	a := b.rig.Agents[0]
-	a.Poll = agent.DefaultPoll / scale
+	a.Poll = spec.DefaultPoll / scale
 	if err := a.Restart(); err != nil {
 		return nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all/simulators"
@@ -88,9 +88,9 @@ func writeOldAccounts(out io.Writer, tickets int, results []oldAccount) error {
 // twoPolls returns the time in which a tagged ticket must arrive.
 func twoPolls(connector string) time.Duration {
 	if connector == "zendesk" { // its export withholds the last minute, and is called at every third poll
-		return time.Minute + 2*3*agent.DefaultPoll
+		return time.Minute + 2*3*spec.DefaultPoll
 	}
-	return 2 * agent.DefaultPoll
+	return 2 * spec.DefaultPoll
 }
 
 // tagging describes how a ticket is marked for the partner.
@@ -209,7 +209,7 @@ func (b *oldBench) newSystem(d simkit.Definition, company string) *system {
 }
 
 func (b *oldBench) config(s *system, match string) rig.System {
-	c := rig.Simulated(s.Definition, s.http.URL, agent.DefaultPoll)
+	c := rig.Simulated(s.Definition, s.http.URL, spec.DefaultPoll)
 	c.EditBinding, c.Defaults = strings.NewReplacer("\nfields:\n", "\nmatch: '"+match+"'\nfields:\n"), !b.unlimited
 	if b.unlimited {
 		c.Poll = 50 * time.Millisecond

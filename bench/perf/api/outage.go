@@ -17,7 +17,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all/simulators"
@@ -30,7 +30,7 @@ const (
 	// secondRound is when users make further changes during an outage.
 	secondRound = 12 * time.Second
 	// maxRecovery is the target for the time from the end of an outage until all changes have arrived.
-	maxRecovery = agent.DefaultPoll + 30*time.Second
+	maxRecovery = spec.DefaultPoll + 30*time.Second
 	// ticketsPerOutage has one ticket for each side and each round of changes.
 	ticketsPerOutage = 4
 )
@@ -190,7 +190,7 @@ func measureRecoveries(ctx context.Context, d simkit.Definition, all []outage) (
 				g.WebURL = proxy.URL
 			}
 		})
-		systems[i], direct[i] = rig.Simulated(d, proxy.URL, agent.DefaultPoll), server.URL
+		systems[i], direct[i] = rig.Simulated(d, proxy.URL, spec.DefaultPoll), server.URL
 		systems[i].Defaults = true
 		if d.Connector == "hubspot" { // otherwise it shares no comments
 			systems[i].Scope = map[string]string{"public_notes": "true"}

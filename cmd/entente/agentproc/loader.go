@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
-// setupLoader implements agent.Loader.
+// setupLoader implements supervisor.Loader.
 type setupLoader struct {
 	*config.AgentLoader
 	log     *slog.Logger

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -39,7 +39,7 @@ func newCheck() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			peers := agent.Check(c.Context(), &loaded.Config)
+			peers := check.All(c.Context(), &loaded.Config)
 			for i, s := range loaded.Config.Systems { // their results come first
 				peers[i].Notes = append(peers[i].Notes, loaded.ChainWarnings[s.Name]...)
 			}
@@ -52,8 +52,8 @@ func newCheck() *cobra.Command {
 }
 
 // reportCheck prints the results for the systems and hub nodes, and those for the pacts.
-func reportCheck(c *cobra.Command, file string, peers, pacts []agent.CheckResult) error {
-	results, hasFailed := slices.Concat(peers, pacts), func(r agent.CheckResult) bool { return !r.OK }
+func reportCheck(c *cobra.Command, file string, peers, pacts []check.Result) error {
+	results, hasFailed := slices.Concat(peers, pacts), func(r check.Result) bool { return !r.OK }
 	passed, skipped, exit := 0, 0, render.ExitInvalid
 	for _, r := range results {
 		if r.Skipped {

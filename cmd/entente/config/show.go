@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/failover"
+	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/hub"
@@ -57,14 +57,14 @@ func MetricsAddress(path string) (string, error) {
 func (in *agentFile) setDefaults() {
 	in.Console.setDefaults()
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
-	in.JournalDays = cmp.Or(in.JournalDays, int(agent.DefaultJournalRetention/(24*time.Hour)))
+	in.JournalDays = cmp.Or(in.JournalDays, int(spec.DefaultJournalRetention/(24*time.Hour)))
 	in.Failover.Timeout = cmp.Or(in.Failover.Timeout, failover.DefaultTimeout)
-	in.JournalBytes = cmp.Or(in.JournalBytes, agent.DefaultJournalBytes)
-	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.DefaultSpoolBytes)
+	in.JournalBytes = cmp.Or(in.JournalBytes, spec.DefaultJournalBytes)
+	in.SpoolBytes = cmp.Or(in.SpoolBytes, spec.DefaultSpoolBytes)
 	for name, s := range in.Connections {
-		s.Poll, s.Timeout = cmp.Or(s.Poll, agent.DefaultPoll), cmp.Or(s.Timeout, connectors.DefaultTimeout)
-		s.IdlePoll, s.Concurrency = cmp.Or(s.IdlePoll, agent.IdlePollFactor*s.Poll), cmp.Or(s.Concurrency, agent.DefaultConcurrency)
-		s.Sweep, s.AmbiguousWait = cmp.Or(s.Sweep, agent.DefaultSweep), cmp.Or(s.AmbiguousWait, agent.DefaultAmbiguousWait)
+		s.Poll, s.Timeout = cmp.Or(s.Poll, spec.DefaultPoll), cmp.Or(s.Timeout, connectors.DefaultTimeout)
+		s.IdlePoll, s.Concurrency = cmp.Or(s.IdlePoll, spec.IdlePollFactor*s.Poll), cmp.Or(s.Concurrency, spec.DefaultConcurrency)
+		s.Sweep, s.AmbiguousWait = cmp.Or(s.Sweep, spec.DefaultSweep), cmp.Or(s.AmbiguousWait, spec.DefaultAmbiguousWait)
 		in.Connections[name] = s
 	}
 }

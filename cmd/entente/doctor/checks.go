@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
@@ -56,7 +57,7 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 		d.reportPacts(CheckPacts(ctx, a))
 	}
 	if d.wants("clock") || d.wants("creds") || d.wants("pact") {
-		d.reportPeers(agent.Check(ctx, &a.Config))
+		d.reportPeers(check.All(ctx, &a.Config))
 	}
 	if d.wants("store") {
 		d.checkAgentStore(ctx, &a.Config)
@@ -81,8 +82,8 @@ func (d *doctor) checkSystemEndpoint(ctx context.Context, subject string, env co
 	d.checkEndpoint(ctx, e)
 }
 
-// reportPeers records the results of agent.Check.
-func (d *doctor) reportPeers(all []agent.CheckResult) {
+// reportPeers records the results of check.All.
+func (d *doctor) reportPeers(all []check.Result) {
 	for i := range all {
 		result := &all[i]
 		if d.wants("clock") && !strings.HasPrefix(result.Subject, "connection ") {
@@ -118,7 +119,7 @@ func (d *doctor) reportPeers(all []agent.CheckResult) {
 }
 
 // checkPacts reports whether a hub node serves the agent's active pacts in the same version.
-func (d *doctor) checkPacts(result *agent.CheckResult) {
+func (d *doctor) checkPacts(result *check.Result) {
 	switch {
 	case result.PactMismatch:
 		d.add("pact", result.Subject, Failed, whoUser, result.Next, "%s", result.Message)
@@ -130,13 +131,13 @@ func (d *doctor) checkPacts(result *agent.CheckResult) {
 }
 
 // checkClock compares the clock of a system or hub node with the local one.
-func (d *doctor) checkClock(result *agent.CheckResult) {
+func (d *doctor) checkClock(result *check.Result) {
 	switch ahead := result.ClockAhead; {
 	case ahead == nil && !result.OK:
 		d.add("clock", result.Subject, Skipped, whoUser, "fix the connection first", "did not report its time")
 	case ahead == nil:
 		d.add("clock", result.Subject, Skipped, whoSystem, "check that the system's server uses NTP", "does not report its time")
-	case ahead.Abs() <= agent.MaxClockSkew:
+	case ahead.Abs() <= check.MaxClockSkew:
 		d.add("clock", result.Subject, OK, "", "", "differs by %s", ahead.Abs().Round(time.Millisecond))
 	case strings.HasPrefix(result.Subject, "hub "):
 		d.add("clock", result.Subject, Failed, whoUser, "enable NTP on this machine", "differs by %s; the hub rejects edits with timestamps in its future", ahead.Abs().Round(time.Second))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -39,14 +40,14 @@ var pactWaits = map[adminv1.PactState]struct{ message, next string }{
 
 // CheckPacts returns a result for each pact in an agent's data directory, except those that are over
 // for this site. If there is none, it returns one failure. The agent need not be running.
-func CheckPacts(ctx context.Context, a *config.Agent) (results []agent.CheckResult) {
+func CheckPacts(ctx context.Context, a *config.Agent) (results []check.Result) {
 	all, err := listPacts(ctx, a)
 	if err != nil {
-		return []agent.CheckResult{{Subject: "pacts", Message: err.Error(), Next: "check the data directory and its permissions"}}
+		return []check.Result{{Subject: "pacts", Message: err.Error(), Next: "check the data directory and its permissions"}}
 	}
 	var over []string
 	for _, p := range all {
-		result := agent.CheckResult{Subject: "pact " + p.Name}
+		result := check.Result{Subject: "pact " + p.Name}
 		if wait, ok := pactWaits[p.State]; ok {
 			result.Message, result.Next = wait.message, wait.next
 		} else if p.State == adminv1.PactState_PACT_STATE_ACTIVE {
@@ -74,7 +75,7 @@ func CheckPacts(ctx context.Context, a *config.Agent) (results []agent.CheckResu
 	if _, err := admin.NewClient(a.Config.AdminSocket).Status(ctx); err != nil {
 		next = "start the agent; then " + next
 	}
-	return []agent.CheckResult{{Subject: "pacts", Message: message, Next: next}}
+	return []check.Result{{Subject: "pacts", Message: message, Next: next}}
 }
 
 func listPacts(ctx context.Context, a *config.Agent) (all []*adminv1.PactInfo, err error) {
@@ -95,7 +96,7 @@ func listPacts(ctx context.Context, a *config.Agent) (all []*adminv1.PactInfo, e
 
 // reportPacts records the results of CheckPacts. Waiting for a partner is normal, so it is only a
 // warning.
-func (d *doctor) reportPacts(results []agent.CheckResult) {
+func (d *doctor) reportPacts(results []check.Result) {
 	for _, r := range results {
 		state := Warning
 		if r.OK {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
@@ -372,7 +373,7 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	result := agent.CheckConnection(ctx, agent.Connection{Name: env.Name, Connection: conn})
+	result := check.Connection(ctx, agent.Connection{Name: env.Name, Connection: conn})
 	if lister, ok := conn.(scopeLister); ok && result.Skipped {
 		_, result.Err = lister.ListScopes(ctx)
 		result.Skipped = false

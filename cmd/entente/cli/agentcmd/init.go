@@ -16,9 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/agentproc"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -380,7 +380,7 @@ func checkJoin(ctx context.Context, file string, settings *config.JoinSettings, 
 		_ = conn.Close()
 		return render.Usagef("the agent is running on %s; stop it first", settings.AdminSocket)
 	}
-	if o.Recovery == nil && agent.HasStore(settings.Dir) && !credentials.Exist(settings.Dir) {
+	if o.Recovery == nil && datadir.HasStore(settings.Dir) && !credentials.Exist(settings.Dir) {
 		return render.Usagef("%s has a store, but no keys; pass its recovery key with --recovery-key-file, or choose another directory with --dir", settings.Dir)
 	}
 	return nil

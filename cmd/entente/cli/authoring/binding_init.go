@@ -16,9 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -455,7 +455,7 @@ func PrepareBinding(ctx context.Context, agentFile string, o *BindingOptions, p 
 			return nil, withExitCode(err)
 		}
 		// Without its capabilities, the system has a finding, and nothing is copied.
-		if warning := agent.NotificationWarning(one, caps[i]); err == nil && warning != "" {
+		if warning := check.NotificationWarning(one, caps[i]); err == nil && warning != "" {
 			b.cautions = append(b.cautions, warning)
 		}
 		b.cautions = append(b.cautions, matchCautions(one, p.ViewFor(one.Record()), s.Site)...)

@@ -12,9 +12,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
@@ -181,7 +181,7 @@ func (f *tryFlags) readLive(ctx context.Context, b *binding.Binding, key connect
 		}
 		findings = append(findings, b.Checks().CheckSchema(schema)...)
 	}
-	if w, ok := s.Object.(agent.Warner); ok {
+	if w, ok := s.Object.(check.Warner); ok {
 		if out.warnings, err = w.Warnings(ctx); err != nil {
 			out.warnings = []string{err.Error()} // the record itself was read
 		}

@@ -1,0 +1,86 @@
+package check
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// TableWarnings inspects the database of a connection once, and returns warnings by the name of the system. It
+// returns nil for any other connection.
+func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (map[string][]string, error) {
+	db, ok := conn.Connection.(sqlschema.Database)
+	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool {
+		return b == nil || c.Pact(b.Pact()) == nil || !tables.IsCopy(c.Pact(b.Pact()).ViewFor(b.Record()))
+	})
+	if !ok || len(bindings) == 0 {
+		return nil, nil
+	}
+	schema, err := db.Inspect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	warnings := map[string][]string{}
+	for _, b := range bindings {
+		places, err := tables.Locate(c.Pact(b.Pact()), schema, map[crdt.Type]tables.Choice{b.Record(): tables.ChoiceOf(b)})
+		if err != nil {
+			continue // the table is missing, which the system's own check reports
+		}
+		collisions, err := tables.Collisions(ctx, db, schema, places, c.Site)
+		if err != nil {
+			return nil, err
+		}
+		for _, collision := range collisions {
+			text := "the ids of " + collision.Column + " " + collision.Problem
+			if len(collision.Statements) > 0 {
+				text += "; run entente binding prepare, or: " + strings.Join(collision.Statements, "; ")
+			}
+			warnings[b.System()] = append(warnings[b.System()], text)
+		}
+	}
+	addDrift(c, warnings, schema, bindings)
+	return warnings, nil
+}
+
+// addDrift adds the warnings about columns, enum values and tables that a database and its pacts do not both have.
+func addDrift(c *spec.Config, warnings map[string][]string, schema *sqlschema.Schema, bindings []*binding.Binding) {
+	var headers []*binding.Header
+	for i := range c.Systems {
+		headers = append(headers, c.Systems[i].BindingHeader())
+	}
+	for _, p := range c.Pacts {
+		own := slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return b.Pact() != p.Name })
+		if len(own) == 0 {
+			continue
+		}
+		for system, lines := range tables.FindDrift(p, schema, own, headers, c.Site).Warnings() {
+			warnings[system] = append(warnings[system], lines...)
+		}
+	}
+}
+
+// checkTables adds the TableWarnings to the results of the systems that have passed, which come first in results.
+func checkTables(ctx context.Context, c *spec.Config, results []Result) {
+	for _, conn := range c.Connections {
+		bindings := make([]*binding.Binding, len(c.Systems))
+		for i := range c.Systems {
+			if c.Systems[i].Connection == conn.Name && results[i].OK {
+				bindings[i] = c.Systems[i].Binding
+			}
+		}
+		warnings, err := TableWarnings(ctx, c, conn, bindings)
+		for i, b := range bindings {
+			if b != nil && err != nil {
+				results[i].Warnings = append(results[i].Warnings, "its sequences and columns were not checked: "+err.Error())
+			} else if b != nil {
+				results[i].Warnings = append(results[i].Warnings, warnings[b.System()]...)
+			}
+		}
+	}
+}

@@ -1,0 +1,83 @@
+package failover
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/datadir"
+	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// CountPurges notes how far this copy's store is purged, for the comparison with the other copy's.
+// It does nothing if p is nil.
+func (p *Pair) CountPurges(db store.Store) error {
+	if p == nil {
+		return nil
+	}
+	return db.View(func(tx store.Tx) error {
+		purged, err := erasure.Progress(tx)
+		if err != nil {
+			return err
+		}
+		p.purged.Store(&purged)
+		return nil
+	})
+}
+
+// PurgeStandby empties the store and the spool of a standby if the active copy has purged more. A standby
+// reads no feed, so it cannot tell which records are erased. A takeover rebuilds the store.
+func (p *Pair) PurgeStandby(db *store.Badger) error {
+	active, _ := p.file.Received() // the status reports an error
+	if active == nil {
+		return nil
+	}
+	behind := false
+	for name, purged := range *p.purged.Load() {
+		behind = behind || purged < active.Purged[name]
+	}
+	if !behind {
+		return nil
+	}
+	c := p.config()
+	if err := os.RemoveAll(datadir.Spool(c.Dir)); err != nil {
+		return err
+	}
+	if err := store.RemoveDamaged(datadir.Store(c.Dir)); err != nil {
+		return err
+	}
+	if err := pactrows.ResetForErasure(db); err != nil {
+		return fmt.Errorf("remove erased records from the store in %s: %w", datadir.Store(c.Dir), err)
+	}
+	p.log.Info("the active copy has erased records; emptied this copy's store, which a takeover rebuilds")
+	return p.CountPurges(db)
+}
+
+// StandbyStatus returns the status of a copy that runs no agent. It is ready if it could take over.
+func (p *Pair) StandbyStatus(notices []*adminv1.AgentProblem) *adminv1.AgentStatus {
+	c, last := p.config(), p.last.Load()
+	status := &adminv1.AgentStatus{
+		Site: string(c.Site), Agent: string(c.Name), Software: c.Software, ConfigFile: c.File,
+		Hub: &adminv1.UplinkStatus{Connected: last.err == nil}, Failover: p.status(), Notices: notices,
+	}
+	if last.err != nil {
+		status.Hub.Error = last.err.Error()
+		status.Problems = []*adminv1.AgentProblem{{
+			Kind: adminv1.AgentProblem_KIND_HUB_DISCONNECTED, Message: fmt.Sprintf("this standby cannot take over, because it cannot reach the hub's leader: %v", last.err),
+		}}
+	}
+	status.Problems = append(status.Problems, p.checks.Load().problems()...)
+	status.Ready = len(status.Problems) == 0
+	for _, line := range p.differences() {
+		status.Notices = append(status.Notices, &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_COPIES_DIFFER, Message: line})
+	}
+	return status
+}
+
+// Role returns this copy's part of the metrics.
+func (p *Pair) Role() monitor.Role {
+	return monitor.Role{Active: p.IsActive(), Failover: !p.config().Alone, Checks: p.checks.Load().results()}
+}
