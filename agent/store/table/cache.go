@@ -124,12 +124,12 @@ func (c *Cell[R]) verify() error {
 		return err
 	}
 	if c.exists {
-		e, err := c.table.marshal(c.Row)
+		buf, err := c.table.marshal(c.Row)
 		if err != nil {
 			return err
 		}
-		defer encoders.Put(e)
-		if bytes.Equal(e.row(), stored) {
+		defer rowBuffers.Put(buf)
+		if bytes.Equal(*buf, stored) {
 			return nil
 		}
 	}

@@ -90,14 +90,13 @@ func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 	if !c.exists {
 		return tx.Delete(key)
 	}
-	e, err := c.table.marshal(c.Row)
+	buf, err := c.table.marshal(c.Row)
 	if err != nil {
 		return err
 	}
-	defer encoders.Put(e)
-	encoded := e.row()
-	c.size = len(encoded)
-	return tx.Set(key, encoded)
+	defer rowBuffers.Put(buf)
+	c.size = len(*buf)
+	return tx.Set(key, *buf)
 }
 
 // bufferOf returns the Buffer that keeps the rows of t, or nil.

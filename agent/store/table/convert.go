@@ -101,14 +101,6 @@ func (*Decoder) OpID(m *agentv1.OpID) crdt.OpID {
 	return crdt.OpID{Author: author, Seq: crdt.Seq(m.GetSeq())}
 }
 
-// Author returns the author with the given parts. It does not keep site or agent.
-func (d *Decoder) Author(site, agent []byte, incarnation uint64) crdt.Author {
-	return crdt.Author{Site: crdt.Site(site), Agent: crdt.AgentName(agent), Incarnation: incarnation}
-}
-
-// Name returns the name of a field or register. It does not keep b.
-func (d *Decoder) Name(b []byte) crdt.Field { return crdt.Field(b) }
-
 // Position reverses EncodePosition.
 func (*Decoder) Position(m *agentv1.Position) crdt.Position {
 	return crdt.Position{Epoch: crdt.Epoch(m.GetEpoch()), Offset: crdt.Offset(m.GetOffset())}

@@ -197,7 +197,7 @@ func defineRefs(prefix byte, name string, key ...keyPart) *Table[crdt.RecordID] 
 func newTable[M proto.Message](l *layout, empty func() M) *Table[M] {
 	return &Table[M]{
 		layout:  l,
-		encode:  func(e *Encoder, m M) { e.Merge(m) },
+		encode:  func(m M) proto.Message { return m },
 		missing: empty,
 		decode: func(b []byte) (M, error) {
 			m := empty()

@@ -5,8 +5,8 @@
 //
 //	pause, ok, err := table.Pauses.At(system).Get(tx)
 //
-// An owner that needs typed IDs and values in its rows wraps the table with [Convert], or with
-// [ConvertWire] if generated messages would be too slow. See also [Buffer].
+// An owner that needs typed IDs and values in its rows wraps the table with [Convert]. See also
+// [Buffer].
 //
 // A stored row is a protobuf message preceded by its length as a varint. Without the length, a row
 // that is cut between two fields would still decode. Rows have no version of their own;
@@ -32,7 +32,7 @@ var ErrCorrupt = errors.New("agent store has a corrupt row")
 // Table is a table whose rows have type R.
 type Table[R any] struct {
 	*layout
-	encode        func(*Encoder, R)
+	encode        func(R) proto.Message
 	decode        func([]byte) (R, error)
 	missing       func() R // the result for a row that does not exist
 	buffered      bool
@@ -49,7 +49,7 @@ func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(
 	pool := sync.Pool{New: func() any { return &scratch{message: t.missing()} }}
 	return &Table[R]{
 		layout:  t.layout,
-		encode:  func(e *Encoder, row R) { e.Merge(encode(row)) },
+		encode:  func(row R) proto.Message { return encode(row) },
 		missing: func() (zero R) { return zero },
 		decode: func(b []byte) (row R, err error) {
 			s := pool.Get().(*scratch)
@@ -97,12 +97,15 @@ func (t *Table[R]) decodeStored(b []byte, ok bool, err error) (row R, size int, 
 	return row, len(b), nil
 }
 
-// marshal encodes a row. The caller returns the Encoder to its pool.
-func (t *Table[R]) marshal(row R) (*Encoder, error) {
-	e := encoders.Get().(*Encoder)
-	e.beginRow()
-	t.encode(e, row)
-	return e, t.wrap(e.err)
+var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// marshal encodes a row. The caller returns the result to rowBuffers.
+func (t *Table[R]) marshal(row R) (buf *[]byte, err error) {
+	m := t.encode(row)
+	buf = rowBuffers.Get().(*[]byte)
+	length := protowire.AppendVarint((*buf)[:0], uint64(proto.Size(m)))
+	*buf, err = proto.MarshalOptions{Deterministic: true, AllowPartial: true, UseCachedSize: true}.MarshalAppend(length, m)
+	return buf, t.wrap(err)
 }
 
 // Row is the address of one row, which need not exist.
@@ -164,12 +167,12 @@ func (r Row[R]) Put(tx store.Tx, row R) error {
 
 // Write is like Put, but encodes the row at once and returns its size in bytes.
 func (r Row[R]) Write(tx store.Tx, row R) (size int, err error) {
-	e, err := r.table.marshal(row)
+	buf, err := r.table.marshal(row)
 	if err != nil {
 		return 0, err
 	}
-	defer encoders.Put(e)
-	encoded := e.row()
+	defer rowBuffers.Put(buf)
+	encoded := *buf
 	if b, ok := tx.(*Buffer); ok {
 		return len(encoded), b.Set(r.key.bytes(), encoded)
 	}
@@ -308,10 +311,6 @@ func unmarshal(b []byte, m proto.Message) error {
 	if n != len(b) {
 		return fmt.Errorf("%w: wrong length", ErrCorrupt)
 	}
-	return merge(body, m)
-}
-
-func merge(body []byte, m proto.Message) error {
 	if err := (proto.UnmarshalOptions{Merge: true, AllowPartial: true, DiscardUnknown: true}).Unmarshal(body, m); err != nil {
 		return fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
