@@ -51,23 +51,13 @@ func publishFrame(epoch crdt.Epoch, ops ...[]byte) frame {
 	b = protowire.AppendString(b, "tickets")
 	b = protowire.AppendTag(b, 3, protowire.Fixed64Type)
 	b = protowire.AppendFixed64(b, uint64(epoch))
-	for _, op := range ops {
-		b = protowire.AppendTag(b, 5, protowire.BytesType)
-		b = protowire.AppendBytes(b, op)
-	}
-	return b
+	b = protowire.AppendTag(b, 5, protowire.BytesType)
+	return protowire.AppendBytes(b, bytes.Join(ops, nil))
 }
 
-// opFrame encodes an op with a record ID and a value of the given sizes.
-func opFrame(recordBytes, valueBytes int) []byte {
-	var b []byte
-	for number, content := range map[protowire.Number][]byte{
-		1: []byte("ticket"), 2: make([]byte, recordBytes), 3: []byte("title"), 12: make([]byte, valueBytes),
-	} {
-		b = protowire.AppendTag(b, number, protowire.BytesType)
-		b = protowire.AppendBytes(b, content)
-	}
-	return b
+// opFrame encodes an op with a value of the given size.
+func opFrame(valueBytes int) []byte {
+	return crdt.EncodeOp(&crdt.Op{Key: crdt.Key{Pact: "tickets", Type: "ticket", Field: "title"}, Value: make([]byte, valueBytes)})
 }
 
 // An invalid frame ends its stream with an error that names the limit. Nothing reaches the log, and
@@ -82,11 +72,11 @@ func TestBadFrames(t *testing.T) {
 		frame frame
 		want  string
 	}{
-		{"oversize op", publishFrame(epoch, opFrame(16, crdt.ValueBytesMax+1)), "value of 65537 bytes, limit 65536"},
-		{"oversize batch", publishFrame(epoch, repeatOp(17, opFrame(16, crdt.ValueBytesMax))...), "bytes, limit 1048576"},
-		{"too many ops", publishFrame(epoch, repeatOp(1025, opFrame(16, 1))...), "1025 ops, limit 1024"},
+		{"oversize op", publishFrame(epoch, opFrame(crdt.ValueBytesMax+1)), "value of 65537 bytes, limit 65536"},
+		{"oversize batch", publishFrame(epoch, repeatOp(17, opFrame(crdt.ValueBytesMax))...), "bytes, limit 1048576"},
+		{"too many ops", publishFrame(epoch, repeatOp(1025, opFrame(1))...), "too many ops, limit 1024"},
 		{"oversize frame", make(frame, wire.MaxMessageBytes+1), "(4194305 vs. 4194304)"},
-		{"short record id", publishFrame(epoch, opFrame(15, 1)), "record id of 15 bytes, want 16"},
+		{"short record id", publishFrame(epoch, opFrame(1)[:30]), "malformed bytes: header"},
 		{"no ops", publishFrame(epoch), "batch has no ops"},
 		{"garbage", frame("\xff\xff\xff\xff"), "unmarshal"},
 	} {
