@@ -39,8 +39,8 @@
 //     listing that carries current records skips to step 3.
 //  2. scheduleWork starts the item with a Read.
 //  3. Observed returns the record, and [pipeline.IngestRecord] compares it with its shadow.
-//  4. Packages fields and children pass each edit to [ops.Emit], which appends an op to the outbox.
-//     The step returns a Publish.
+//  4. Package plan turns the edits of fields into ops, and package children those of entries. Package
+//     ops appends them to the outbox, and the step returns a Publish.
 //  5. Acked reports the hub's decision. The op leaves the outbox once the feed covers it.
 //
 // # From the hub to a system
@@ -64,19 +64,19 @@
 //	notifiers   the notifications that a backfill would cause
 //	effect      the outputs of Step
 //	event       the inputs of Step
+//	plan        the rules for fields, as functions from a record's state to a plan
 //	txn         the state of one step, and the agent's identity
 //	checkpoint  the value of a link register, from which a lost store is rebuilt
 //	queue       the work queue of each system, with backoff
 //	holds       fields and records whose syncing is stopped
 //	brakes      hourly limits on mass changes
 //	intents     writes that are not confirmed yet
-//	ops         stamping ops and appending them to the outbox
+//	ops         sealing ops and appending them to the outbox
 //	record      the context of the record being processed
 //	heads       signed summaries of the inbox, which detect a hub that withholds ops
 //	refs        references between records
-//	conflicts   concurrent edits of one field
-//	loops       the sync loop detector
-//	fields      capturing, writing and confirming scalars, sets and counters
+//	conflicts   conflict records, defended edits and overwritten values
+//	fields      loading the state for a plan, and applying the plan
 //	links       links between shared and local records; natural keys; merges
 //	existing    the records that a system had before it was bound
 //	foreignkeys the order of rows that hold each other's primary keys
@@ -86,7 +86,7 @@
 //	published   record numbers and unapplied values, reported to other sites
 //	erasure     erased records, their local copies, and the purge of the store
 //	pipeline    the order of all stages for one record that was read
-//	dryrun      previews of what syncing a record would do
+//	dryrun      previews of what syncing a record would do, and why it differs from the pact
 //	jobs        backfills, resyncs, rebinds and sweeps
 //	pauses      paused systems
 //	hubsync     handshake, feed, acknowledgments, lease and reseed

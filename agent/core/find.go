@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -18,10 +19,10 @@ import (
 func handleFound(t *txn.Txn, e event.Found) error {
 	system := e.System
 	in, err := intents.LoadByRef(t, system, e.Intent)
-	if err != nil || in == nil || in.State != intents.StateLookingUp {
+	if err != nil || in == nil || in.State != plan.IntentLookingUp {
 		return err
 	}
-	in.State = intents.StateInDoubt
+	in.State = plan.IntentInDoubt
 	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)); err != nil {
 		return err
 	}
@@ -57,7 +58,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		if err := creates.LinkCreatedRecord(t, system, in, key); err != nil {
 			return err
 		}
-		in.State, in.SinceMillis = intents.StateDone, t.Now
+		in.State, in.SinceMillis = plan.IntentDone, t.Now
 		if err := intents.Save(t, system, in); err != nil {
 			return err
 		}
@@ -76,7 +77,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 
 // mayBeEarlierCopy reports whether a lookup found a deleted record that the create did not necessarily
 // make, because the shared record was linked here before and has been restored since.
-func mayBeEarlierCopy(t *txn.Txn, system string, in *intents.Intent, key connectors.Key) (bool, error) {
+func mayBeEarlierCopy(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) (bool, error) {
 	link, err := links.Register(t, system, in.Record)
 	if err != nil || link.IsZero() {
 		return false, err
@@ -101,7 +102,7 @@ func isKeyTaken(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 // had created the record already. No write is in doubt, so it counts as a failed create: the record
 // is held or retried, and the intent is deleted, so that intents do not pile up while a system is
 // down.
-func failLookupBeforeCreate(t *txn.Txn, e event.Found, in *intents.Intent) error {
+func failLookupBeforeCreate(t *txn.Txn, e event.Found, in *plan.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}

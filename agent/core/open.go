@@ -147,7 +147,7 @@ func recoverCalls(t *txn.Txn, system string) error {
 		if err != nil {
 			return err
 		}
-		if err := queue.EnqueueNow(t, system, in.WorkItem()); err != nil {
+		if err := queue.EnqueueNow(t, system, intents.WorkItem(in)); err != nil {
 			return err
 		}
 	}

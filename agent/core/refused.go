@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -27,7 +28,7 @@ var firewallStatuses = []int{400, 403, 404}
 
 // asDenial returns the fault of a write as a denial if it is one in effect, and else unchanged. A firewall
 // may block one text forever, and a create has no record that could be missing.
-func asDenial(in *intents.Intent, fault *model.Fault) *model.Fault {
+func asDenial(in *plan.Intent, fault *model.Fault) *model.Fault {
 	addsContent := in.Kind == connectors.WriteCreate || in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
 	blocked := fault.Class == connectors.ClassUnavailable && slices.Contains(firewallStatuses, fault.Status)
 	if !addsContent || !blocked && (in.Kind != connectors.WriteCreate || fault.Class != connectors.ClassNotFound) {
@@ -39,7 +40,7 @@ func asDenial(in *intents.Intent, fault *model.Fault) *model.Fault {
 }
 
 // handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
-func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func handleWriteRejected(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	switch {
 	case in.Kind == connectors.WriteDelete && e.Fault.Class == connectors.ClassInvalid && (e.Fault.ForeignKey || refs.IsTarget(t, e.System)):
 		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
@@ -53,7 +54,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent) error 
 	case in.IsEntryWrite():
 		return children.HoldRejectedEntry(t, e, in)
 	}
-	if handled, err := fields.HandleUnknownPerson(t, e, in); err != nil || handled {
+	if handled, err := fields.RejectPerson(t, e, in); err != nil || handled {
 		return err
 	}
 	if in.Kind == connectors.WriteCreate {
@@ -63,12 +64,12 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent) error 
 	if err := holdRefusedField(t, e, in, "system."+string(e.Fault.Class)); err != nil {
 		return err
 	}
-	return queue.EnqueueNow(t, e.System, in.WorkItem())
+	return queue.EnqueueNow(t, e.System, intents.WorkItem(in))
 }
 
 // holdRefusedField holds the field of an update that is at fault. If that is unknown, the fields are written
 // one by one. So are those of a retry, because the system may have named the wrong one.
-func holdRefusedField(t *txn.Txn, e event.Written, in *intents.Intent, code string) error {
+func holdRefusedField(t *txn.Txn, e event.Written, in *plan.Intent, code string) error {
 	retry, err := isRetry(t, e.System, in)
 	if err != nil {
 		return err
@@ -79,7 +80,7 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *intents.Intent, code stri
 			continue
 		}
 		h := holds.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
-		blocked := e.Fault.IsBlocked() && fields.KindOf(p, f).Versioned()
+		blocked := e.Fault.IsBlocked() && plan.KindOf(p, f).Versioned()
 		return holds.Refuse(t, h, holds.Cause{
 			Parent: in.Record, Subject: string(h.PactField()), Denied: e.Fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,
 		})
@@ -94,7 +95,7 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *intents.Intent, code stri
 }
 
 // isRetry reports whether an update has a field that was refused before.
-func isRetry(t *txn.Txn, system string, in *intents.Intent) (bool, error) {
+func isRetry(t *txn.Txn, system string, in *plan.Intent) (bool, error) {
 	for f := range in.Fields.All() {
 		if h, _, err := holds.Load(t, system, in.Record, f); err != nil || h.Refusal.Due {
 			return err == nil, err
@@ -105,8 +106,8 @@ func isRetry(t *txn.Txn, system string, in *intents.Intent) (bool, error) {
 
 // holdIfUpdateKeepsFailing treats an update that keeps causing an internal server error as refused, so that
 // it does not block the record's other changes. The hold closes if the next read shows its effect.
-func holdIfUpdateKeepsFailing(t *txn.Txn, e event.Written, in *intents.Intent) error {
-	if in.Reply != intents.ReplyFailed || in.Kind != connectors.WriteUpdate || in.AppliesDelete() || in.Correlation != "" {
+func holdIfUpdateKeepsFailing(t *txn.Txn, e event.Written, in *plan.Intent) error {
+	if in.Reply != plan.ReplyFailed || in.Kind != connectors.WriteUpdate || in.AppliesDelete() || in.Correlation != "" {
 		return nil
 	}
 	if retry, err := isRetry(t, e.System, in); err != nil || !retry && in.Attempts < maxFailedUpdates {
@@ -116,7 +117,7 @@ func holdIfUpdateKeepsFailing(t *txn.Txn, e event.Written, in *intents.Intent) e
 }
 
 // hintAfterWrite probes the refused writes that resemble the successful write in.
-func hintAfterWrite(t *txn.Txn, system string, in *intents.Intent) error {
+func hintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
 	if found, err := holds.HasRefusals(t, system); err != nil || !found {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -95,7 +96,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	open, err := intents.List(tx, system)
 	st.Intents = len(open)
 	for _, in := range open {
-		if in.State == intents.StateInDoubt || in.State == intents.StateLookingUp {
+		if in.State == plan.IntentInDoubt || in.State == plan.IntentLookingUp {
 			st.InDoubt++
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/children"
-	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
@@ -173,7 +172,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.ResolveBrakeCommand:
 		return operator.HandleResolveBrake(t, e)
 	case event.RestoreCommand:
-		return conflicts.HandleRestore(t, e)
+		return operator.HandleRestore(t, e)
 	case event.UndoCommand:
 		return operator.HandleUndo(t, e)
 	case event.LinkCommand:

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -24,7 +25,7 @@ const maxEntryNotFound = 3
 func handleWritten(t *txn.Txn, e event.Written) error {
 	system := e.System
 	in, err := intents.LoadByRef(t, system, e.Intent)
-	if err != nil || in == nil || in.State != intents.StateInFlight {
+	if err != nil || in == nil || in.State != plan.IntentInFlight {
 		return err
 	}
 	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
@@ -49,7 +50,7 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	if err := hintAfterWrite(t, system, in); err != nil {
 		return err
 	}
-	in.State, in.SinceMillis, in.Receipt = intents.StateDone, t.Now, e.Receipt
+	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, t.Now, e.Receipt
 	if in.Kind == connectors.WriteCreate {
 		return handleCreated(t, e, in)
 	}
@@ -60,7 +61,7 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 }
 
 // handleCreated links the record that a create has made, and confirms the create.
-func handleCreated(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func handleCreated(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	key := e.Receipt.Key
 	if key != "" && e.Record != nil && e.Record.Key == key {
 		if err := queue.InvalidateRead(t, e.System, key); err != nil {
@@ -79,25 +80,25 @@ func handleCreated(t *txn.Txn, e event.Written, in *intents.Intent) error {
 
 // readBackWrite confirms a write with the record that was read after it, or enqueues that read.
 // attempts is the number of earlier failures, which sets the backoff if the write must be retried.
-func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent, attempts uint64) error {
+func readBackWrite(t *txn.Txn, e event.Written, in *plan.Intent, attempts uint64) error {
 	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
 	}
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || t.PactOf(e.System) == nil {
-		return queue.EnqueueNow(t, e.System, in.WorkItem())
+		return queue.EnqueueNow(t, e.System, intents.WorkItem(in))
 	}
 	return pipeline.IngestWritten(t, e.System, in.Record, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
 
 // handleWriteFailure handles a write that failed or has an ambiguous result.
-func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func handleWriteFailure(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	intents.JournalWrite(t, e.System, in, journal.Failed, e.Fault)
 	e.Fault = asDenial(in, e.Fault)
 	if e.Fault.Class == connectors.ClassAmbiguous || e.Fault.Class == connectors.ClassMalformed || in.IsRepetition() {
 		if e.Fault.Class == connectors.ClassInvalid || e.Fault.Class == connectors.ClassDenied {
 			in.Correlation = "" // another repetition would be rejected too
 		}
-		in.Reply = intents.ReplyOf(e.Fault)
+		in.Reply = plan.ReplyOf(e.Fault)
 		if err := intents.MarkInDoubt(t, e.System, in); err != nil {
 			return err
 		}
@@ -112,7 +113,7 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if err := children.ClearFetchedFile(t, e.System, in); err != nil {
 		return err
 	}
-	it := in.WorkItem()
+	it := intents.WorkItem(in)
 	switch e.Fault.Class {
 	case connectors.ClassConflict:
 		return queue.EnqueueNow(t, e.System, it)
@@ -142,7 +143,7 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
 
 // readBackWithBackoff reads a record after an ambiguous write. That read repeats an update
 // that has not taken effect, so every read but the first is delayed.
-func readBackWithBackoff(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func readBackWithBackoff(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
 		return readBackWrite(t, e, in, 0) // creates and new entries wait before their retry
 	}

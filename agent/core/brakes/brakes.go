@@ -110,15 +110,34 @@ func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Br
 // RemainingCreates returns how many more local records a system may share in the current window
 // before its brake engages.
 func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis int64) (uint64, error) {
-	st, err := brakeRow(system, model.BrakeCreateOut).Load(tx)
+	return Remaining(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut)
+}
+
+// Remaining returns how many more changes a brake allows in the current window. It is not for deletes, whose limit
+// changes with their number.
+func Remaining(t *txn.Txn, system string, kind model.BrakeKind) (uint64, error) {
+	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil || st.Engaged {
 		return 0, err
 	}
-	if nowMillis-st.WindowStartMillis >= hourMillis || nowMillis < st.WindowStartMillis {
-		st.Count = 0
+	count := st.Count
+	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
+		count = 0
 	}
-	limit, err := hourlyLimit(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut, st)
-	return limit - min(limit, st.Count), err
+	limit, err := hourlyLimit(t, system, kind, st)
+	return limit - min(limit, count), err
+}
+
+// Count counts a change of a field, or engages the brake if [Remaining] is zero. The plan opens the hold.
+func Count(t *txn.Txn, system string, kind model.BrakeKind) error {
+	st, err := brakeRow(system, kind).Load(t.Tx)
+	if err != nil {
+		return err
+	}
+	if exceeded, err := countChange(t, system, kind, st); err != nil || !exceeded {
+		return err
+	}
+	return engage(t, system, kind, st)
 }
 
 // engage engages a brake, which then stops all changes of its kind.

@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -26,6 +27,9 @@ var passes = table.Convert(table.BrakePasses,
 func passRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Pass] {
 	return passes.At(system, table.ID(record), string(field))
 }
+
+// HasNoPasses reports whether the store is known to have no passes.
+func HasNoPasses(tx store.Tx) bool { return passes.IsKnownEmpty(tx) }
 
 // PassOf returns the pass of a field, or of the whole record if field is "".
 func PassOf(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Pass, bool, error) {

@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -118,7 +118,7 @@ func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule
 
 // ClearFetchedFile drops the marker for the content of a write, which was written or must be
 // fetched again.
-func ClearFetchedFile(t *txn.Txn, system string, in *intents.Intent) error {
+func ClearFetchedFile(t *txn.Txn, system string, in *plan.Intent) error {
 	if in.Collection != connectors.Attachments {
 		return nil
 	}

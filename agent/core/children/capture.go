@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -67,7 +67,7 @@ func loadCollection(t *txn.Txn, rc *record.Context, rule model.CollectionRule) (
 
 // Capture emits ops for the entries that users added, changed or deleted in a record's
 // child collections. in is the record's open intent, or nil.
-func Capture(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+func Capture(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	if rc.Shadow.Updated == 0 && !rc.Rec.CreatedBy.Self && len(rc.Sys.Binding.Collections()) > 0 { // its description was just shared
 		if err := recheckSoon(t, rc); err != nil {
 			return err
@@ -106,7 +106,7 @@ func Capture(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 
 // captureEntry compares a linked entry with its link. It links an unlinked one if that is a copy,
 // and otherwise emits it as new.
-func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry) error {
+func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent, c *connectors.Entry) error {
 	if link, linked := l.entryLinks[c.Key]; linked && !entryKeyReused(&link, c) {
 		if link.Duplicate {
 			if !link.Gone {

@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -34,7 +34,7 @@ func isLocalOriginal(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) boo
 }
 
 // compareEntry captures changes of an entry that is already linked.
-func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry, link *shadow.EntryLink) error {
+func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) error {
 	observed := model.Digest(entryContent(link.Collection, c))
 	original, rebuilding := isLocalOriginal(t, rc, link), rc.IsRebuilding()
 	unchanged := link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone
@@ -221,7 +221,7 @@ const (
 )
 
 // captureMissingEntries handles linked entries that are no longer in their collection.
-func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent) error {
+func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent) error {
 	collection := l.rule.Collection()
 	publicOnly := slices.Contains(rc.Rec.PublicOnly, collection)
 	if len(l.entryLinks) == 0 || !rc.Sys.Capabilities.Collections[collection].Complete || slices.Contains(rc.Rec.Partial, collection) && !publicOnly {

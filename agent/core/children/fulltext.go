@@ -10,8 +10,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -106,7 +106,7 @@ func FullText(cfg *model.Config, system string, rec *connectors.Record, attachme
 
 // captureFullTexts withdraws the files of texts that were changed or withdrawn and, unless the record is
 // paused, emits those of the shared texts.
-func captureFullTexts(t *txn.Txn, rc *record.Context, in *intents.Intent, attachments *collectionCtx) error {
+func captureFullTexts(t *txn.Txn, rc *record.Context, in *plan.Intent, attachments *collectionCtx) error {
 	if attachments == nil {
 		return nil
 	}

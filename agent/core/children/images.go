@@ -3,8 +3,8 @@ package children
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -58,7 +58,7 @@ func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionR
 
 // markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
 // the copied comments that display the attachment but were written before it.
-func markCommentsMissingImages(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+func markCommentsMissingImages(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	if in.Collection != connectors.Attachments || !rc.Sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}

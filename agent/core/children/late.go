@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -16,7 +17,7 @@ import (
 
 // findLateAdd returns the unconfirmed write that added c, or nil. Equal content is preferred to
 // a match by correlation key or by enclosed text.
-func findLateAdd(t *txn.Txn, rc *record.Context, collection connectors.Collection, c *connectors.Entry) (match *intents.Intent) {
+func findLateAdd(t *txn.Txn, rc *record.Context, collection connectors.Collection, c *connectors.Entry) (match *plan.Intent) {
 	for _, late := range rc.Unconfirmed {
 		other := c.Correlation != "" && c.Correlation != t.Correlation(rc.Pact, late.Child)
 		if late.Kind != connectors.WriteAddEntry || late.Collection != collection || other || !mayBeAddedBy(t, rc, late, c) {
@@ -34,7 +35,7 @@ func findLateAdd(t *txn.Txn, rc *record.Context, collection connectors.Collectio
 
 // addedEarlier reports whether c has the content of an unconfirmed write and not that of the open
 // write.
-func addedEarlier(t *txn.Txn, rc *record.Context, in *intents.Intent, c *connectors.Entry) bool {
+func addedEarlier(t *txn.Txn, rc *record.Context, in *plan.Intent, c *connectors.Entry) bool {
 	late := findLateAdd(t, rc, in.Collection, c)
 	return late != nil && entryMatches(rc, in.Collection, c, &late.Entry) && !entryMatches(rc, in.Collection, c, &in.Entry)
 }
@@ -42,7 +43,7 @@ func addedEarlier(t *txn.Txn, rc *record.Context, in *intents.Intent, c *connect
 // captureLateEntry handles an unlinked entry that an unconfirmed write added, and reports whether c
 // is one. It becomes the copy of its child record, or a duplicate if there is a copy already. in is
 // the open write of the record, or nil.
-func captureLateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry) (bool, error) {
+func captureLateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (bool, error) {
 	late := findLateAdd(t, rc, l.rule.Collection(), c)
 	if late == nil {
 		return false, nil
@@ -78,7 +79,7 @@ func markDuplicateEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *con
 // agent may have added it: the collection has an ambiguous write whose content the system may have
 // rewritten, or the entry repeats the copy of an entry from another site. It reports whether c is
 // held.
-func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry) (held bool, err error) {
+func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent, c *connectors.Entry) (held bool, err error) {
 	if !c.Author.Self {
 		return false, nil
 	}
@@ -90,7 +91,7 @@ func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *inte
 	if slices.ContainsFunc(known, func(e entry) bool { return e.child == child }) {
 		return false, nil // shared already
 	}
-	mayHaveAdded := func(w *intents.Intent) bool {
+	mayHaveAdded := func(w *plan.Intent) bool {
 		return w != nil && w.Kind == connectors.WriteAddEntry && w.Collection == collection && w.Ambiguous() && isAfterMark(l.observed, w.Mark, c.Key)
 	}
 	repeats := func(e entry) bool {
@@ -122,7 +123,7 @@ func RemoveDuplicateEntry(t *txn.Txn, rc *record.Context) (opened bool, err erro
 			continue
 		}
 		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: rc.Rec.Key, Collection: link.Collection, Entry: connectors.EntryInput{Key: link.Key}}
-		in := &intents.Intent{Kind: w.Kind, Record: rc.Shadow.ID, Child: link.Child, Key: w.Key, Revision: rc.Rec.Revision, Collection: link.Collection, Entry: w.Entry}
+		in := &plan.Intent{Kind: w.Kind, Record: rc.Shadow.ID, Child: link.Child, Key: w.Key, Revision: rc.Rec.Revision, Collection: link.Collection, Entry: w.Entry}
 		return true, intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 	}
 	return false, nil

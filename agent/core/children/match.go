@@ -5,9 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -73,7 +72,7 @@ const MaxOrphanTimeDiff = time.Minute
 
 // adoptOrphans links orphans to the matching local entries, even if those have become internal. in
 // is the record's open intent, or nil.
-func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent) error {
+func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent) error {
 	st, err := queue.LoadSystemState(t.Tx, rc.System)
 	if err != nil {
 		return err
@@ -172,5 +171,5 @@ func mayBeUnreadLocalFile(t *txn.Txn, rc *record.Context, e *entry) (bool, error
 // isTruncatedCopy reports whether c may be a copy of input that the system truncated.
 func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
 	text := normalizedBody(c.Body)
-	return IsKeylessOwnComment(collection, c) && len(text) >= fields.MinTruncatedBytes && strings.HasPrefix(normalizedBody(input.Body), text)
+	return IsKeylessOwnComment(collection, c) && len(text) >= plan.MinTruncatedBytes && strings.HasPrefix(normalizedBody(input.Body), text)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notifiers"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -133,7 +134,7 @@ func startEntryWrite(t *txn.Txn, rc *record.Context, e *entry, w connectors.Writ
 	if stopped, err := brakeIncomingEntry(t, rc, e, w.Kind); err != nil || stopped {
 		return false, err
 	}
-	in := &intents.Intent{
+	in := &plan.Intent{
 		Kind: w.Kind, Record: rc.Shadow.ID, Child: e.child, Key: rc.Rec.Key, Revision: rc.Rec.Revision,
 		Mark: LastEntryKey(rc.Rec.Children[w.Collection]), Collection: w.Collection, Entry: w.Entry, ContentDigest: model.Digest(e.content), EntryVersion: e.version,
 	}
@@ -183,7 +184,7 @@ func LastEntryKey(observed []connectors.Entry) string {
 // mayBeAddedBy reports whether a write may have added c. Either c has its correlation key, or c is
 // by the agent's account, follows the entries that existed before the write, and has equal,
 // enclosing or truncated content.
-func mayBeAddedBy(t *txn.Txn, rc *record.Context, in *intents.Intent, c *connectors.Entry) bool {
+func mayBeAddedBy(t *txn.Txn, rc *record.Context, in *plan.Intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == t.Correlation(rc.Pact, in.Child) {
 		return true
 	}
@@ -202,7 +203,7 @@ func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 
 // ConfirmWrite determines the outcome of an entry write. It returns the intent if that stays
 // open.
-func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+func ConfirmWrite(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Intent, error) {
 	rc.EntryFailed = true // reset by finishEntryWrite
 	if in.Kind == connectors.WriteAddEntry {
 		return confirmEntryAdd(t, rc, in)
@@ -217,9 +218,9 @@ func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 	observed := rc.Rec.Children[in.Collection]
 	at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
 	switch {
-	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == intents.StateDone):
+	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == plan.IntentDone):
 		err = shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &link)
-	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == intents.StateDone || entryMatches(rc, in.Collection, &observed[at], &in.Entry)):
+	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == plan.IntentDone || entryMatches(rc, in.Collection, &observed[at], &in.Entry)):
 		link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(in.Collection, &observed[at])), in.ContentDigest
 		err = shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link)
 	default:
@@ -232,9 +233,11 @@ func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 }
 
 // finishEntryWrite closes the intent of an entry write that took effect.
-func finishEntryWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+func finishEntryWrite(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	rc.EntryFailed = false
-	fields.ResetReverts(rc)
+	if err := fields.ResetReverts(t, rc); err != nil {
+		return err
+	}
 	t.AddEffect(effect.Notice{Kind: effect.NoticeEntryWritten, System: rc.System, Pact: rc.Pact.Name, Record: in.Child, Parent: in.Record})
 	if err := holds.Close(t, rc.System, in.Child, ""); err != nil {
 		return err
@@ -250,7 +253,7 @@ func finishEntryWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) error 
 
 // confirmEntryAdd looks for the entry that a write should have added. It returns the intent if that
 // stays open.
-func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Intent, error) {
 	key, observed := in.Receipt.Entry, rc.Rec.Children[in.Collection]
 	entryLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, in.Collection)
 	if err != nil {
@@ -271,7 +274,7 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 			unrecognized = append(unrecognized, c.Key)
 		}
 	}
-	if key == "" && in.State == intents.StateDone && len(unrecognized) == 1 {
+	if key == "" && in.State == plan.IntentDone && len(unrecognized) == 1 {
 		key = unrecognized[0] // the system rewrote it beyond recognition
 	}
 	if err := intents.ClampTime(t, rc.System, in); err != nil {
@@ -282,11 +285,11 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 		wait = intents.AmbiguityDeadline(t, rc.System, in) - rc.ReadStartMillis // the data may be as old as the start of the read
 	}
 	switch {
-	case key == "" && in.State == intents.StateInDoubt && keepsFailing(rc, in):
+	case key == "" && in.State == plan.IntentInDoubt && keepsFailing(rc, in):
 		return holdFailedAdd(t, rc, in)
 	case key == "" && wait > 0:
 		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), intents.NextCheckTime(t, wait))
-	case key == "" && in.State == intents.StateInDoubt:
+	case key == "" && in.State == plan.IntentInDoubt:
 		rc.Unconfirmed = append(rc.Unconfirmed, in)
 		return nil, intents.Abandon(t, rc.System, in) // Reconcile adds it again
 	}
@@ -306,15 +309,15 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*inten
 
 // keepsFailing reports whether the entry of an ambiguous add may be the cause: the system reported an
 // internal error, or an earlier attempt had no effect either.
-func keepsFailing(rc *record.Context, in *intents.Intent) bool {
-	return in.Reply == intents.ReplyFailed || in.Reply != intents.ReplyBounced && slices.ContainsFunc(rc.Unconfirmed, func(earlier *intents.Intent) bool {
-		return earlier.Child == in.Child && earlier.Reply != intents.ReplyBounced
+func keepsFailing(rc *record.Context, in *plan.Intent) bool {
+	return in.Reply == plan.ReplyFailed || in.Reply != plan.ReplyBounced && slices.ContainsFunc(rc.Unconfirmed, func(earlier *plan.Intent) bool {
+		return earlier.Child == in.Child && earlier.Reply != plan.ReplyBounced
 	})
 }
 
 // holdFailedAdd lets the record's other changes go ahead of an entry that keeps failing. The entry is held,
 // and is not sent again before its deadline. It returns the intent if that stays open.
-func holdFailedAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+func holdFailedAdd(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Intent, error) {
 	if at := in.SinceMillis + model.MinAmbiguousWait.Milliseconds(); t.Now < at {
 		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), at)
 	}
@@ -330,12 +333,12 @@ func holdFailedAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents
 
 // HoldRejectedEntry holds an entry write that the system rejected, until its retry.
 // It enqueues a read of the record, so that later entries are written.
-func HoldRejectedEntry(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func HoldRejectedEntry(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	link, _, err := shadow.EntryLinkOf(t.Tx, e.System, in.Record, in.Child)
 	if err != nil {
 		return err
 	}
-	if err := queue.EnqueueNow(t, e.System, in.WorkItem()); err != nil {
+	if err := queue.EnqueueNow(t, e.System, intents.WorkItem(in)); err != nil {
 		return err
 	}
 	if link.Duplicate {
@@ -381,12 +384,12 @@ func NeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Re
 // WriteEntriesFirst starts the write of a pending comment or file ahead of a pending enum, and
 // reports whether it did. The enum is often a status: an entry may reopen the ticket, or a closed
 // ticket may refuse it. After a failed write, fields go first again, so that one bad entry does not
-// block them.
-func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) {
+// block them. reverting means that a field is to be set back, which counts as a pending enum.
+func WriteEntriesFirst(t *txn.Txn, rc *record.Context, reverting bool) (opened bool, err error) {
 	if rc.Attempts > 0 || rc.EntryFailed || len(rc.Sys.Binding.Collections()) == 0 {
 		return false, nil
 	}
-	pending := len(rc.Reverts) > 0
+	pending := reverting
 	for _, f := range rc.Sys.Binding.Fields() {
 		if field, ok := rc.Pact.Field(f); pending || !ok || field.Type != pact.TypeEnum {
 			continue

@@ -1,14 +1,8 @@
-// Package conflicts handles concurrent edits of one field.
+// Package conflicts reads conflict records, and stores what the agent needs to resolve them.
 //
-// The hub keeps the newest edit and stores the loser in a conflict record. Everything else is done
-// by agents, with ordinary ops:
-//
-//   - [ApplyPolicies] applies the pact's policy (prefer, merge or ask). Only the agent whose edit
-//     lost does so, and only for its newest edit of the field; see [RecordDefendedEdit].
-//   - [RebaseEdit] applies a local edit to a merge that is not written yet.
-//   - [HandleRestore] and [Concede] resolve a conflict at an operator's request.
-//   - [UndecidedEdit] keeps a local edit from being overwritten before the hub has it.
-//   - [KeepOverwritten] stores a local value that is overwritten without having been shared.
+// The hub keeps the newest edit and stores the loser in a conflict record. Package plan applies the pact's policy to
+// it, and package operator an operator's decision. [KeepOverwritten] stores a local value that is overwritten without
+// having been shared.
 //
 // The package owns table.DefendedEdits and table.OverwrittenValues.
 package conflicts
@@ -76,8 +70,8 @@ func Decode(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
 	return c, err == nil, err
 }
 
-// findConflictByLoser returns the conflict that op lost.
-func findConflictByLoser(t *txn.Txn, key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
+// FindByLoser returns the conflict that op lost.
+func FindByLoser(t *txn.Txn, key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 	all, err := OfRegister(t.Tx, key)
 	for i := range all {
 		if all[i].Loser.ID() == op {
@@ -85,15 +79,4 @@ func findConflictByLoser(t *txn.Txn, key crdt.Key, op crdt.OpID) (Conflict, bool
 		}
 	}
 	return Conflict{}, false, err
-}
-
-// IsConcurrent reports whether op, which is no longer the version of its register, lost a conflict or is
-// still in the outbox. Otherwise the author of the next version had seen it.
-func IsConcurrent(t *txn.Txn, key crdt.Key, op crdt.OpID) (bool, error) {
-	_, pending, err := outbox.Find(t.Tx, key.Pact, op)
-	if err != nil {
-		return false, err
-	}
-	_, lost, err := findConflictByLoser(t, key, op)
-	return pending || lost, err
 }

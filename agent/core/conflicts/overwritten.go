@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -51,6 +52,11 @@ type Overwritten struct {
 // ID returns the name of o in an [event.RestoreCommand]. No op has that ID.
 func (o *Overwritten) ID(c *model.Config) crdt.OpID {
 	return crdt.OpID{Author: crdt.Author{Site: c.Site, Agent: c.Agent, Incarnation: overwrittenIncarnation}, Seq: crdt.Seq(o.Number)}
+}
+
+// IsOverwrittenID reports whether id may be a result of [Overwritten.ID].
+func IsOverwrittenID(t *txn.Txn, id crdt.OpID) bool {
+	return id.Author.Incarnation == overwrittenIncarnation && t.IsOwnAuthor(id.Author)
 }
 
 func (o *Overwritten) row() table.Row[Overwritten] {
@@ -133,17 +139,8 @@ func KeepOverwritten(t *txn.Txn, rc *record.Context, o *Overwritten) error {
 	return o.row().Put(t.Tx, *o)
 }
 
-// KeepReplaced stores a shared value of f that the initial sync gives up without a conflict, unless it is empty.
-func KeepReplaced(t *txn.Txn, rc *record.Context, f crdt.Field, v value.Value) error {
-	if v.IsNull() {
-		return nil
-	}
-	locals, _ := rc.Sys.Binding.Put(f, v, rc.Rec.Fields) // restoring needs only the value
-	return KeepOverwritten(t, rc, &Overwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
-}
-
-// resolveOverwritten restores or drops the overwritten value that e names.
-func resolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreCommand) (result effect.CommandResult, err error) {
+// ResolveOverwritten restores or drops the overwritten value that e names.
+func ResolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreCommand) (result effect.CommandResult, err error) {
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		all, err := listOverwritten(t, system, key.Record, key.Field)
 		if err != nil {
@@ -178,8 +175,10 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	if !known || !o.Converted || !field.MayWrite(t.Config.Site) || !t.Config.Systems[o.System].Binding.Sends(field.Name) {
 		return restoreLocally(t, o, &current)
 	}
-	rc := &record.Context{System: o.System, Sys: t.Config.Systems[o.System], Pact: p}
-	val := record.WithUnmappedParts(t, rc, key.Field, o.Value, &current)
+	val := o.Value
+	if opened := txn.OpenRegister(t, p, &current); opened != nil {
+		val = plan.WithUnmappedParts(t.Config.Systems[o.System].Binding, p, key.Field, val, opened)
+	}
 	if refusal, err := CheckRestoredValue(t, p, key, val); err != nil || refusal.Code != "" {
 		return effect.CommandResult{Refusal: refusal}, err
 	}
@@ -216,7 +215,7 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.
 	}
 	f := sh.Fields.Get(o.Field)
 	switch {
-	case t.IsUnsubscribe(current):
+	case txn.Prevails(t, current):
 		return effect.Refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again"), nil
 	case writing || f.Reverting != "" || f.Version.ID != current.Op.ID():
 		return effect.RefuseForNow(effect.RefusedBusy, "the field's current version has not been written yet; try again shortly"), nil

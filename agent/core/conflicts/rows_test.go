@@ -3,6 +3,7 @@ package conflicts
 import (
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -10,8 +11,8 @@ import (
 
 func TestRowsRoundTrip(t *testing.T) {
 	op := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
-	tabletest.Check(t, defendedEdits, defendedEdit{
+	tabletest.Check(t, defendedEdits, plan.DefendedEdit{
 		Op: op, Merges: 1, Restates: crdt.Base{Pred: op, Origin: crdt.Position{Epoch: 1, Offset: 2}},
-		Ancestors: []ancestorValue{{ID: op, Origin: crdt.Position{Epoch: 3, Offset: 4}, Value: value.Text("text")}},
+		Ancestors: []plan.Ancestor{{ID: op, Origin: crdt.Position{Epoch: 3, Offset: 4}, Value: value.Text("text")}},
 	})
 }

@@ -9,13 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -29,7 +29,7 @@ import (
 // SyncRemoteRecord handles a record from the feed that may have no local key yet, and creates it
 // once it is live and complete. attempts counts earlier failures. absent is a create that was just
 // proven not to have happened, or nil.
-func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *intents.Intent) error {
+func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *plan.Intent) error {
 	if err := links.ResumeMergeCopy(t, t.PactOf(system), id); err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func SyncRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint
 
 // createIfReady creates a record that has neither a local record nor an open create, unless it is
 // merged, deleted, unshared, incomplete, partly unreadable, held, or waits for another record. See [SyncRemoteRecord] for the arguments.
-func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *intents.Intent) error {
+func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, absent *plan.Intent) error {
 	rc := record.NewContext(t, system)
 	rc.Rec = &connectors.Record{}
 	if target, _, err := t.MergeTargetOf(rc.Pact, id); err != nil {
@@ -212,7 +212,7 @@ func hasOpenKeylessCreate(t *txn.Txn, system string) (bool, error) {
 		return false, err
 	}
 	open, err := intents.List(t.Tx, system)
-	return slices.ContainsFunc(open, func(in *intents.Intent) bool {
+	return slices.ContainsFunc(open, func(in *plan.Intent) bool {
 		visible := intents.VisibleBy(t.Config, system, in)
 		overdue := in.Ambiguous() && visible <= st.ListedMillis && visible < intents.AmbiguityDeadline(t, system, in)
 		return in.Kind == connectors.WriteCreate && in.Key == "" && !in.MayExist && !overdue
@@ -220,14 +220,14 @@ func hasOpenKeylessCreate(t *txn.Txn, system string) (bool, error) {
 }
 
 // Start starts the write of a planned create.
-func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+func Start(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	writes := model.Tuple{}
 	maps.Copy(writes, rc.Sys.Binding.OnCreate())
 	for _, field := range in.Fields.All() {
 		maps.Copy(writes, field.Writes)
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
-	sets.Collapse(rc, &w)
+	fields.CollapseSets(rc, &w)
 	if rc.Sys.Capabilities.Correlation {
 		w.Correlation = t.Correlation(rc.Pact, in.Record)
 	}
@@ -251,38 +251,24 @@ func closeUnlessRefused(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // Plan returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
-func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, error) {
-	if err := sets.Expand(t, rc, id); err != nil {
+func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*plan.Intent, error) {
+	if err := fields.ExpandSets(t, rc, id); err != nil {
 		return nil, err
 	}
-	in := &intents.Intent{Kind: connectors.WriteCreate, Record: id}
-	b := rc.Sys.Binding
-	in.Fields.Grow(len(b.Fields()))
-	for _, f := range b.Fields() {
-		if !b.Receives(f) {
-			continue
-		}
-		wait, err := fields.KindOf(rc.Pact, f).PlanCreate(t, rc, f, in)
-		if err != nil {
-			return nil, err
-		}
-		if wait {
-			return nil, nil
-		}
+	planned, err := fields.Create(t, rc, id)
+	if err != nil || planned.Len() == 0 {
+		return nil, err
 	}
-	if in.Fields.Len() == 0 {
-		return nil, nil
-	}
-	return in, nil
+	return &plan.Intent{Kind: connectors.WriteCreate, Record: id, Fields: planned}, nil
 }
 
 // resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
 // if the record is still absent after intents.AmbiguityDeadline.
-func resolveAmbiguousCreate(t *txn.Txn, system string, in *intents.Intent, attempts uint64) error {
+func resolveAmbiguousCreate(t *txn.Txn, system string, in *plan.Intent, attempts uint64) error {
 	if in.AwaitsDriver() {
 		return nil // wait for the result
 	}
-	if in.State == intents.StateDone {
+	if in.State == plan.IntentDone {
 		return queue.EnqueueNow(t, system, queue.KeyItem(in.Key))
 	}
 	if err := intents.ClampTime(t, system, in); err != nil {
@@ -313,8 +299,8 @@ func Revisit(t *txn.Txn, system string, id crdt.RecordID, atMillis int64) error 
 }
 
 // startLookUp searches for the result of a create by its correlation key.
-func startLookUp(t *txn.Txn, system string, in *intents.Intent) error {
-	in.State, in.CalledMillis = intents.StateLookingUp, t.Now
+func startLookUp(t *txn.Txn, system string, in *plan.Intent) error {
+	in.State, in.CalledMillis = plan.IntentLookingUp, t.Now
 	t.AddEffect(effect.Find{System: system, Intent: in.Ref(), Correlation: t.Correlation(t.PactOf(system), in.Record)})
 	if err := queue.AddInFlight(t, system, t.Config.Cost(system, model.CallFind)); err != nil {
 		return err
@@ -323,7 +309,7 @@ func startLookUp(t *txn.Txn, system string, in *intents.Intent) error {
 }
 
 // Retry abandons a create that is proven not to have happened, and starts over.
-func Retry(t *txn.Txn, system string, in *intents.Intent) error {
+func Retry(t *txn.Txn, system string, in *plan.Intent) error {
 	if err := intents.Abandon(t, system, in); err != nil {
 		return err
 	}
@@ -336,7 +322,7 @@ func Retry(t *txn.Txn, system string, in *intents.Intent) error {
 // listingProvesAbsence reports whether a create without a correlation key has certainly not
 // happened: a complete listing started after the deadline, and every unlinked record in it was read
 // (see FindOwnCreate).
-func listingProvesAbsence(t *txn.Txn, system string, in *intents.Intent) (bool, error) {
+func listingProvesAbsence(t *txn.Txn, system string, in *plan.Intent) (bool, error) {
 	st, err := queue.LoadSystemState(t.Tx, system)
 	if err != nil || st.ListedMillis < intents.AmbiguityDeadline(t, system, in) || st.ListedMillis > t.Now {
 		return false, err // too early, or the clock went back
@@ -347,9 +333,9 @@ func listingProvesAbsence(t *txn.Txn, system string, in *intents.Intent) (bool, 
 
 // LinkCreatedRecord links a record to the local key that the agent's create returned. Without a
 // key, the create is in doubt.
-func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connectors.Key) error {
+func LinkCreatedRecord(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) error {
 	if key == "" {
-		in.State = intents.StateInDoubt
+		in.State = plan.IntentInDoubt
 		return nil
 	}
 	sh, err := LinkUnpublished(t, system, in, key)
@@ -361,11 +347,11 @@ func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connec
 
 // LinkUnpublished is LinkCreatedRecord for a key that is not empty. The caller must emit the link in
 // the same step.
-func LinkUnpublished(t *txn.Txn, system string, in *intents.Intent, key connectors.Key) (*shadow.Record, error) {
+func LinkUnpublished(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) (*shadow.Record, error) {
 	in.Key = key
 	generation := t.Self.Generation
 	if in.MayExist {
-		generation = 0 // ops may have been lost: see rules.InitialScalar
+		generation = 0 // ops may have been lost: see plan.InitialScalar
 	}
 	if err := links.UnlinkReusedKey(t, system, key, in.Record); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -22,7 +23,7 @@ import (
 // linked or shared.
 type duplicate struct {
 	// Create is the write that made it.
-	Create *intents.Intent
+	Create *plan.Intent
 	// CreatedMillis distinguishes it from a later record with the same key.
 	CreatedMillis int64
 	// Deleted is set once the agent has deleted it. It is not deleted a second time.
@@ -98,11 +99,11 @@ func removeDuplicate(t *txn.Txn, rc *record.Context, d *duplicate) error {
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	return intents.StartWrite(t, rc.System, rc.Attempts, &intents.Intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: rc.Rec.Revision}, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, &plan.Intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: rc.Rec.Revision}, w)
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.
-func editedByUser(rc *record.Context, create *intents.Intent) bool {
+func editedByUser(rc *record.Context, create *plan.Intent) bool {
 	user := func(a connectors.Actor) bool { return !a.Self && !a.Automation }
 	for _, entries := range rc.Rec.Children {
 		if slices.ContainsFunc(entries, func(e connectors.Entry) bool { return user(e.Author) }) {
@@ -119,7 +120,7 @@ func editedByUser(rc *record.Context, create *intents.Intent) bool {
 }
 
 // HandleDuplicateDeleted handles the result of a write that removeDuplicate started.
-func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}
@@ -150,13 +151,13 @@ func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (he
 	if err != nil {
 		return false, err
 	}
-	suspect := slices.ContainsFunc(creates, func(in *intents.Intent) bool { return !record.UnconfirmedExpired(t, rc, in) })
+	suspect := slices.ContainsFunc(creates, func(in *plan.Intent) bool { return !record.UnconfirmedExpired(t, rc, in) })
 	if !rc.Sys.Capabilities.Correlation {
 		open, err := intents.List(t.Tx, rc.System)
 		if err != nil {
 			return false, err
 		}
-		suspect = suspect || slices.ContainsFunc(open, func(in *intents.Intent) bool { return in.Kind == connectors.WriteCreate && in.Ambiguous() })
+		suspect = suspect || slices.ContainsFunc(open, func(in *plan.Intent) bool { return in.Kind == connectors.WriteCreate && in.Ambiguous() })
 	} else if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok {
 		sh, err := t.LoadShadow(rc.System, named)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -25,7 +26,7 @@ const maxClockError = 2 * time.Minute
 
 // isForeignTo reports whether rc.Rec, which the gate does not admit by itself, cannot be the result of a
 // create: it is older than that, or it is linked in another pact as the agent's own copy.
-func isForeignTo(t *txn.Txn, rc *record.Context, create *intents.Intent) (bool, error) {
+func isForeignTo(t *txn.Txn, rc *record.Context, create *plan.Intent) (bool, error) {
 	if !needsEvidence(rc) {
 		return false, nil
 	}
@@ -36,7 +37,7 @@ func isForeignTo(t *txn.Txn, rc *record.Context, create *intents.Intent) (bool, 
 }
 
 // predates reports whether rc.Rec existed before a create was sent.
-func predates(rc *record.Context, create *intents.Intent) bool {
+func predates(rc *record.Context, create *plan.Intent) bool {
 	created := model.Millis(rc.Rec.Created)
 	return !create.MayExist && created != 0 && created-rc.ClockAhead.Milliseconds() < create.CalledMillis-maxClockError.Milliseconds()
 }
@@ -76,7 +77,7 @@ func isAdmittedByItself(rc *record.Context) bool {
 
 // isUncertain reports whether only an operator can confirm that a create made rc.Rec: the store has no
 // record of sending it, or the values differ.
-func isUncertain(rc *record.Context, create *intents.Intent) bool {
+func isUncertain(rc *record.Context, create *plan.Intent) bool {
 	return needsEvidence(rc) && (create.MayExist || mismatches(rc, create) > 0)
 }
 
@@ -111,7 +112,7 @@ func RevokeIfUpserted(t *txn.Txn, rc *record.Context) (bool, error) {
 
 // holdUncertain ends a create whose result may be rc.Rec. The record is neither linked nor created again
 // until an operator decides.
-func holdUncertain(t *txn.Txn, rc *record.Context, create *intents.Intent, reason string) error {
+func holdUncertain(t *txn.Txn, rc *record.Context, create *plan.Intent, reason string) error {
 	if err := intents.Delete(t, rc.System, create); err != nil {
 		return err
 	}

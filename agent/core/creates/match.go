@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -18,7 +19,7 @@ import (
 // FindOwnCreate returns the open create that made an unlinked record, or nil. done reports that the
 // record needs nothing else in this step: it is a duplicate, is held, or is read again once the result of a
 // create has arrived.
-func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, done bool, err error) {
+func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, done bool, err error) {
 	open, waits, err := matchOpenCreate(t, rc)
 	if err != nil {
 		return nil, false, err
@@ -35,12 +36,12 @@ func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, done bo
 
 // matchOpenCreate returns the open create that may have made an unlinked record. waits is true while
 // the result of that create is outstanding.
-func matchOpenCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, waits bool, err error) {
+func matchOpenCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, waits bool, err error) {
 	open, err := intents.List(t.Tx, rc.System)
 	if err != nil {
 		return nil, false, err
 	}
-	var candidates []*intents.Intent
+	var candidates []*plan.Intent
 	named, hasKey := t.CorrelatedID(rc.Pact, rc.Rec.Correlation)
 	for _, in := range open {
 		if in.Kind != connectors.WriteCreate || in.Key != "" {
@@ -73,7 +74,7 @@ func matchOpenCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, waits
 // matchLateCreate looks for an unconfirmed create that made an unlinked record. open is the
 // open create that may have made it, or nil. The result is the open create to link the record
 // to, or nil; done means that the record needs nothing else in this step.
-func matchLateCreate(t *txn.Txn, rc *record.Context, open *intents.Intent) (own *intents.Intent, done bool, err error) {
+func matchLateCreate(t *txn.Txn, rc *record.Context, open *plan.Intent) (own *plan.Intent, done bool, err error) {
 	creates, err := unconfirmedCreates(t, rc)
 	if err != nil {
 		return nil, false, err
@@ -123,7 +124,7 @@ func matchLateCreate(t *txn.Txn, rc *record.Context, open *intents.Intent) (own 
 }
 
 // unconfirmedCreates returns the unconfirmed creates that may have made an unlinked record.
-func unconfirmedCreates(t *txn.Txn, rc *record.Context) (creates []*intents.Intent, err error) {
+func unconfirmedCreates(t *txn.Txn, rc *record.Context) (creates []*plan.Intent, err error) {
 	if !rc.Rec.CreatedBy.Self {
 		return nil, nil
 	}
@@ -132,12 +133,12 @@ func unconfirmedCreates(t *txn.Txn, rc *record.Context) (creates []*intents.Inte
 	} else if id, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok {
 		creates, err = intents.UnconfirmedWrites(t, rc.System, id)
 	}
-	return slices.DeleteFunc(creates, func(in *intents.Intent) bool { return in.Kind != connectors.WriteCreate }), err
+	return slices.DeleteFunc(creates, func(in *plan.Intent) bool { return in.Kind != connectors.WriteCreate }), err
 }
 
 // closestCreate returns the first of the creates among writes that has the fewest
 // mismatches with the record, or nil if there is no create.
-func closestCreate(rc *record.Context, writes []*intents.Intent) (closest *intents.Intent) {
+func closestCreate(rc *record.Context, writes []*plan.Intent) (closest *plan.Intent) {
 	for _, in := range writes {
 		if in.Kind == connectors.WriteCreate && (closest == nil || mismatches(rc, in) < mismatches(rc, closest)) {
 			closest = in
@@ -148,7 +149,7 @@ func closestCreate(rc *record.Context, writes []*intents.Intent) (closest *inten
 
 // mismatches counts the fields of a create that the record did not start with, ignoring
 // differences that a system's normalization can cause.
-func mismatches(rc *record.Context, create *intents.Intent) (n int) {
+func mismatches(rc *record.Context, create *plan.Intent) (n int) {
 	for f, w := range create.Fields.All() {
 		if f.IsPart() {
 			continue // systems spell the elements of sets in their own way
@@ -164,7 +165,7 @@ func mismatches(rc *record.Context, create *intents.Intent) (n int) {
 
 // matchesCreate reports whether a record's initial values equal those that a create wrote. It is
 // for systems without correlation keys.
-func matchesCreate(rc *record.Context, in *intents.Intent) bool {
+func matchesCreate(rc *record.Context, in *plan.Intent) bool {
 	for f, field := range in.Fields.All() {
 		if f.IsPart() {
 			continue // systems respell set elements
@@ -185,8 +186,8 @@ func matchesCreate(rc *record.Context, in *intents.Intent) bool {
 
 // SwapLateCreate handles a record that was linked to an open create although an earlier attempt
 // with other values made it. The two attempts exchange their fields.
-func SwapLateCreate(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
-	late := closestCreate(rc, append([]*intents.Intent{in}, rc.Unconfirmed...))
+func SwapLateCreate(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
+	late := closestCreate(rc, append([]*plan.Intent{in}, rc.Unconfirmed...))
 	if late == in || in.Receipt.Key != "" {
 		return nil
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -192,7 +193,7 @@ func planUnsubscribe(t *txn.Txn, rc *record.Context, id crdt.RecordID) (newest c
 		if err != nil {
 			return newest, nil, err
 		}
-		if !b.Receives(f) || !t.IsUnsubscribe(&r) {
+		if !b.Receives(f) || !txn.Prevails(t, &r) {
 			continue
 		}
 		local, problem := b.Put(f, value.Text(pact.Unsubscribed), rc.Rec.Fields)
@@ -220,13 +221,13 @@ func startUnsubscribe(t *txn.Txn, rc *record.Context, r *crdt.Register, writes m
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	in := &intents.Intent{Kind: w.Kind, Record: r.Op.Key.Record, Key: w.Key, Revision: rc.Rec.Revision, EntryVersion: r.Op.ID()}
+	in := &plan.Intent{Kind: w.Kind, Record: r.Op.Key.Record, Key: w.Key, Revision: rc.Rec.Revision, EntryVersion: r.Op.ID()}
 	return intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 }
 
 // HandleUnsubscribed handles the result of a write that startUnsubscribe started. Repeating that
 // write is harmless, so an ambiguous result is retried like a failure.
-func HandleUnsubscribed(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func HandleUnsubscribed(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if err := DropUnsubscribe(t, e.System, in); err != nil {
 		return err
 	}
@@ -255,7 +256,7 @@ func HandleUnsubscribed(t *txn.Txn, e event.Written, in *intents.Intent) error {
 
 // DropUnsubscribe deletes the intent of startUnsubscribe, and enqueues its shared record, which was
 // not synced meanwhile.
-func DropUnsubscribe(t *txn.Txn, system string, in *intents.Intent) error {
+func DropUnsubscribe(t *txn.Txn, system string, in *plan.Intent) error {
 	if err := intents.Delete(t, system, in); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -116,7 +117,7 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 
 // HandleRefused handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
-func HandleRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.Fault) error {
+func HandleRefused(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) error {
 	if fault.Taken && !fault.KeyTaken {
 		if err := refs.ClaimUniqueValues(t, system, in); err != nil {
 			return err
@@ -162,7 +163,7 @@ func searchRow(system string, id crdt.RecordID) table.Row[*agentv1.CreateSearch]
 // retryWithFewerFields schedules the next attempt of a create, and reports whether there is one. After a
 // search has failed, other records with the same error skip theirs until they are retried, so that one
 // missing setting does not multiply the calls of a bulk load.
-func retryWithFewerFields(t *txn.Txn, system string, in *intents.Intent, fault *model.Fault) (bool, error) {
+func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) (bool, error) {
 	search, started, err := searchRow(system, in.Record).Get(t.Tx)
 	if err != nil {
 		return false, err
@@ -213,7 +214,7 @@ func enqueueFirst(t *txn.Txn, system string, id crdt.RecordID) error {
 }
 
 // deferFields makes the next attempt of the create in leave out exactly the fields in omit.
-func deferFields(t *txn.Txn, system string, in *intents.Intent, omit []string, reason string) error {
+func deferFields(t *txn.Txn, system string, in *plan.Intent, omit []string, reason string) error {
 	held, err := holds.OfRecord(t.Tx, system, in.Record)
 	if err != nil {
 		return err
@@ -241,7 +242,7 @@ func deferFields(t *txn.Txn, system string, in *intents.Intent, omit []string, r
 }
 
 // holdRefused holds a record whose create the system refused. Its retry starts with all fields again.
-func holdRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.Fault) error {
+func holdRefused(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) error {
 	if err := endSearch(t, system, in); err != nil {
 		return err
 	}
@@ -249,7 +250,7 @@ func holdRefused(t *txn.Txn, system string, in *intents.Intent, fault *model.Fau
 }
 
 // endSearch makes the next attempt of a create have all fields.
-func endSearch(t *txn.Txn, system string, in *intents.Intent) error {
+func endSearch(t *txn.Txn, system string, in *plan.Intent) error {
 	if err := deferFields(t, system, in, nil, ""); err != nil {
 		return err
 	}
@@ -264,23 +265,23 @@ const failedMessage = "the system failed to create the record, with a server err
 // holdIfKeepsFailing treats a create as refused if several attempts, of which in is the last, were ambiguous
 // and had no effect. Each attempt waits for its deadline, so the fields are searched only once, and the
 // record is held meanwhile.
-func holdIfKeepsFailing(t *txn.Txn, system string, in *intents.Intent) error {
-	if !in.Ambiguous() || in.Reply == intents.ReplyBounced {
+func holdIfKeepsFailing(t *txn.Txn, system string, in *plan.Intent) error {
+	if !in.Ambiguous() || in.Reply == plan.ReplyBounced {
 		return nil
 	}
 	attempts, err := intents.UnconfirmedWrites(t, system, in.Record)
 	if err != nil {
 		return err
 	}
-	attempts = slices.DeleteFunc(attempts, func(a *intents.Intent) bool {
-		return a.Kind != connectors.WriteCreate || a.Reply == intents.ReplyBounced
+	attempts = slices.DeleteFunc(attempts, func(a *plan.Intent) bool {
+		return a.Kind != connectors.WriteCreate || a.Reply == plan.ReplyBounced
 	})
 	if len(attempts) < maxFailedCreates {
 		return nil
 	}
 	// After a timeout or a crash, which say nothing about the fields, these attempts have all of them.
 	repeat := len(attempts) <= maxFailedCreates+len(invalidStages)
-	if repeat && in.Reply == intents.ReplyFailed {
+	if repeat && in.Reply == plan.ReplyFailed {
 		if repeat, err = retryWithFewerFields(t, system, in, &model.Fault{Message: failedMessage}); err != nil {
 			return err
 		}
@@ -300,7 +301,7 @@ func holdIfKeepsFailing(t *txn.Txn, system string, in *intents.Intent) error {
 }
 
 // holdCreate opens or renews the hold of a create, which is then retried as a refused write.
-func holdCreate(t *txn.Txn, system string, in *intents.Intent, code string, fault *model.Fault) error {
+func holdCreate(t *txn.Txn, system string, in *plan.Intent, code string, fault *model.Fault) error {
 	life, err := t.DesiredRegister(record.Key(t.PactOf(system), in.Record, crdt.FieldLifecycle))
 	if err != nil {
 		return err
@@ -309,7 +310,7 @@ func holdCreate(t *txn.Txn, system string, in *intents.Intent, code string, faul
 	if err := holds.Refuse(t, h, holds.Cause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()}); err != nil {
 		return err
 	}
-	return queue.EnqueueNow(t, system, in.WorkItem()) // to alert the records that wait for this one
+	return queue.EnqueueNow(t, system, intents.WorkItem(in)) // to alert the records that wait for this one
 }
 
 // forgetSearch deletes the searches of the given records. The zero ID stands for the last one that failed.

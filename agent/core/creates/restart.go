@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -12,7 +13,7 @@ import (
 
 // createOrLookUp creates a record, but first looks for it if the store may have lost the intent of
 // an earlier create.
-func createOrLookUp(t *txn.Txn, rc *record.Context, in *intents.Intent, life *crdt.Register) error {
+func createOrLookUp(t *txn.Txn, rc *record.Context, in *plan.Intent, life *crdt.Register) error {
 	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
 	if err != nil {
 		return err

@@ -3,12 +3,12 @@ package creates
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/connectors"
 )
 
 func TestRowsRoundTrip(t *testing.T) {
-	create := &intents.Intent{ID: 1, Kind: connectors.WriteCreate, State: intents.StateInDoubt}
+	create := &plan.Intent{ID: 1, Kind: connectors.WriteCreate, State: plan.IntentInDoubt}
 	tabletest.Check(t, duplicates, &duplicate{Create: create, CreatedMillis: 2, Deleted: true})
 }

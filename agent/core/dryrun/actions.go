@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -88,7 +89,7 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
-func actionsOfWrite(t *txn.Txn, w *effect.Write, in *intents.Intent) (out []PlannedAction) {
+func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}

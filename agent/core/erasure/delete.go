@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -63,7 +64,7 @@ func (e *erasure) deleteOrAsk(t *txn.Txn, rc *record.Context, c *localCopy) erro
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	return intents.StartWrite(t, rc.System, rc.Attempts, &intents.Intent{Kind: w.Kind, Record: hashOf(c), Key: w.Key, Revision: rc.Rec.Revision}, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, &plan.Intent{Kind: w.Kind, Record: hashOf(c), Key: w.Key, Revision: rc.Rec.Revision}, w)
 }
 
 // reasonAgainstAnyDelete returns why the agent cannot delete a copy even for its own operator, or "".
@@ -101,7 +102,7 @@ func (e *erasure) reasonAgainstRemoteDelete(t *txn.Txn, rc *record.Context, c *l
 }
 
 // HandleWritten handles the result of a delete, if in is that of a copy, and reports whether it is.
-func HandleWritten(t *txn.Txn, w event.Written, in *intents.Intent) (bool, error) {
+func HandleWritten(t *txn.Txn, w event.Written, in *plan.Intent) (bool, error) {
 	if in.Kind != connectors.WriteDelete || t.PactOf(w.System) == nil {
 		return false, nil
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -55,11 +56,11 @@ func (e *erasure) unlinkAll(t *txn.Txn) (creating bool, err error) {
 }
 
 // dropIntent deletes in, which may be nil. The result of a write in flight is then ignored.
-func dropIntent(t *txn.Txn, system string, in *intents.Intent) error {
+func dropIntent(t *txn.Txn, system string, in *plan.Intent) error {
 	if in == nil {
 		return nil
 	}
-	if in.State == intents.StateInFlight && t.PactOf(system) != nil {
+	if in.State == plan.IntentInFlight && t.PactOf(system) != nil {
 		if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
 			return err
 		}

@@ -14,8 +14,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -378,7 +378,7 @@ func hold(t *txn.Txn, b *blocker, referrer queue.Item, h holds.Hold) error {
 
 // AwaitMissingTargets makes the arrival of a missing target retry the refused create in. It returns the fields of in
 // whose targets are missing, and whether the record cannot be created without one of them.
-func AwaitMissingTargets(t *txn.Txn, system string, in *intents.Intent) (missing []string, required bool, err error) {
+func AwaitMissingTargets(t *txn.Txn, system string, in *plan.Intent) (missing []string, required bool, err error) {
 	for _, k := range refs.ForeignKeys(t, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
 		if err != nil {

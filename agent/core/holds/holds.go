@@ -285,16 +285,10 @@ func LocalNumber(tx store.Tx, h *Hold) (string, error) {
 	return cmp.Or(sh.Number, h.Number), nil
 }
 
-// BlocksVersion reports whether h prevents writing the version op. An unresolved incoming
-// reference is retried at every read, and a refused write when that is due, unless an operator skipped it.
+// BlocksVersion returns the result of [plan.Hold.Blocks].
 func BlocksVersion(t *txn.Txn, h *Hold, op crdt.OpID) (bool, error) {
-	if h.Code == CodePersonUnknown {
-		return false, nil
-	}
-	if h.Outgoing || h.Version != op || h.Code != CodeRefUnresolved && !h.Refusal.Due {
-		return h.Outgoing || h.Version == op, nil
-	}
-	return IsSkipped(t.Tx, h)
+	skipped, err := IsSkipped(t.Tx, h)
+	return h.forPlan().Blocks(op, skipped), err
 }
 
 // CodeFor returns the code of the holds that offer a choice, or "" if none does.

@@ -24,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -494,8 +495,8 @@ func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.Recor
 		return err
 	}
 	edited := r.Op.Stamp.Millis() + t.Self.AheadMillis
-	if t.IsConsent(key) && !t.IsUnsubscribe(r) {
-		edited = t.Now // its stamp is not the time of the edit; see ops.Emit
+	if txn.RankOf(t, r) == plan.RankYields {
+		edited = t.Now // its stamp is not the time of the edit; see plan.Op.SetStamp
 	}
 	t.AddEffect(effect.Notice{
 		Kind: effect.NoticeQueued, System: system, Pact: key.Pact, Record: key.Record, Parent: parent, Field: key.Field,

@@ -8,7 +8,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -150,7 +149,7 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
 			// Another member may reseed this delta, so reissuing it could count it twice.
-			if err := counters.ResetShadows(t, op.Key, counter); err != nil {
+			if err := fields.ResetCounter(t, op.Key, counter); err != nil {
 				return err
 			}
 			continue
@@ -218,7 +217,7 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset)
 	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
 	t.Self.Generation++
 	f.RestoreHead = head
-	if err := counters.DropFromCreates(t, name); err != nil {
+	if err := fields.DropCountersFromCreates(t, name); err != nil {
 		return err
 	}
 	return t.SaveIdentity()
@@ -236,7 +235,7 @@ func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 		}
 		forgotten, err := isForgottenOp(t, e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
-			err = counters.ResetShadows(t, r.Op.Key, counter)
+			err = fields.ResetCounter(t, r.Op.Key, counter)
 		}
 		if err != nil {
 			return err

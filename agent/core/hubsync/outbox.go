@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -316,7 +315,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (versi
 	op := old
 	op.Stamp, op.Base = stamp, base
 	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.Author() {
-		if op, v, ok, err = counters.MoveToOwnShare(t, old, counter, stamp); err != nil || !ok {
+		if op, v, ok, err = fields.MoveToOwnShare(t, old, counter, stamp); err != nil || !ok {
 			return version, false, err
 		}
 	}

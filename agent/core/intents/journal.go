@@ -3,13 +3,14 @@ package intents
 import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // JournalWrite adds journal lines about the progress of a write.
-func JournalWrite(t *txn.Txn, system string, in *Intent, kind journal.Kind, fault *model.Fault) {
+func JournalWrite(t *txn.Txn, system string, in *plan.Intent, kind journal.Kind, fault *model.Fault) {
 	sys, ok := t.Config.Systems[system]
 	if !ok {
 		return
@@ -36,7 +37,7 @@ func JournalWrite(t *txn.Txn, system string, in *Intent, kind journal.Kind, faul
 }
 
 // JournalCalls adds a journal line with the API requests of a write, if the driver reported them.
-func JournalCalls(t *txn.Txn, e *event.Written, in *Intent) {
+func JournalCalls(t *txn.Txn, e *event.Written, in *plan.Intent) {
 	if e.Calls == "" {
 		return
 	}
@@ -48,7 +49,7 @@ func JournalCalls(t *txn.Txn, e *event.Written, in *Intent) {
 }
 
 // pactFieldOfLocal returns the pact's field for which a write sets the given local field, or "".
-func pactFieldOfLocal(in *Intent, local string) crdt.Field {
+func pactFieldOfLocal(in *plan.Intent, local string) crdt.Field {
 	for f, w := range in.Fields.All() {
 		if _, ok := w.Writes[local]; ok && local != "" {
 			return f

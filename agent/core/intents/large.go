@@ -2,6 +2,7 @@ package intents
 
 import (
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -10,7 +11,7 @@ import (
 )
 
 // addLargeValues sets the fields Large and Replaced of the effect of an intent.
-func addLargeValues(t *txn.Txn, in *Intent, e *effect.Write) error {
+func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 	b := t.Config.Systems[e.System].Binding
 	replace := func(f crdt.Field, before map[string]value.Value) {
 		if locals := b.Locals(f); len(locals) == 1 && before[locals[0]].Abbreviated().Kind() == value.KindLarge {

@@ -3,6 +3,7 @@ package intents
 import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -96,7 +97,7 @@ func BackfilledUntil(t *txn.Txn, system string, id crdt.RecordID) (millis int64,
 }
 
 // isQuietWrite reports whether a write contains only backfilled content.
-func isQuietWrite(t *txn.Txn, system string, in *Intent) (bool, error) {
+func isQuietWrite(t *txn.Txn, system string, in *plan.Intent) (bool, error) {
 	created, marked, connected, err := backfillBounds(t, system, in.Record)
 	if err != nil {
 		return false, err

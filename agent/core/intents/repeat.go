@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -23,7 +24,7 @@ const repeatWindow = 23 * time.Hour
 
 // StartDeltas is StartWrite for an update that only adds to numbers, in a system with
 // Capabilities.IdempotentDeltas. Each field of in has one local value.
-func StartDeltas(t *txn.Txn, system string, attempts uint64, in *Intent) error {
+func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
 	// The generation and the time distinguish the intents of a store from those of its backup.
 	sum := sha256.Sum256(fmt.Appendln(nil, t.Author(), t.Self.Generation, t.Self.NextIntent, t.Now, system, in.Record))
 	in.Correlation = hex.EncodeToString(sum[:16])
@@ -32,7 +33,7 @@ func StartDeltas(t *txn.Txn, system string, attempts uint64, in *Intent) error {
 
 // deltaWrite returns the write of an intent from StartDeltas. It has no IfRevision, because deltas
 // keep concurrent changes anyway.
-func deltaWrite(in *Intent) connectors.Write {
+func deltaWrite(in *plan.Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Correlation: in.Correlation, Deltas: map[string]connectors.Delta{}}
 	for _, f := range in.Fields.All() {
 		for local, total := range f.Writes {
@@ -44,14 +45,14 @@ func deltaWrite(in *Intent) connectors.Write {
 
 // CanRepeat reports whether in is an ambiguous update from StartDeltas that the system still
 // recognizes.
-func CanRepeat(t *txn.Txn, system string, in *Intent) bool {
+func CanRepeat(t *txn.Txn, system string, in *plan.Intent) bool {
 	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
 		t.Config.Systems[system].Capabilities.IdempotentDeltas && t.Now-in.CalledMillis < repeatWindow.Milliseconds()
 }
 
 // Repeat sends an update for which CanRepeat holds again.
-func Repeat(t *txn.Txn, system string, in *Intent) error {
-	in.State = StateInFlight
+func Repeat(t *txn.Txn, system string, in *plan.Intent) error {
+	in.State = plan.IntentInFlight
 	in.Attempts++
 	if err := Save(t, system, in); err != nil {
 		return err
@@ -60,7 +61,3 @@ func Repeat(t *txn.Txn, system string, in *Intent) error {
 	JournalWrite(t, system, in, journal.Writing, nil)
 	return queue.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
 }
-
-// IsRepetition reports whether the write in flight was started by Repeat. Its failure does not
-// show that the first attempt had no effect.
-func (in *Intent) IsRepetition() bool { return in.Correlation != "" && in.SinceMillis != 0 }

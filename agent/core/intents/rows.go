@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -18,7 +19,7 @@ var (
 )
 
 // Encode returns the row of an intent. Of an attachment it keeps only the name and size.
-func Encode(in *Intent) *agentv1.Intent {
+func Encode(in *plan.Intent) *agentv1.Intent {
 	m := &agentv1.Intent{
 		Id: uint64(in.ID), Kind: uint32(in.Kind), State: uint32(in.State), Record: in.Record[:],
 		Key: string(in.Key), Revision: in.Revision, Mark: in.Mark,
@@ -45,23 +46,23 @@ func Encode(in *Intent) *agentv1.Intent {
 }
 
 // Decode reverses Encode.
-func Decode(d *table.Decoder, m *agentv1.Intent) *Intent {
-	in := &Intent{
-		ID: model.IntentID(m.Id), Kind: connectors.WriteKind(m.Kind), State: State(m.State), Record: d.ID(m.Record),
+func Decode(d *table.Decoder, m *agentv1.Intent) *plan.Intent {
+	in := &plan.Intent{
+		ID: model.IntentID(m.Id), Kind: connectors.WriteKind(m.Kind), State: plan.IntentState(m.State), Record: d.ID(m.Record),
 		Key: connectors.Key(m.Key), Revision: m.Revision, Mark: m.Mark,
 		CalledMillis: m.CalledMillis, SinceMillis: m.SinceMillis, Attempts: m.Attempts,
 		Receipt:  connectors.Receipt{Key: connectors.Key(m.ReceiptKey), Revision: m.ReceiptRevision, Entry: m.ReceiptEntry},
-		MayExist: m.MayExist, Correlation: m.Correlation, Reply: Reply(m.Reply),
+		MayExist: m.MayExist, Correlation: m.Correlation, Reply: plan.Reply(m.Reply),
 		Collection: connectors.Collection(m.Collection), ContentDigest: m.ContentDigest, EntryVersion: d.OpID(m.EntryVersion),
 	}
-	if in.State < StateInFlight || in.State > StateLookingUp {
+	if in.State < plan.IntentInFlight || in.State > plan.IntentLookingUp {
 		d.Fail("invalid intent state")
 	}
 	if len(m.Child) > 0 {
 		in.Child = d.ID(m.Child)
 	}
 	for _, f := range m.Fields {
-		in.Fields.Set(crdt.Field(f.Name), Field{Before: d.Values(f.Before), Writes: d.Values(f.Writes), Version: decodeVersion(f.Version)})
+		in.Fields.Set(crdt.Field(f.Name), plan.FieldWrite{Before: d.Values(f.Before), Writes: d.Values(f.Writes), Version: decodeVersion(f.Version)})
 	}
 	if e := m.Entry; e != nil {
 		in.Entry = connectors.EntryInput{Key: e.Key, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -17,13 +18,13 @@ import (
 
 func TestRowsRoundTrip(t *testing.T) {
 	op := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
-	in := &Intent{
-		ID: 4, Kind: connectors.WriteAddEntry, State: StateInDoubt, Record: crdt.RecordID{1}, Child: crdt.RecordID{2},
+	in := &plan.Intent{
+		ID: 4, Kind: connectors.WriteAddEntry, State: plan.IntentInDoubt, Record: crdt.RecordID{1}, Child: crdt.RecordID{2},
 		Key: "12", Revision: "r1", Mark: "7", CalledMillis: 10, SinceMillis: 20, Attempts: 1, MayExist: true, Correlation: "c",
 		Receipt:    connectors.Receipt{Key: "13", Revision: "r2", Entry: "8"},
 		Collection: connectors.Worklogs, ContentDigest: "\xff", EntryVersion: op,
 		Entry: connectors.EntryInput{Key: "9", At: time.UnixMilli(99).UTC(), Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},
-		Fields: sorted.From(map[crdt.Field]Field{
+		Fields: sorted.From(map[crdt.Field]plan.FieldWrite{
 			"status": {},
 			"title": {
 				Before:  model.Tuple{"subject": value.Text("a"), "prefix": value.Null()},
@@ -37,7 +38,7 @@ func TestRowsRoundTrip(t *testing.T) {
 		return &agentv1.LocalValue{Name: name, Value: v.Canonical()}
 	}
 	tabletest.CheckSchema(t, openIntents, in, table.Intents, &agentv1.Intent{
-		Id: 4, Kind: uint32(in.Kind), State: uint32(StateInDoubt), Record: in.Record[:], Child: in.Child[:],
+		Id: 4, Kind: uint32(in.Kind), State: uint32(plan.IntentInDoubt), Record: in.Record[:], Child: in.Child[:],
 		Key: "12", Revision: "r1", Mark: "7", CalledMillis: 10, SinceMillis: 20, Attempts: 1, MayExist: true, Correlation: "c",
 		ReceiptKey: "13", ReceiptRevision: "r2", ReceiptEntry: "8", Collection: string(in.Collection), ContentDigest: "\xff", EntryVersion: table.EncodeOpID(op),
 		Entry: &agentv1.EntryInput{Key: "9", AtMillis: 99, Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},

@@ -1,6 +1,7 @@
 package intents
 
 import (
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -13,7 +14,7 @@ import (
 // base.
 
 // Suspend closes an open intent and keeps it for Resume.
-func Suspend(t *txn.Txn, system string, in *Intent) error {
+func Suspend(t *txn.Txn, system string, in *plan.Intent) error {
 	if err := suspendedIntents.At(system, table.ID(in.Record)).Put(t.Tx, in); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -42,40 +43,40 @@ func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrit
 	caps := cfg.Systems[system].Capabilities
 	var out []WaitingWrite
 	for _, in := range open {
-		if in.waitsBeforeRetry(&caps) {
+		if waitsBeforeRetry(in, &caps) {
 			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Collection: in.Collection, RetryMillis: retryAt(cfg, system, in)})
 		}
 	}
 	return out, nil
 }
 
-func unconfirmedRow(system string, in *Intent) table.Row[*Intent] {
+func unconfirmedRow(system string, in *plan.Intent) table.Row[*plan.Intent] {
 	return unconfirmedIntents.At(system, table.ID(in.Record), table.Number(uint64(in.ID)))
 }
 
 // AllUnconfirmed returns the unconfirmed writes of a system, ordered by record.
-func AllUnconfirmed(t *txn.Txn, system string) ([]*Intent, error) {
+func AllUnconfirmed(t *txn.Txn, system string) ([]*plan.Intent, error) {
 	return unconfirmedIntents.Range(system).List(t.Tx)
 }
 
 // DeleteUnconfirmed deletes an unconfirmed write.
-func DeleteUnconfirmed(t *txn.Txn, system string, in *Intent) error {
+func DeleteUnconfirmed(t *txn.Txn, system string, in *plan.Intent) error {
 	return unconfirmedRow(system, in).Delete(t.Tx)
 }
 
 // UnconfirmedWrites returns the unconfirmed writes of a record, oldest first.
-func UnconfirmedWrites(t *txn.Txn, system string, record crdt.RecordID) ([]*Intent, error) {
+func UnconfirmedWrites(t *txn.Txn, system string, record crdt.RecordID) ([]*plan.Intent, error) {
 	return unconfirmedIntents.Range(system, table.ID(record)).List(t.Tx)
 }
 
 // SaveUnconfirmed stores an unconfirmed write.
-func SaveUnconfirmed(t *txn.Txn, system string, in *Intent) error {
+func SaveUnconfirmed(t *txn.Txn, system string, in *plan.Intent) error {
 	return unconfirmedRow(system, in).Put(t.Tx, in)
 }
 
 // Abandon closes an intent whose effect is not visible. An ambiguous one becomes an
 // unconfirmed write.
-func Abandon(t *txn.Txn, system string, in *Intent) error {
+func Abandon(t *txn.Txn, system string, in *plan.Intent) error {
 	if in.Ambiguous() {
 		if err := SaveUnconfirmed(t, system, in); err != nil {
 			return err
@@ -86,11 +87,11 @@ func Abandon(t *txn.Txn, system string, in *Intent) error {
 
 // Redirect closes an intent whose local key now belongs to the record id. An update that is in flight
 // may change that record, and so becomes one of its unconfirmed writes, without versions.
-func Redirect(t *txn.Txn, system string, in *Intent, id crdt.RecordID) error {
-	if in.Kind == connectors.WriteUpdate && in.State == StateInFlight {
-		late := Intent{ID: in.ID, Kind: in.Kind, State: StateInDoubt, Record: id, Key: in.Key, CalledMillis: in.CalledMillis, SinceMillis: t.Now}
+func Redirect(t *txn.Txn, system string, in *plan.Intent, id crdt.RecordID) error {
+	if in.Kind == connectors.WriteUpdate && in.State == plan.IntentInFlight {
+		late := plan.Intent{ID: in.ID, Kind: in.Kind, State: plan.IntentInDoubt, Record: id, Key: in.Key, CalledMillis: in.CalledMillis, SinceMillis: t.Now}
 		for f, w := range in.Fields.All() {
-			late.Fields.Set(f, Field{Before: w.Before, Writes: w.Writes})
+			late.Fields.Set(f, plan.FieldWrite{Before: w.Before, Writes: w.Writes})
 		}
 		if err := SaveUnconfirmed(t, system, &late); err != nil {
 			return err
@@ -109,7 +110,7 @@ const keylessStalenessFactor = 3
 const minStoredBytesPerSecond = 1 << 20
 
 // AmbiguityDeadline returns the time from which a write that is not visible counts as failed.
-func AmbiguityDeadline(t *txn.Txn, system string, in *Intent) int64 {
+func AmbiguityDeadline(t *txn.Txn, system string, in *plan.Intent) int64 {
 	return retryAt(t.Config, system, in)
 }
 
@@ -120,7 +121,7 @@ func NextCheckTime(t *txn.Txn, waitMillis int64) int64 {
 }
 
 // VisibleBy returns the time by which a write is visible if it took effect at once.
-func VisibleBy(c *model.Config, system string, in *Intent) int64 {
+func VisibleBy(c *model.Config, system string, in *plan.Intent) int64 {
 	caps := c.Systems[system].Capabilities
 	stale := max(caps.MaxStaleness, model.MinAmbiguousWait)
 	if in.Kind == connectors.WriteCreate && !caps.Correlation {
@@ -130,14 +131,14 @@ func VisibleBy(c *model.Config, system string, in *Intent) int64 {
 }
 
 // retryAt returns the time from which a write that is not visible counts as failed.
-func retryAt(c *model.Config, system string, in *Intent) int64 {
+func retryAt(c *model.Config, system string, in *plan.Intent) int64 {
 	sys := c.Systems[system]
-	if in.Reply == ReplyBounced { // if it took effect after all, it is recognized as an unconfirmed write
+	if in.Reply == plan.ReplyBounced { // if it took effect after all, it is recognized as an unconfirmed write
 		return in.SinceMillis + model.MinAmbiguousWait.Milliseconds()
 	}
 	at := VisibleBy(c, system, in)
 	sentByOtherCopy := c.Failover && in.MayExist && in.SinceMillis != 0 && !sys.Capabilities.IdempotentCreate
-	if in.waitsBeforeRetry(&sys.Capabilities) || sentByOtherCopy {
+	if waitsBeforeRetry(in, &sys.Capabilities) || sentByOtherCopy {
 		at = max(at, in.SinceMillis+sys.AmbiguousWait.Milliseconds())
 	}
 	return at

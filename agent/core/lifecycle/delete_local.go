@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -134,10 +135,7 @@ func adoptCreatedValues(t *txn.Txn, rc *record.Context) error {
 	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.MayExist {
 		return err
 	}
-	for f, w := range in.Fields.All() {
-		record.SetShadowField(t, rc, f, w.Writes, w.Version)
-	}
-	return nil
+	return fields.AdoptCreated(t, rc, in)
 }
 
 // cleanUpAfterDelete closes the intent of a deleted record, which cannot be read back, and the
@@ -167,7 +165,7 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	suspect := slices.ContainsFunc(writes, func(in *intents.Intent) bool {
+	suspect := slices.ContainsFunc(writes, func(in *plan.Intent) bool {
 		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
 	})
 	return brakes.HoldUnrecognized(t, holds.Hold{
@@ -238,7 +236,7 @@ func SkipLocalDelete(t *txn.Txn, h *holds.Hold) error {
 // CaptureUndelete marks a record as live again if this agent sent its delete and the local record is
 // back. It must precede the capture of edits, because the hub treats an edit of a deleted record as a
 // conflict. in is the open write, or nil.
-func CaptureUndelete(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+func CaptureUndelete(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	if rc.Shadow.State() != shadow.Detached || in != nil && in.AppliesDelete() { // the read may predate that write
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -27,7 +28,8 @@ import (
 // Reconcile brings the existence of a local record in line with its lifecycle register, and reports
 // whether the record is live, so that its fields may be written. The record must have been read
 // and must not be paused. reentered is set if it came back into scope with this read.
-func Reconcile(t *txn.Txn, rc *record.Context, reentered bool) (live bool, err error) {
+// debounced means that an edit of the record is being debounced.
+func Reconcile(t *txn.Txn, rc *record.Context, reentered, debounced bool) (live bool, err error) {
 	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
 	if err != nil {
 		return false, err
@@ -40,7 +42,7 @@ func Reconcile(t *txn.Txn, rc *record.Context, reentered bool) (live bool, err e
 	}
 	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
 	deleted := invalid == nil && l.Deleted
-	if deleted && (rc.Pact.CheckFeedOp(&life.Op) != "" || len(rc.Debounced) > 0) { // debounced edits are emitted first
+	if deleted && (rc.Pact.CheckFeedOp(&life.Op) != "" || debounced) { // debounced edits are emitted first
 		return false, nil
 	}
 	undeleted := rc.Shadow.State() == shadow.Detached
@@ -218,7 +220,7 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 			return err
 		}
 	}
-	in := &intents.Intent{Record: rc.Shadow.ID, Key: rc.Rec.Key, Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History)}
+	in := &plan.Intent{Record: rc.Shadow.ID, Key: rc.Rec.Key, Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History)}
 	if policy.Comment != "" && !commented && rc.Sys.Capabilities.Collections[connectors.Comments].Add {
 		in.Kind, in.Child, in.Mark, in.EntryVersion = connectors.WriteAddEntry, note, children.LastEntryKey(rc.Rec.Comments()), life.Op.ID()
 		in.Collection = connectors.Comments
@@ -243,7 +245,7 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 		writes = unblocking
 	}
 	in.Kind = connectors.WriteUpdate
-	in.Fields.Set(crdt.FieldLifecycle, intents.Field{Writes: writes, Version: version})
+	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: writes, Version: version})
 	if policy.Delete && len(unblocking) == 0 {
 		if waits, err := deferDeleteIfReferenced(t, rc, life); err != nil || waits {
 			return err
@@ -277,7 +279,7 @@ func deferDeleteIfReferenced(t *txn.Txn, rc *record.Context, life *crdt.Register
 
 // RetryDelete repeats, with backoff, a delete that a system rejected with the given message. A foreign
 // key also protects a record from references that the agent does not know.
-func RetryDelete(t *txn.Txn, system string, in *intents.Intent, message string) error {
+func RetryDelete(t *txn.Txn, system string, in *plan.Intent, message string) error {
 	h := holds.Hold{System: system, Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
 	return retryDelete(t, h, in.Attempts, "this system rejected the delete, probably because other records refer to it; it is retried: "+message)
 }
@@ -316,7 +318,7 @@ func hasDeleteComment(t *txn.Txn, rc *record.Context, life *crdt.Register) bool 
 
 // ConfirmDeleteWrite checks a write of the delete policy against the record, which still exists. A
 // write that did not happen is repeated. It returns the intent if that stays open.
-func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Intent, error) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
 	if in.Kind == connectors.WriteUpdate && rc.Sys.OnDelete.Delete {
 		if adoptUnblocking(t, rc, in) || intents.AmbiguityDeadline(t, rc.System, in) <= t.Now {
@@ -326,7 +328,7 @@ func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*in
 		if err := intents.Delete(t, rc.System, in); err != nil {
 			return nil, err
 		}
-		if in.State == intents.StateDone || len(model.ChangedValues(writes, rc.Rec.Fields)) == 0 {
+		if in.State == plan.IntentDone || len(model.ChangedValues(writes, rc.Rec.Fields)) == 0 {
 			return nil, keepDeletedRecord(t, rc, writes)
 		}
 		return nil, nil

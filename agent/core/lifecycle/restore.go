@@ -219,12 +219,8 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 			return false, err
 		}
 	}
-	for _, f := range rc.Sys.Binding.Fields() {
-		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete {
-			if err := fields.KindOf(rc.Pact, f).DiscardLocal(t, rc, f, observed); err != nil {
-				return false, err
-			}
-		}
+	if err := fields.DiscardLocal(t, rc); err != nil {
+		return false, err
 	}
 	rc.Shadow.HistoryID = history.LastMark(rc.Rec.History)
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")

@@ -4,8 +4,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -26,7 +26,7 @@ const (
 
 // AdmitLinked passes a linked record through the gate. It ends the exemption of a record that matches,
 // and of a user's copy that a lookup took for the result of a create. in is the open write, or nil.
-func AdmitLinked(t *txn.Txn, rc *record.Context, in *intents.Intent) links.Admission {
+func AdmitLinked(t *txn.Txn, rc *record.Context, in *plan.Intent) links.Admission {
 	sh, by := rc.Shadow, rc.Rec.CreatedBy
 	copied := in != nil && in.Kind == connectors.WriteCreate && in.Receipt.Key == "" && !by.Self && by != connectors.Actor{}
 	a := links.Admit(rc, links.Claim{Linked: !copied && !sh.State().IsOutOfScope(), Exempt: sh.Exempt && !copied})
@@ -40,7 +40,7 @@ func AdmitLinked(t *txn.Txn, rc *record.Context, in *intents.Intent) links.Admis
 // UpdateScope pauses or resumes a local record that exists and is not restricted. A record is
 // paused while the gate does not admit it, and from the time that the delete policy was applied to it
 // until it is undeleted. a is the result of [AdmitLinked], and in is the open write, or nil.
-func UpdateScope(t *txn.Txn, rc *record.Context, a links.Admission, in *intents.Intent) (ScopeResult, error) {
+func UpdateScope(t *txn.Txn, rc *record.Context, a links.Admission, in *plan.Intent) (ScopeResult, error) {
 	wasPaused := rc.Shadow.State().IsPaused()
 	if rc.Shadow.State().IsDeletedElsewhere() {
 		life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))

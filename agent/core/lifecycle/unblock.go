@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -143,9 +143,9 @@ func scramble(text string, noise uint64) string {
 
 // adoptUnblocking keeps the effects of the update in from counting as edits, and reports whether the read shows it.
 // The fields lose their versions, so that a restore writes the pact's values.
-func adoptUnblocking(t *txn.Txn, rc *record.Context, in *intents.Intent) (applied bool) {
+func adoptUnblocking(t *txn.Txn, rc *record.Context, in *plan.Intent) (applied bool) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
-	untouched := in.State == intents.StateDone && in.Receipt.Revision == rc.Rec.Revision // any change is an effect of the update
+	untouched := in.State == plan.IntentDone && in.Receipt.Revision == rc.Rec.Revision // any change is an effect of the update
 	for _, f := range rc.Sys.Binding.Fields() {
 		locals := rc.Sys.Binding.Locals(f)
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
@@ -158,5 +158,5 @@ func adoptUnblocking(t *txn.Txn, rc *record.Context, in *intents.Intent) (applie
 			applied = true
 		}
 	}
-	return applied || in.State == intents.StateDone
+	return applied || in.State == plan.IntentDone
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -254,11 +255,11 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 func isSynced(sh *shadow.Record) bool { return sh != nil && sh.State() == shadow.Synced }
 
 // HoldWriteNotFound holds a record whose create or update failed with ClassNotFound.
-func HoldWriteNotFound(t *txn.Txn, e event.Written, in *intents.Intent) error {
+func HoldWriteNotFound(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if deleted, err := queue.HasTombstone(t, e.System, in.Key); err != nil {
 		return err
 	} else if deleted { // it was listed during the write, and no later listing would end the backoff
-		return queue.EnqueueNow(t, e.System, in.WorkItem())
+		return queue.EnqueueNow(t, e.System, intents.WorkItem(in))
 	}
 	sh, err := t.LoadShadow(e.System, in.Record)
 	if err != nil {
@@ -272,7 +273,7 @@ func HoldWriteNotFound(t *txn.Txn, e event.Written, in *intents.Intent) error {
 	if err != nil {
 		return err
 	}
-	return queue.BackOffMissing(t, e.System, in.WorkItem(), queue.State{}, t.Config.MaxRetryDelay())
+	return queue.BackOffMissing(t, e.System, intents.WorkItem(in), queue.State{}, t.Config.MaxRetryDelay())
 }
 
 // AbsentSince returns the time of the last report if the members' systems all report that they lack key's

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -154,7 +155,7 @@ func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 	if err != nil {
 		return err
 	}
-	if in != nil && in.State == intents.StateInFlight { // its result will find no intent, and is ignored
+	if in != nil && in.State == plan.IntentInFlight { // its result will find no intent, and is ignored
 		if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
 			return err
 		}

@@ -140,7 +140,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 		val, ok := txn.ReadableValue(t, p, &from)
 		current, known := txn.ReadableValue(t, p, &to)
 		newer := from.Op.Stamp > to.Op.Stamp // copy even an equal value, to beat an older edit that may be in flight
-		if unsubscribes := t.IsUnsubscribe(&from); unsubscribes != t.IsUnsubscribe(&to) {
+		if unsubscribes := txn.Prevails(t, &from); unsubscribes != txn.Prevails(t, &to) {
 			newer = unsubscribes && (newer || byOperator) // an opt-in of one record has not seen the other's unsubscribe
 		}
 		if !ok || !newer {

@@ -1,11 +1,11 @@
 package links
 
 import (
-	"github.com/entente-sync/entente/agent/core/fields/counters"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
+	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -56,7 +56,7 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	t.MarkShadowDirty(system, sh)
 	for f, field := range sh.Fields.All() {
 		if model.IsCounter(t.PactOf(system), f) && field.Observed == "" {
-			if err := counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}); err != nil {
+			if err := fields.HoldAmbiguousCounter(t, &record.Context{System: system, Pact: t.PactOf(system), Shadow: sh}, f); err != nil {
 				return nil, err
 			}
 		}
@@ -95,7 +95,7 @@ func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool
 	case in.AppliesDelete():
 		return false, intents.Delete(t, rc.System, in)
 	case in.IsEntryWrite():
-		in.State = intents.StateInDoubt // it was written to the previous record
+		in.State = plan.IntentInDoubt // it was written to the previous record
 	}
 	return false, intents.Save(t, rc.System, in)
 }
@@ -108,7 +108,7 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 	if err != nil {
 		return err
 	}
-	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
+	if err := fields.ExpandSets(t, rc, rc.Shadow.ID); err != nil {
 		return err
 	}
 	b := rc.Sys.Binding
@@ -127,7 +127,7 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 				err = intents.Save(t, rc.System, in)
 			}
 		case model.IsCounter(rc.Pact, f):
-			err = counters.HoldAmbiguous(t, rc, f, crdt.OpID{})
+			err = fields.HoldAmbiguousCounter(t, rc, f)
 		}
 		if err != nil {
 			return err

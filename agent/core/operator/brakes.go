@@ -63,9 +63,9 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 
 func isIncomingUnsubscribe(t *txn.Txn, h *holds.Hold) (bool, error) {
 	key := record.Key(t.PactOf(h.System), h.Record, h.Field)
-	if h.Outgoing || !t.IsConsent(key) {
+	if h.Outgoing {
 		return false, nil
 	}
 	want, err := t.DesiredRegister(key)
-	return t.IsUnsubscribe(&want), err
+	return txn.Prevails(t, &want), err
 }

@@ -6,15 +6,14 @@ package operator
 
 import (
 	"github.com/entente-sync/entente/agent/core/brakes"
-	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/existing"
+	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/loops"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -48,7 +47,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		return nil
 	}
 	if e.Skip && holds.IsConflict(&h) {
-		busy, err := conflicts.Concede(t, &h)
+		busy, err := fields.Concede(t, &h)
 		result := effect.CommandResult{}
 		if busy {
 			result = effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage)
@@ -148,7 +147,7 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		kind, braked = brakes.PassKindLink, true
 	}
 	if kind == model.BrakeSyncLoop {
-		return loops.Reset(t, e.System, e.Record, e.Field, h.Key)
+		return fields.ResetLoop(t, e.System, e.Record, e.Field, h.Key)
 	}
 	if braked {
 		if err := brakes.GrantPass(t, kind, &h); err != nil {

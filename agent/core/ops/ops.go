@@ -12,12 +12,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/hlc"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -45,79 +46,101 @@ func Emit(t *txn.Txn, spec Spec) (v shadow.Version, ok bool, err error) {
 	if void, err := txn.IsVoid(t, spec.Key); err != nil || void {
 		return v, false, err
 	}
-	// now and at are on the hub's clock. Subtracting spec.Ahead converts the system's clock to the
-	// agent's, and subtracting Self.AheadMillis converts the agent's clock to the hub's.
-	now := t.Now - t.Self.AheadMillis
-	at := now
-	if !spec.When.At.IsZero() {
-		at = spec.When.At.Add(-spec.Ahead).UnixMilli() - t.Self.AheadMillis
-	}
-	if t.IsConsent(spec.Key) && spec.Value.AsText() != pact.Unsubscribed {
-		// The lowest stamp that follows the base loses to a concurrent unsubscribe in every join, so
-		// the rule holds at all sites at once, although the hub cannot read the values.
-		at = 0
-	}
-	stamp, err := hlc.Next(at, now, spec.Above)
-	if err != nil {
+	op := plan.Op{Key: spec.Key, Value: spec.Value, Base: spec.Base, Above: spec.Above, When: spec.When, Ahead: spec.Ahead, Code: spec.Code}
+	agent := t.Agent()
+	if problem := cmp.Or(op.SetStamp(&agent, t.Config.Pacts[spec.Key.Pact]), checkSeal(t, spec.Key, spec.Value, spec.Private)); problem != nil {
 		return v, false, holds.Open(t, holds.Hold{
-			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: "stamp.exhausted",
-			Message: "the edit is not sent, because the edited version has the highest possible stamp", Outgoing: true,
+			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: problem.Code, Message: problem.Message, Outgoing: true,
 		})
 	}
+	id, err := publish(t, spec.System, &op, spec.Private)
+	if err != nil {
+		return v, false, err
+	}
+	return shadow.Version{ID: id, Stamp: op.Stamp, Origin: spec.Base.Origin}, true, nil
+}
+
+// NextSeq returns the sequence number that the agent's next op in a pact will get.
+func NextSeq(t *txn.Txn, name crdt.Pact) (crdt.Seq, error) {
+	o, err := t.Outbox(name)
+	if err != nil {
+		return 0, err
+	}
+	return o.NextSeq(t.Author()), nil
+}
+
+// EmitPlanned is Emit for an op that a plan has checked, stamped and numbered.
+func EmitPlanned(t *txn.Txn, system string, op *plan.Op) error {
+	id, err := publish(t, system, op, false)
+	if err != nil {
+		return err
+	}
+	if id != op.ID { // the plan's shadow would name another op
+		return fmt.Errorf("agent core: the op planned as %s became %s", op.ID, id)
+	}
+	return nil
+}
+
+// publish appends a stamped op to the outbox, and adds its journal line.
+func publish(t *txn.Txn, system string, stamped *plan.Op, private bool) (crdt.OpID, error) {
+	key, when := stamped.Key, &stamped.When
 	// Evidence records the source of the edit time (Class), such as the history, and its precision.
 	op := crdt.Op{
-		Key: spec.Key, Stamp: stamp, Author: t.Author(), Base: spec.Base,
-		PactVersion: t.Config.Pacts[spec.Key.Pact].Version,
-		Evidence:    crdt.Evidence{Class: spec.When.Class, UncertaintyMillis: uint32(min(max(spec.When.Uncertainty.Milliseconds(), 0), 1<<32-1))},
+		Key: key, Stamp: stamped.Stamp, Author: t.Author(), Base: stamped.Base,
+		PactVersion: t.Config.Pacts[key.Pact].Version,
+		Evidence:    crdt.Evidence{Class: when.Class, UncertaintyMillis: uint32(min(max(when.Uncertainty.Milliseconds(), 0), 1<<32-1))},
 	}
-	if b := t.Config.Systems[spec.System].Binding; b != nil {
+	if b := t.Config.Systems[system].Binding; b != nil {
 		op.Binding = b.Revision()
 	}
-	if code, message := CheckSeal(t, spec.Key, spec.Value, spec.Private); code != "" {
-		return v, false, holds.Open(t, holds.Hold{
-			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: code, Message: message, Outgoing: true,
-		})
+	if err := Append(t, &op, stamped.Value, private); err != nil {
+		return crdt.OpID{}, err
 	}
-	if err := Append(t, &op, spec.Value, spec.Private); err != nil {
-		return v, false, err
-	}
-	t.RequestPublish(spec.Key.Pact, false) // no rewind: ops that were already sent are not sent again
-	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: spec.Base.Origin}
+	t.RequestPublish(key.Pact, false) // no rewind: ops that were already sent are not sent again
 	if checkpoint.IsBookkeeping(&op) {
-		return version, true, nil // these get no journal line and appear in no preview
+		return op.ID(), nil // these get no journal line and appear in no preview
 	}
 	if err := t.CollectForPreview(&op); err != nil {
-		return v, false, err
+		return crdt.OpID{}, err
 	}
-	note := ""
-	if inFuture := time.Duration(at-now) * time.Millisecond; inFuture > clampReportThreshold {
-		spec.Code = cmp.Or(spec.Code, "stamp.clamped")
-		note = fmt.Sprintf("the system dates the edit %s in the future; it counts as made now", inFuture.Round(time.Second))
-		t.AddEffect(effect.Notice{Kind: effect.NoticeClamped, System: spec.System, Pact: spec.Key.Pact, Record: spec.Key.Record, Field: spec.Key.Field})
+	code, note := stamped.Code, ""
+	if stamped.InFuture > clampReportThreshold {
+		code = cmp.Or(code, "stamp.clamped")
+		note = fmt.Sprintf("the system dates the edit %s in the future; it counts as made now", stamped.InFuture.Round(time.Second))
+		t.AddEffect(effect.Notice{Kind: effect.NoticeClamped, System: system, Pact: key.Pact, Record: key.Record, Field: key.Field})
 	}
-	t.AddJournalLine(spec.Key.Pact, spec.Key.Record, journal.Line{
-		Kind: journal.Edited, System: spec.System, Field: spec.Key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
-		Evidence: op.Evidence, Binding: op.Binding, By: spec.When.By, Code: spec.Code, Note: note,
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{
+		Kind: journal.Edited, System: system, Field: key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
+		Evidence: op.Evidence, Binding: op.Binding, By: when.By, Code: code, Note: note,
 	})
-	return version, true, nil
+	return op.ID(), nil
 }
 
 // CheckSeal returns the code and message of a hold if v cannot be sealed for a register. See
 // Spec.Private.
 func CheckSeal(t *txn.Txn, key crdt.Key, v value.Value, private bool) (code, message string) {
-	if keyring.CheckSize(v) != nil {
-		return "op.oversize", fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)
+	if problem := checkSeal(t, key, v, private); problem != nil {
+		return problem.Code, problem.Message
 	}
-	if private {
-		return "", ""
+	return "", ""
+}
+
+func checkSeal(t *txn.Txn, key crdt.Key, v value.Value, private bool) *model.Problem {
+	if problem := plan.CheckSize(v); problem != nil || private {
+		return problem
 	}
+	return CheckKey(t, key)
+}
+
+// CheckKey returns a Problem if the agent lacks the pact's current encryption key for a register.
+func CheckKey(t *txn.Txn, key crdt.Key) *model.Problem {
 	switch err := t.Config.Keyring.CheckSeal(key); {
 	case err == nil:
-		return "", ""
+		return nil
 	case errors.Is(err, keyring.ErrNotReader):
-		return pact.ReasonWriter, "the pact does not let this site write the field"
+		return &model.Problem{Code: pact.ReasonWriter, Message: "the pact does not let this site write the field"}
 	}
-	return txn.CodeKeyMissing, "the edit is not sent, because this agent has no current encryption key"
+	return &model.Problem{Code: txn.CodeKeyMissing, Message: "the edit is not sent, because this agent has no current encryption key"}
 }
 
 // Append sets op.Seq, and appends op to the outbox with v as its sealed value. v must have passed CheckSeal.

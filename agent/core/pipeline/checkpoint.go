@@ -8,12 +8,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -147,7 +146,7 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 		if !element {
 			continue
 		}
-		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields.Get(f).Observed.Get(string(f)))
+		text, spellings := fields.DecodeElementValue(rc.Shadow.Fields.Get(f).Observed.Get(string(f)))
 		for _, local := range spellings {
 			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); local != text {
 				if size += len(r.Local) + len(r.Text); size > checkpoint.MaxRespelledBytes {
@@ -180,7 +179,7 @@ func keylessCopies(t *txn.Txn, rc *record.Context) ([]string, error) {
 
 // needsCheckpoint reports whether a rebuilt store could not recognize the result of a write to a
 // child collection: an update, a deletion, or a new comment without a correlation key.
-func needsCheckpoint(rc *record.Context, in *intents.Intent) bool {
+func needsCheckpoint(rc *record.Context, in *plan.Intent) bool {
 	if in == nil {
 		return false
 	}
@@ -198,7 +197,7 @@ func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool)
 	if !history.Covers(&rc.Sys.Capabilities, locals) {
 		return false, nil
 	}
-	if !fields.KindOf(rc.Pact, f).Versioned() {
+	if !plan.KindOf(rc.Pact, f).Versioned() {
 		return true, nil // counters are recovered from their sum
 	}
 	if !fields.IsOwnWrite(t, rc, locals) {
@@ -211,5 +210,8 @@ func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool)
 	if err != nil {
 		return false, err
 	}
-	return want.Op.ID() != sh.Version.ID || fields.MapsTo(t, rc, f, sh.Observed.Tuple(), &want), nil
+	if want.Op.ID() != sh.Version.ID {
+		return true, nil
+	}
+	return fields.MapsTo(t, rc, f, sh.Observed.Tuple())
 }

@@ -10,18 +10,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 )
-
-// maxFromShadowBytes limits the old and new values of an update that is planned without a read. The step
-// of a read holds a record that is too large for a transaction; other steps would stop the agent.
-const maxFromShadowBytes = 64 << 10
 
 // CanWriteFromShadow reports whether a system rejects every update that was planned from an outdated
 // shadow.
@@ -41,32 +37,15 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 	if settled, err := isSettled(t, rc); err != nil || !settled {
 		return false, err
 	}
-	sh := rc.Shadow
-	rc.Rec, rc.FromShadow = &connectors.Record{Key: key, Revision: sh.Revision}, true
-	outdated, err := listOutdated(t, rc)
-	if err != nil || len(outdated) == 0 {
+	planned, err := fields.UpdateFromShadow(t, rc)
+	if err != nil || planned.Len() == 0 {
 		return false, err
 	}
-	in := &intents.Intent{Kind: connectors.WriteUpdate, Record: id, Key: key, Revision: sh.Revision, Mark: sh.HistoryID}
+	sh := rc.Shadow
+	in := &plan.Intent{Kind: connectors.WriteUpdate, Record: id, Key: key, Revision: sh.Revision, Mark: sh.HistoryID, Fields: planned}
 	update := connectors.Write{Kind: connectors.WriteUpdate, Key: key, IfRevision: sh.Revision, Fields: model.Tuple{}}
-	for _, f := range outdated {
-		rc.Rec.Fields = sh.Fields.Get(f).Observed.Tuple()
-		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
-		if err != nil || !ok {
-			return false, err
-		}
-		for name := range w.Writes {
-			if _, known := rc.Rec.Fields[name]; !known { // the rule sets a further field, unless that has the value
-				return false, nil
-			}
-		}
-		in.Fields.Set(f, w)
+	for _, w := range planned.All() {
 		maps.Copy(update.Fields, w.Writes)
-	}
-	for _, f := range outdated { // last, because a read would count the changes again
-		if stopped, err := fields.ApplyIncomingBrake(t, rc, f, in.Fields.Get(f).Version.ID); err != nil || stopped {
-			return false, err
-		}
 	}
 	return true, intents.StartWrite(t, system, 0, in, update)
 }
@@ -104,47 +83,4 @@ func lacksSyncedField(rc *record.Context) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		return !model.HasAll(rc.Rec.Fields, rc.Sys.Binding.Locals(f)) && rc.Shadow.Fields.Get(f).Observed != ""
 	})
-}
-
-// listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
-// none if one of them cannot be planned without a read.
-func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err error) {
-	size := 0
-	for _, f := range rc.Sys.Binding.Fields() {
-		id, err := txn.DesiredID(t, rc.Key(f))
-		if err != nil {
-			return nil, err
-		}
-		if id.IsZero() || id == rc.Shadow.Fields.Get(f).Version.ID || !rc.Sys.Binding.Receives(f) {
-			continue
-		}
-		want, err := t.DesiredRegister(rc.Key(f))
-		if err != nil {
-			return nil, err
-		}
-		sh := rc.Shadow.Fields.Get(f)
-		size += len(sh.Observed) + len(want.Op.Value)
-		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(rc, f) {
-			return nil, nil
-		}
-		outdated = append(outdated, f)
-	}
-	return outdated, nil
-}
-
-// isSelfContained reports whether the write of f depends only on its register and its local values,
-// and not on a conflict policy, a workflow, other records or entries.
-func isSelfContained(rc *record.Context, f crdt.Field) bool {
-	field, ok := rc.Pact.Field(f)
-	if !ok || field.Policy() != pact.PolicyNewest || field.IsForeignKey() || rc.Sys.Binding.UsesTransitions(f) {
-		return false
-	}
-	switch field.Type {
-	case pact.TypeText, pact.TypeNumber, pact.TypeDecimal, pact.TypeBool, pact.TypeDate, pact.TypeDateTime, pact.TypeJSON,
-		pact.TypeEmail, pact.TypeMoney, pact.TypeTextList:
-		return true
-	case pact.TypeEnum, pact.TypeRichText: // entries are written before a status, and images refer to attachments
-		return len(rc.Sys.Binding.Collections()) == 0
-	}
-	return false
 }

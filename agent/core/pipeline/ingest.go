@@ -7,20 +7,19 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -58,7 +57,7 @@ func IngestWritten(t *txn.Txn, system string, id crdt.RecordID, rec *connectors.
 }
 
 // IngestCreated links and syncs the record that was read back after the create in.
-func IngestCreated(t *txn.Txn, system string, in *intents.Intent, rec *connectors.Record, read record.ReadInfo) error {
+func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.Record, read record.ReadInfo) error {
 	sh, err := creates.LinkUnpublished(t, system, in, rec.Key)
 	if err != nil {
 		return err
@@ -139,7 +138,7 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 		if err := creates.LinkCreatedRecord(t, rc.System, own, rc.Rec.Key); err != nil {
 			return err
 		}
-		own.State = intents.StateDone
+		own.State = plan.IntentDone
 		if err := intents.Save(t, rc.System, own); err != nil {
 			return err
 		}
@@ -445,7 +444,7 @@ func linkExistingRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, exempt
 	}
 	generation := t.Self.Generation
 	if rc.Rec.CreatedBy.Self && link.IsZero() {
-		generation = 0 // the store was lost before it published the link: see rules.InitialScalar
+		generation = 0 // the store was lost before it published the link: see plan.InitialScalar
 	}
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, generation); err != nil {
 		return err
@@ -472,21 +471,16 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 	if err := links.IndexSharedRow(t, rc); err != nil {
 		return err
 	}
-	if err := sets.Expand(t, rc, id); err != nil {
+	if err := fields.ExpandSets(t, rc, id); err != nil {
+		return err
+	}
+	if err := fields.Share(t, rc); err != nil {
 		return err
 	}
 	b := rc.Sys.Binding
 	for _, f := range b.Fields() {
-		observed, ok := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-		if !ok {
+		if !b.Sends(f) || !model.HasAll(rc.Rec.Fields, b.Locals(f)) {
 			continue
-		}
-		if !b.Sends(f) {
-			fields.SetFirstValue(t, rc, f, observed, shadow.UnsharedDefault)
-			continue
-		}
-		if err := fields.KindOf(rc.Pact, f).Share(t, rc, f, observed); err != nil {
-			return err
 		}
 		if err := links.IndexIdentifiers(t, rc.Pact, id, f); err != nil { // a create may come before the op's echo
 			return err

@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -138,7 +137,7 @@ func reviveRecord(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	if err := lifecycle.EmitCreated(t, rc, life); err != nil { // first, because the hub treats an edit of a deleted record as a conflict
 		return err
 	}
-	if err := sets.Expand(t, rc, id); err != nil {
+	if err := fields.ExpandSets(t, rc, id); err != nil {
 		return err
 	}
 	in, err := intents.Load(t, rc.System, id)

@@ -7,13 +7,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -64,7 +64,7 @@ func linkRow(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, t.Self.Generation); err != nil {
 		return err
 	}
-	if err := sets.Expand(t, rc, id); err != nil {
+	if err := fields.ExpandSets(t, rc, id); err != nil {
 		return err
 	}
 	if err := fields.TakeSide(t, rc, differing, choice == model.ChooseMine); err != nil {
@@ -180,7 +180,7 @@ func syncReinserted(t *txn.Txn, rc *record.Context) (bool, error) {
 		return false, nil
 	case detached: // a tombstone has confirmed it
 		err = intents.Delete(t, rc.System, in)
-	case in.State == intents.StateDone && in.Revision != rc.Rec.Revision:
+	case in.State == plan.IntentDone && in.Revision != rc.Rec.Revision:
 		_, err = lifecycle.ConfirmOwnDelete(t, rc.System, rc.Shadow.ID)
 	}
 	if err != nil {

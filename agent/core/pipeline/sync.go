@@ -4,17 +4,13 @@ import (
 	"encoding/hex"
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/children"
-	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/fields/counters"
-	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/foreignkeys"
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -22,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/published"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -29,7 +26,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -73,9 +69,6 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err := refs.IndexTargets(t, rc); err != nil {
 		return err
 	}
-	if err := findSibling(t, rc); err != nil {
-		return err
-	}
 	before := appendStates(make([]fieldState, 0, 16), rc) // no later stage changes the binding's fields
 
 	wasExempt := rc.Shadow.Exempt
@@ -92,18 +85,18 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 		return queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
 	}
 	admission := lifecycle.AdmitLinked(t, rc, in)
-	open, forceCheckpoint, err := confirmWrites(t, rc, in, admission.Verdict == links.Admitted)
+	confirmed, err := confirmWrites(t, rc, in, admission.Verdict == links.Admitted)
 	if err != nil {
 		return err
 	}
-	forceCheckpoint = forceCheckpoint || wasExempt != rc.Shadow.Exempt // the link register has that flag
+	forceCheckpoint := confirmed.needsCheckpoint || wasExempt != rc.Shadow.Exempt // the link register has that flag
 	if rc.LinkDue {
 		if err := emitFirstCheckpoint(t, rc); err != nil {
 			return err
 		}
 		before = appendStates(before[:0], rc)
 	}
-	scope, err := lifecycle.UpdateScope(t, rc, admission, open)
+	scope, err := lifecycle.UpdateScope(t, rc, admission, confirmed.open)
 	if err != nil {
 		return err
 	}
@@ -115,11 +108,12 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	} else if waits {
 		return saveCheckpoint(t, rc, before, forceCheckpoint)
 	}
-	if err := captureLocalChanges(t, rc, open); err != nil {
+	unsettled, err := captureLocalChanges(t, rc, confirmed)
+	if err != nil {
 		return err
 	}
-	if open == nil { // one write at a time
-		if err := applyRemoteChanges(t, rc, scope == lifecycle.Reentered); err != nil {
+	if confirmed.open == nil { // one write at a time
+		if err := applyRemoteChanges(t, rc, unsettled, scope == lifecycle.Reentered); err != nil {
 			return err
 		}
 	}
@@ -127,7 +121,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 
-	if err := counters.ReportNegative(t, rc); err != nil {
+	if err := fields.ReportNegative(t, rc); err != nil {
 		return err
 	}
 	if err := published.UpdateHolds(t, rc); err != nil {
@@ -159,25 +153,6 @@ func withdrawIfPaused(t *txn.Txn, rc *record.Context) error {
 	return children.WithdrawPaused(t, rc)
 }
 
-// findSibling sets rc.HasSibling.
-func findSibling(t *txn.Txn, rc *record.Context) error {
-	for _, system := range slices.Concat(rc.Sys.Siblings, rc.Sys.Neighbors) {
-		id, linked, err := t.RecordByKey(system, rc.Rec.Key)
-		if err != nil {
-			return err
-		}
-		if !linked {
-			continue
-		}
-		sh, err := t.LoadShadow(system, id)
-		if err != nil {
-			return err
-		}
-		rc.HasSibling = rc.HasSibling || sh != nil && !sh.State().IsPaused()
-	}
-	return nil
-}
-
 // screenRead prepares a read for comparison with the shadow, and reports whether it may be synced.
 // It may not if the record is restricted, may be another record than the linked one, or was restored
 // from a backup.
@@ -198,7 +173,7 @@ func screenRead(t *txn.Txn, rc *record.Context) (usable bool, err error) {
 	if restricted, err := lifecycle.ApplyRestriction(t, rc); err != nil || restricted {
 		return false, err
 	}
-	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
+	if err := fields.ExpandSets(t, rc, rc.Shadow.ID); err != nil {
 		return false, err
 	}
 	if held, err := lifecycle.HoldReusedKey(t, rc); err != nil || held {
@@ -223,7 +198,9 @@ func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
 	if rc.IsRebuilding() || rc.Shadow.Generation >= t.Self.Generation {
 		return nil
 	}
-	fields.ForgetStale(rc)
+	if err := fields.ForgetStale(t, rc); err != nil {
+		return err
+	}
 	rc.Shadow.Generation = 0
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
@@ -238,11 +215,11 @@ func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
 	if err := children.UnlinkMissingCopies(t, rc); err != nil {
 		return err
 	}
-	return sets.Expand(t, rc, rc.Shadow.ID)
+	return fields.ExpandSets(t, rc, rc.Shadow.ID)
 }
 
 // loadWrite returns a record's open write, which may have been suspended when it left the scope, or nil.
-func loadWrite(t *txn.Txn, rc *record.Context) (*intents.Intent, error) {
+func loadWrite(t *txn.Txn, rc *record.Context) (*plan.Intent, error) {
 	if rc.Shadow.State().IsOutOfScope() {
 		if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
 			return nil, err
@@ -251,134 +228,143 @@ func loadWrite(t *txn.Txn, rc *record.Context) (*intents.Intent, error) {
 	return intents.Load(t, rc.System, rc.Shadow.ID)
 }
 
+// confirmation is what a read shows about the agent's writes.
+type confirmation struct {
+	open            *plan.Intent // the write that stays open, or nil
+	replaced        []crdt.Field // see plan.Confirm
+	needsCheckpoint bool         // a completed write requires one
+}
+
 // confirmSilently is confirmWrite for a record that the gate does not admit. If confirming would send
 // or write anything, the write is suspended until the record is back in scope.
-func confirmSilently(t *txn.Txn, rc *record.Context, in *intents.Intent) (open *intents.Intent, err error) {
+func confirmSilently(t *txn.Txn, rc *record.Context, in *plan.Intent) (c confirmation, err error) {
 	if in == nil || in.AwaitsDriver() {
-		return in, nil
+		return confirmation{open: in}, nil
 	}
 	writesFields := !in.IsEntryWrite() && !in.AppliesDelete()
-	if rc.Shadow.State().IsOutOfScope() || writesFields && (intents.CanRepeat(t, rc.System, in) || fields.ConfirmMayEmit(t, rc, in)) {
-		return nil, intents.Suspend(t, rc.System, in)
+	suspends := rc.Shadow.State().IsOutOfScope() || writesFields && intents.CanRepeat(t, rc.System, in)
+	if !suspends && writesFields {
+		if suspends, err = fields.ConfirmMayEmit(t, rc, in); err != nil {
+			return c, err
+		}
 	}
-	rc.LastWrite = in
+	if suspends {
+		return c, intents.Suspend(t, rc.System, in)
+	}
 	return confirmWrite(t, rc, in)
 }
 
-// confirmWrites finds out which of the agent's writes the read shows. in is the open write, or nil. It
-// returns the write that stays open, or nil, and whether a completed write requires a checkpoint.
-func confirmWrites(t *txn.Txn, rc *record.Context, in *intents.Intent, admitted bool) (open *intents.Intent, forceCheckpoint bool, err error) {
+// confirmWrites finds out which of the agent's writes the read shows. in is the open write, or nil.
+func confirmWrites(t *txn.Txn, rc *record.Context, in *plan.Intent, admitted bool) (c confirmation, err error) {
 	if !admitted {
-		open, err = confirmSilently(t, rc, in)
-		return open, false, err
+		return confirmSilently(t, rc, in)
 	}
 	if in != nil && intents.CanRepeat(t, rc.System, in) {
-		return in, false, intents.Repeat(t, rc.System, in)
+		return confirmation{open: in}, intents.Repeat(t, rc.System, in)
 	}
-	if err := fields.DetectLateUpdates(t, rc, in); err != nil {
-		return nil, false, err
+	replaced, err := fields.DetectLateUpdates(t, rc, in)
+	if err != nil {
+		return c, err
 	}
 	if err := fields.ReplayForgottenWrites(t, rc, in); err != nil {
-		return nil, false, err
+		return c, err
 	}
 	if in == nil || in.AwaitsDriver() {
-		return in, false, nil
+		return confirmation{open: in, replaced: replaced}, nil
 	}
-	rc.LastWrite, forceCheckpoint = in, needsCheckpoint(rc, in)
-	open, err = confirmWrite(t, rc, in)
-	if err == nil && in.Kind == connectors.WriteCreate && rc.IsRebuilding() { // the intent is from a backup, and other writes followed
-		err = fields.ReplayForgottenWrites(t, rc, nil)
+	needed := needsCheckpoint(rc, in)
+	if c, err = confirmWrite(t, rc, in); err != nil {
+		return c, err
 	}
-	return open, forceCheckpoint && open == nil, err
+	c.replaced, c.needsCheckpoint = append(replaced, c.replaced...), needed && c.open == nil
+	if in.Kind == connectors.WriteCreate && rc.IsRebuilding() { // the intent is from a backup, and other writes followed
+		return c, fields.ReplayForgottenWrites(t, rc, nil)
+	}
+	return c, nil
 }
 
-// confirmWrite determines the outcome of a write from the record's current state. It returns the
-// intent if that stays open.
-func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
-	if in.IsEntryWrite() {
-		return children.ConfirmWrite(t, rc, in)
-	}
-	if in.AppliesDelete() {
-		return lifecycle.ConfirmDeleteWrite(t, rc, in)
-	}
-	if in.MayExist {
-		return nil, intents.Delete(t, rc.System, in)
-	}
-	if in.Kind == connectors.WriteCreate {
+// confirmWrite determines the outcome of a write from the record's current state.
+func confirmWrite(t *txn.Txn, rc *record.Context, in *plan.Intent) (c confirmation, err error) {
+	rc.LastWrite = in
+	switch {
+	case in.IsEntryWrite():
+		c.open, err = children.ConfirmWrite(t, rc, in)
+		return c, err
+	case in.AppliesDelete():
+		c.open, err = lifecycle.ConfirmDeleteWrite(t, rc, in)
+		return c, err
+	case in.MayExist:
+		return c, intents.Delete(t, rc.System, in)
+	case in.Kind == connectors.WriteCreate:
 		if err := creates.SwapLateCreate(t, rc, in); err != nil {
-			return nil, err
+			return c, err
 		}
 	}
-	for f := range in.Fields.All() {
-		if err := fields.KindOf(rc.Pact, f).Confirm(t, rc, f, in); err != nil {
-			return nil, err
-		}
+	if c.replaced, err = fields.Confirm(t, rc, in); err != nil {
+		return c, err
 	}
 	if in.Kind == connectors.WriteCreate {
-		if err := fields.ConfirmUnsetFields(t, rc, in); err != nil {
-			return nil, err
-		}
-		fields.KeepDefaultPeople(t, rc)
 		t.AddEffect(effect.Notice{Kind: effect.NoticeCreated, System: rc.System, Pact: rc.Pact.Name, Record: rc.Shadow.ID})
 		rc.JournalField(t, "", journal.Created, crdt.OpID{}, "")
 	} else {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeUpdated, System: rc.System, Pact: rc.Pact.Name, Record: rc.Shadow.ID})
 	}
-	return nil, intents.Delete(t, rc.System, in)
+	return c, intents.Delete(t, rc.System, in)
 }
 
 // captureLocalChanges emits ops for the local edits of fields and entries, and advances the shadow to this
-// read. open is the open write, or nil.
-func captureLocalChanges(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
+// read.
+func captureLocalChanges(t *txn.Txn, rc *record.Context, confirmed confirmation) (unsettled plan.Unsettled, err error) {
+	open := confirmed.open
 	if err := lifecycle.CaptureUndelete(t, rc, open); err != nil {
-		return err
+		return unsettled, err
 	}
 	if err := fields.Rebind(t, rc, open); err != nil {
-		return err
+		return unsettled, err
 	}
 	if err := published.UpdateNumber(t, rc); err != nil {
-		return err
+		return unsettled, err
 	}
-	if err := fields.Capture(t, rc, open); err != nil {
-		return err
+	if unsettled, err = fields.Capture(t, rc, open, confirmed.replaced); err != nil {
+		return unsettled, err
 	}
 	if err := fields.DiscardSkippedEdits(t, rc, open); err != nil {
-		return err
+		return unsettled, err
 	}
 	if err := children.Capture(t, rc, open); err != nil {
-		return err
+		return unsettled, err
 	}
 	// This follows the edits, so that no new copy gets a value that was replaced while the record was not shared.
 	if err := record.SetUnshared(t, rc.System, rc.Key(""), false); err != nil {
-		return err
+		return unsettled, err
 	}
 	if err := record.ExpireUnconfirmed(t, rc); err != nil {
-		return err
+		return unsettled, err
 	}
 	sh := rc.Shadow
 	sh.Revision, sh.HistoryID = record.ReliableRevision(t, rc), history.LastMark(rc.Rec.History)
 	sh.Created, sh.Updated = model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated)
 	sh.Generation, sh.Partial = t.Self.Generation, lacksSyncedField(rc)
 	t.MarkShadowDirty(rc.System, sh)
-	return nil
+	return unsettled, nil
 }
 
 // applyRemoteChanges brings a local record in line with its registers, by starting at most one
 // write. reentered is set if the record came back into scope with this read.
-func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
+func applyRemoteChanges(t *txn.Txn, rc *record.Context, unsettled plan.Unsettled, reentered bool) error {
 	if started, err := children.RemoveDuplicateEntry(t, rc); err != nil || started {
 		return err
 	}
-	if live, err := lifecycle.Reconcile(t, rc, reentered); err != nil || !live {
+	if live, err := lifecycle.Reconcile(t, rc, reentered, len(unsettled.Debounced) > 0); err != nil || !live {
 		return err
 	}
-	if err := conflicts.ApplyPolicies(t, rc); err != nil {
+	if err := fields.ResolveConflicts(t, rc); err != nil {
 		return err
 	}
-	if started, err := children.WriteEntriesFirst(t, rc); err != nil || started {
+	if started, err := children.WriteEntriesFirst(t, rc, len(unsettled.Reverts) > 0); err != nil || started {
 		return err
 	}
-	if outdated, err := writeFields(t, rc); err != nil || outdated {
+	if outdated, err := writeFields(t, rc, unsettled); err != nil || outdated {
 		return err
 	}
 	return children.Reconcile(t, rc)
@@ -386,34 +372,24 @@ func applyRemoteChanges(t *txn.Txn, rc *record.Context, reentered bool) error {
 
 // writeFields adopts the versions that the record already has, and starts or schedules one update
 // for the other fields. It reports whether there were any.
-func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
-	var planned sorted.Map[crdt.Field, intents.Field]
+func writeFields(t *txn.Txn, rc *record.Context, unsettled plan.Unsettled) (outdated bool, err error) {
+	var deferred []crdt.Field
 	for _, f := range rc.Sys.Binding.Fields() {
 		if waits, err := foreignkeys.DeferWrite(t, rc, f); err != nil {
 			return false, err
 		} else if waits {
-			continue
-		}
-		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
-		if err != nil {
-			return false, err
-		}
-		if ok && (planned.Len() == 0 || !rc.Shadow.SplitWrites) {
-			planned.Set(f, w)
+			deferred = append(deferred, f)
 		}
 	}
-	if planned.Len() == 0 {
-		if rc.Shadow.SplitWrites {
-			rc.Shadow.SplitWrites = false
-			t.MarkShadowDirty(rc.System, rc.Shadow)
-		}
-		return false, nil
+	planned, err := fields.Update(t, rc, unsettled, deferred)
+	if err != nil || planned.Len() == 0 {
+		return false, err
 	}
-	in := &intents.Intent{
+	in := &plan.Intent{
 		Kind: connectors.WriteUpdate, Record: rc.Shadow.ID, Key: rc.Rec.Key,
 		Revision: rc.Rec.Revision, Mark: history.LastMark(rc.Rec.History), Fields: planned,
 	}
-	if counters.SeparateDeltas(rc, in) {
+	if fields.SeparateDeltas(rc, in) {
 		return true, intents.StartDeltas(t, rc.System, rc.Attempts, in)
 	}
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: rc.Rec.Key, Fields: model.Tuple{}, Redact: published.Conceals(rc, in)}
@@ -423,7 +399,7 @@ func writeFields(t *txn.Txn, rc *record.Context) (outdated bool, err error) {
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	wholeSet, wholeNumber := sets.Collapse(rc, &w), counters.ConvertToDeltas(rc, &w)
+	wholeSet, wholeNumber := fields.CollapseSets(rc, &w), fields.ConvertToDeltas(rc, &w)
 	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
 		return true, queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -33,7 +33,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 	var held []holds.Hold
 	for _, h := range all {
 		// If the shadow has the version, the value arrived, and the hold is about a later change by an automation.
-		if _, known := p.Field(h.Field); known && h.IsUnapplied() && fields.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
 			held = append(held, h)
 		}
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/redaction"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -33,7 +33,7 @@ func IsWithdrawable(p *pact.Pact, f crdt.Field) bool {
 }
 
 // Conceals reports whether the update in writes a text that was redacted.
-func Conceals(rc *record.Context, in *intents.Intent) bool {
+func Conceals(rc *record.Context, in *plan.Intent) bool {
 	for f, w := range in.Fields.All() {
 		if IsWithdrawable(rc.Pact, f) && writeConceals(rc, f, w) {
 			return true
@@ -42,7 +42,7 @@ func Conceals(rc *record.Context, in *intents.Intent) bool {
 	return false
 }
 
-func writeConceals(rc *record.Context, f crdt.Field, w intents.Field) bool {
+func writeConceals(rc *record.Context, f crdt.Field, w plan.FieldWrite) bool {
 	return lossOf(rc, f, w.Before, model.Overlay(w.Before, w.Writes)) == redaction.Concealed
 }
 

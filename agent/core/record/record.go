@@ -1,6 +1,6 @@
 // Package record defines [Context], which the sync packages pass to each other while they process
-// one local record, and the small operations that they share: updating the shadow, reading and
-// setting the record's registers, and opening its holds. The package itself stores nothing in the
+// one local record, and the small operations that they share: changing its state, and reading
+// and setting its registers. The package itself stores nothing in the
 // agent's database.
 package record
 
@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/amendments"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/history"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -42,13 +42,11 @@ type Context struct {
 
 	// Facts that package pipeline sets before capture. Other packages only read them.
 
-	Released   bool // an operator accepted the record's state after a restore from backup as an edit
-	Recreated  bool // the record replaces a deleted one, and inherited its shadow
-	Existing   bool // the unlinked record was in its system before that was bound; see existing.Classify
-	FromShadow bool // Rec was not read, but has some values of the shadow; see pipeline.WriteFromShadow
+	Released  bool // an operator accepted the record's state after a restore from backup as an edit
+	Recreated bool // the record replaces a deleted one, and inherited its shadow
+	Existing  bool // the unlinked record was in its system before that was bound; see existing.Classify
 	// OwnAccount lists the fields that were edited under the agent's account, but not by the agent.
 	OwnAccount []crdt.Field
-	HasSibling bool // one of Sys.Siblings or Sys.Neighbors syncs the record too
 
 	// Only package pipeline uses these.
 
@@ -56,20 +54,16 @@ type Context struct {
 	Checkpointed bool // the link was emitted with a checkpoint during this read
 
 	// LastWrite is the write whose outcome this read shows, or nil. Package pipeline sets it.
-	LastWrite *intents.Intent
+	LastWrite *plan.Intent
 
 	// Unconfirmed lists the ambiguous writes of the record that may still take effect. Package
 	// pipeline loads it, and a function that stores or deletes such a write updates it.
-	Unconfirmed []*intents.Intent
+	Unconfirmed []*plan.Intent
 
-	// Findings of confirming and capturing, which the planning of the next write needs.
+	// Only package children uses these.
 
-	Debounced   []crdt.Field               // from package fields: the fields whose edits are being debounced
-	Reverts     map[crdt.Field]model.Tuple // from package fields: the local values to write back
-	Replaced    []crdt.Field               // from package fields: the fields for which a rule stored another value than LastWrite's
-	Backdated   map[crdt.Field]time.Time   // from package fields: the edit times of reactions to the agent's writes
-	EntryFailed bool                       // from package children: the last write was of an entry, and had no effect
-	Duplicates  []shadow.EntryLink         // from package children: entries that a late write added a second time
+	EntryFailed bool               // the last write was of an entry, and had no effect
+	Duplicates  []shadow.EntryLink // entries that a late write added a second time
 
 	// Caches.
 

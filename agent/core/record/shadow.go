@@ -7,10 +7,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 )
 
 // maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
@@ -26,55 +24,6 @@ func Transition(t *txn.Txn, system string, sh *shadow.Record, trigger shadow.Tri
 		return MarkUnshared(t, system, sh.ID)
 	}
 	return nil
-}
-
-// SetShadowField records that the observed local values represent version.
-func SetShadowField(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, version shadow.Version) {
-	sh := rc.Shadow.Fields.Get(f)
-	if version.ID != sh.Version.ID {
-		sh.Transition, sh.Person, sh.PartnerHasOwn = nil, shadow.PersonShared, false
-	}
-	values := shadow.ValuesOf(observed)
-	if values != sh.Observed || version.ID != sh.Version.ID {
-		sh.Unshared = ""
-	}
-	sh.Debounce, sh.Reverting = nil, ""
-	sh.Observed, sh.Version = values, version
-	rc.Shadow.Fields.Set(f, sh)
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-}
-
-// SetUnsharedField is SetShadowField for local values that are not sent. If the agent overwrites them,
-// it keeps them for a restore.
-func SetUnsharedField(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, version shadow.Version, why shadow.Unshared) {
-	SetShadowField(t, rc, f, observed, version)
-	sh := rc.Shadow.Fields.Get(f)
-	sh.Unshared = why
-	rc.Shadow.Fields.Set(f, sh)
-}
-
-// AdoptRegister records that the observed local values represent the version in r.
-func AdoptRegister(t *txn.Txn, rc *Context, f crdt.Field, observed model.Tuple, r *crdt.Register) error {
-	version, err := t.ShadowVersionOf(r)
-	if err != nil {
-		return err
-	}
-	if rc.Shadow.Fields.Get(f).Version.ID != version.ID {
-		rc.JournalField(t, f, journal.Unchanged, version.ID, "")
-	}
-	SetShadowField(t, rc, f, observed, version)
-	if sh := rc.Shadow.Fields.Get(f); sh.Person != shadow.PersonShared {
-		SetPersonState(t, rc, f, shadow.PersonShared, false)
-	}
-	return nil
-}
-
-// SetPersonState sets [shadow.Field.Person] and [shadow.Field.PartnerHasOwn].
-func SetPersonState(t *txn.Txn, rc *Context, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
-	sh := rc.Shadow.Fields.Get(f)
-	sh.Person, sh.PartnerHasOwn = state, partnerHasOwn
-	rc.Shadow.Fields.Set(f, sh)
-	t.MarkShadowDirty(rc.System, rc.Shadow)
 }
 
 // SaveNumber stores the number of a linked record in its shadow. A read without a number,

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -20,20 +21,20 @@ func ReportLateWrite(t *txn.Txn, rc *Context, record crdt.RecordID, f crdt.Field
 // conditionFails reports whether the system would now reject an unconfirmed update because of its
 // Write.IfRevision. With a history the update is kept, because a system may check the revision long
 // before it commits, and the history distinguishes a late write from an edit.
-func (rc *Context) conditionFails(late *intents.Intent) bool {
+func (rc *Context) conditionFails(late *plan.Intent) bool {
 	c := &rc.Sys.Capabilities
 	return late.Kind == connectors.WriteUpdate && c.Conditional && !c.History &&
 		late.Revision != "" && rc.Rec.Revision != "" && late.Revision != rc.Rec.Revision
 }
 
 // DropUnconfirmed deletes an unconfirmed write that took effect or no longer can.
-func DropUnconfirmed(t *txn.Txn, rc *Context, late *intents.Intent) error {
-	rc.Unconfirmed = slices.DeleteFunc(slices.Clone(rc.Unconfirmed), func(in *intents.Intent) bool { return in == late })
+func DropUnconfirmed(t *txn.Txn, rc *Context, late *plan.Intent) error {
+	rc.Unconfirmed = slices.DeleteFunc(slices.Clone(rc.Unconfirmed), func(in *plan.Intent) bool { return in == late })
 	return intents.DeleteUnconfirmed(t, rc.System, late)
 }
 
 // UnconfirmedExpired reports whether an unconfirmed write is too old to take effect.
-func UnconfirmedExpired(t *txn.Txn, rc *Context, late *intents.Intent) bool {
+func UnconfirmedExpired(t *txn.Txn, rc *Context, late *plan.Intent) bool {
 	return t.Now > late.SinceMillis+(rc.Sys.AmbiguousWait+intents.UnconfirmedRetention).Milliseconds()
 }
 

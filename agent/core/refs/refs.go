@@ -86,6 +86,14 @@ func WrapBinding(t *txn.Txn, rc *record.Context, id crdt.RecordID) {
 	}
 }
 
+// UnwrapBinding returns the binding that [WrapBinding] has wrapped in b, and true, or else b and false.
+func UnwrapBinding(b model.Binding) (model.Binding, bool) {
+	if wrapper, ok := b.(*refBinding); ok {
+		return wrapper.Binding, true
+	}
+	return b, false
+}
+
 // Get implements Binding.
 func (b *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
 	v, problem := b.Binding.Get(f, local)
@@ -308,27 +316,6 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 		return "", err
 	}
 	return sh.Key, nil
-}
-
-// HoldUnmappableEdit holds a local edit that the binding cannot map. The hold of an unresolved
-// reference also alerts if other sites still have the previous reference or the hold blocks a newer
-// remote version, unless its target is about to be shared.
-func HoldUnmappableEdit(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.Problem) error {
-	if p.Code != holds.CodeRefUnresolved || p.Transient || !rc.Sys.Binding.Receives(f) {
-		return record.HoldProblem(t, rc, f, p)
-	}
-	want, err := t.DesiredRegister(rc.Key(f))
-	if err != nil {
-		return err
-	}
-	seen := rc.Shadow.Fields.Get(f).Version
-	if want.IsZero() || want.Op.ID() == seen.ID || txn.IsOlderThan(&want, seen.Stamp, seen.ID.Author) {
-		if previous, ok := txn.ReadableValue(t, rc.Pact, &want); ok && !previous.IsNull() && !f.IsPart() {
-			return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", so the other sites still have the previous reference", false)
-		}
-		return record.HoldLocalEdit(t, rc, f, p.Code, p.Message, p.Keep)
-	}
-	return record.HoldLocalEdit(t, rc, f, p.Code, p.Message+", which blocks a newer value from another site", false)
 }
 
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.

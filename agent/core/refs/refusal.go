@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -22,7 +22,7 @@ const (
 
 // ExplainRefusal checks the optional references that the refused create in left out. A system may require
 // one for some records, such as the parent of a subtask. blamed is the local field that its error names.
-func ExplainRefusal(t *txn.Txn, system string, in *intents.Intent, blamed string) (RefusalCause, error) {
+func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string) (RefusalCause, error) {
 	p, b := t.PactOf(system), t.Config.Systems[system].Binding
 	cause := Unrelated
 	for _, r := range mappedRefs(t, p, system) {

@@ -3,8 +3,8 @@ package refs
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -71,7 +71,7 @@ func OfferUniqueValues(t *txn.Txn, rc *record.Context) (claimed [][]crdt.Field, 
 }
 
 // ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
-func ClaimUniqueValues(t *txn.Txn, system string, in *intents.Intent) error {
+func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes }) {
 		if err := pendingKeys(t, u.place, untilClaimed, func(row table.Key, holder place) error {
 			if err := t.Tx.Delete(row); err != nil {

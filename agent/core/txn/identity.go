@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -254,4 +255,12 @@ func decodeIdentity(d *table.Decoder, m *agentv1.Identity) Identity {
 		d.Fixed(id.Seed[:], m.Seed)
 	}
 	return id
+}
+
+// Agent describes the agent for package plan.
+func (t *Txn) Agent() plan.Agent {
+	return plan.Agent{
+		Author: t.Author(), NowMillis: t.Now, AheadMillis: t.Self.AheadMillis, StartedMillis: IncarnationMillis(t.Self.Incarnation),
+		Generation: t.Self.Generation,
+	}
 }

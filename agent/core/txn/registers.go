@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -19,7 +21,7 @@ import (
 
 // Codes of received values that cannot be opened.
 const (
-	CodeKeyMissing = "key.missing" // never held, because the value is processed again when its key arrives
+	CodeKeyMissing = plan.CodeKeyMissing
 	CodeForged     = "value.forged"
 	CodeUnreadable = "value.unreadable"
 )
@@ -36,6 +38,38 @@ func ReadableValue(t *Txn, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
 	v, code, _ := CheckRegister(t, p, r)
 	return v, code == ""
 }
+
+// OpenRegister returns r with the result of CheckRegister, or nil if r is unwritten.
+func OpenRegister(t *Txn, p *pact.Pact, r *crdt.Register) *plan.Register {
+	if r.IsZero() {
+		return nil
+	}
+	opened := &plan.Register{Register: *r}
+	var code, message string
+	if opened.Value, code, message = CheckRegister(t, p, &opened.Register); code != "" {
+		opened.Problem = &model.Problem{Code: code, Message: message}
+	}
+	return opened
+}
+
+// RankOf returns [plan.RankOf] for the value of r. A value that cannot be read never prevails.
+func RankOf(t *Txn, r *crdt.Register) plan.Rank {
+	p := t.Config.Pacts[r.Op.Key.Pact]
+	if p == nil {
+		return plan.RankByTime
+	}
+	rank := plan.RankOf(p, r.Op.Key, value.Null())
+	if rank == plan.RankByTime { // so do all values of the field, and r need not be opened
+		return rank
+	}
+	if v, ok := ReadableValue(t, p.ViewFor(r.Op.Key.Type), r); ok {
+		return plan.RankOf(p, r.Op.Key, v)
+	}
+	return rank
+}
+
+// Prevails reports whether r has a value that wins over every edit that has not seen it: an unsubscribe.
+func Prevails(t *Txn, r *crdt.Register) bool { return RankOf(t, r) == plan.RankPrevails }
 
 // CheckRegister opens a register's value and validates it against this site's copy of the pact.
 // code is empty if the value is valid.

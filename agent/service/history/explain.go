@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	coreconflicts "github.com/entente-sync/entente/agent/core/conflicts"
-	"github.com/entente-sync/entente/agent/core/fields/counters"
+	"github.com/entente-sync/entente/agent/core/fields"
 	coreholds "github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -97,7 +97,7 @@ func (s *Service) explain(ctx context.Context, tx store.Tx, t *timeline, key crd
 		}
 	}
 	if resp.Shape == adminv1.ExplainFieldResponse_SHAPE_COUNTER {
-		total, known, err := counters.Total(tx, t.env.Engine.Core(), t.pact, key.Record, key.Field)
+		total, known, err := fields.CounterTotal(tx, t.env.Engine.Core(), t.pact, key.Record, key.Field)
 		if err != nil {
 			return nil, err
 		}

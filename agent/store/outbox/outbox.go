@@ -256,6 +256,14 @@ func (o *Outbox) ForgetApplied() error {
 	return o.stateRow.Save()
 }
 
+// NextSeq returns the sequence number that Append will assign to the next op of an author.
+func (o *Outbox) NextSeq(author crdt.Author) crdt.Seq {
+	if author != o.state.Author {
+		return 1
+	}
+	return o.state.Seq + 1
+}
+
 // MarkAwaited records that a write is waiting for the hub's result for the op at a position.
 func (o *Outbox) MarkAwaited(position uint64) error {
 	return o.update(position, func(at *slot) { at.Awaited = true })

@@ -105,7 +105,7 @@ var (
 	DefendedEdits     = define[agentv1.DefendedEdit]('C', "defended edits", system, record, field)
 	OverwrittenValues = define[agentv1.OverwrittenValue]('`', "overwritten values", system, record, field, number("number"))
 
-	// agent/core/loops
+	// agent/core/fields
 	SyncLoops = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
 
 	// agent/core/links

@@ -46,10 +46,9 @@ func Layers() [][]string {
 			"agent/spec", "agent/datadir", "agent/check", "agent/failover", "agent/systems", "agent/supervisor", "agent/pacts", "agent",
 		},
 		{
-			"agent/core/redaction", "agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/checkpoint", "agent/core/txn", "agent/core/queue",
+			"agent/core/redaction", "agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/checkpoint", "agent/core/plan", "agent/core/txn", "agent/core/queue",
 			"agent/core/holds", "agent/core/brakes", "agent/core/intents", "agent/core/ops", "agent/core/amendments", "agent/core/record", "agent/core/heads", "agent/core/refs",
-			"agent/core/conflicts", "agent/core/loops", "agent/core/fields/rules", "agent/core/fields/sets", "agent/core/fields/counters",
-			"agent/core/fields", "agent/core/links", "agent/core/existing", "agent/core/foreignkeys", "agent/core/children", "agent/core/lifecycle",
+			"agent/core/conflicts", "agent/core/fields", "agent/core/links", "agent/core/existing", "agent/core/foreignkeys", "agent/core/children", "agent/core/lifecycle",
 			"agent/core/creates", "agent/core/published", "agent/core/erasure", "agent/core/pipeline", "agent/core/dryrun", "agent/core/jobs", "agent/core/pauses", "agent/core/disclosure", "agent/core/hubsync",
 			"agent/core/operator",
 		},

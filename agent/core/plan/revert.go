@@ -1,0 +1,135 @@
+package plan
+
+import (
+	"maps"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// A revert writes the local values in a field's shadow over those in the system. It undoes an
+// automation's change, or restores a value that cannot be sent.
+
+// maxReverts limits how often a field is written back between two other writes.
+const maxReverts = 3
+
+// startRevert makes Update write the shadow's values of f over observed.
+func startRevert(p *planner, f crdt.Field, observed model.Tuple) {
+	sh := p.Shadow.Fields.Get(f)
+	sh.Reverting = model.Digest(observed)
+	p.setShadow(f, sh)
+	if p.unsettled.Reverts == nil {
+		p.unsettled.Reverts = map[crdt.Field]model.Tuple{}
+	}
+	p.unsettled.Reverts[f] = sh.Observed.Tuple()
+}
+
+// continueRevert reports whether a revert of f has begun, and no user has changed the field since.
+func continueRevert(p *planner, f crdt.Field, observed model.Tuple) bool {
+	sh := p.Shadow.Fields.Get(f)
+	if sh.Reverting != model.Digest(observed) || changedByUser(p, p.Sys.Binding.Locals(f)) {
+		return false
+	}
+	startRevert(p, f, observed)
+	return true
+}
+
+// planRevert returns the write that sets f back to p.unsettled.Reverts; ok is false if there is none. r is
+// the register whose value the field had before.
+func planRevert(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+	sh := p.Shadow.Fields.Get(f)
+	if _, held := p.hold(f); held {
+		return w, false
+	}
+	hold := Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID()}
+	// Other reverts end by themselves; see inspectAutomated.
+	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
+		sh.Reverts = maxReverts - 1 // a retry writes once more
+		p.setShadow(f, sh)
+		hold.Code, hold.Message = CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
+		p.openHold(hold)
+		return w, false
+	}
+	// Put supplies the fields that go along with a status. The field itself gets its previous
+	// local value, because several of them can map to one value of the pact.
+	writes := model.Tuple{}
+	if val, ok := r.readable(); ok {
+		extras, _ := p.put(f, val, p.Rec.Fields)
+		maps.Copy(writes, extras)
+	}
+	maps.Copy(writes, p.unsettled.Reverts[f])
+	writes, problem := nextTransition(p, f, r.Op.ID(), model.ChangedValues(writes, p.Rec.Fields))
+	if problem != nil {
+		hold.Code, hold.Message = problem.Code, problem.Message
+		p.openHold(hold)
+		return w, false
+	}
+	if !atIntermediateStatus(p, f, observed) && !mapsTo(p, f, observed, r) {
+		p.note(f, journal.Echo, r.Op.ID(), "echo.reverted")
+		keepOverwritten(p, f, observed, automationReason(p))
+	}
+	return FieldWrite{Before: observed, Writes: writes, Version: sh.Version}, true
+}
+
+// isRevert reports whether w wrote back the version that the field already had.
+func isRevert(p *planner, f crdt.Field, w FieldWrite) bool {
+	return !w.Version.ID.IsZero() && w.Version.ID == p.Shadow.Fields.Get(f).Version.ID
+}
+
+// countWrite counts a completed write of f toward maxReverts.
+func countWrite(p *planner, f crdt.Field, w FieldWrite) {
+	if !isRevert(p, f, w) {
+		resetReverts(p)
+		return
+	}
+	sh := p.Shadow.Fields.Get(f)
+	sh.Reverts, sh.Transition = sh.Reverts+1, nil
+	p.setShadow(f, sh)
+}
+
+// ResetReverts restarts the count toward maxReverts, after the write of an entry, which may trigger rules of its own.
+func ResetReverts(s State) Plan {
+	p := &planner{State: s}
+	resetReverts(p)
+	return p.finish()
+}
+
+func resetReverts(p *planner) {
+	for f, sh := range p.Shadow.Fields.All() {
+		if sh.Reverts != 0 {
+			sh.Reverts = 0
+			p.setShadow(f, sh)
+		}
+	}
+}
+
+// closeRevertHold closes the hold of a failed revert once a user has set the field back.
+func closeRevertHold(p *planner, h *Hold) {
+	sh := p.Shadow.Fields.Get(h.Field)
+	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.unsettled.Reverts[h.Field] != nil {
+		return
+	}
+	sh.Transition = nil
+	p.setShadow(h.Field, sh)
+	p.closeHold(h.Field)
+}
+
+// holdReplaced holds a field for which the system stored another value. Writing it again
+// would have the same result.
+func holdReplaced(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+	setSynced(p, f, observed, versionBefore(p, f, w))
+	p.openHold(Hold{
+		Field: f, Key: p.Shadow.Key, Code: CodeOverridden, Version: w.Version.ID,
+		Message: "the system accepted the write but stored another value",
+	})
+}
+
+// versionBefore returns the version that f has if the write w had no effect.
+func versionBefore(p *planner, f crdt.Field, w FieldWrite) shadow.Version {
+	if isRevert(p, f, w) {
+		return shadow.Version{}
+	}
+	return p.Shadow.Fields.Get(f).Version
+}

@@ -1,0 +1,99 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A status that requires workflow transitions is written one transition at a time, each an ordinary
+// write with its own intent. The shadow stores an intermediate status with the version from before
+// the first transition. So Capture sees no edit, Update sees a newer register and writes the next
+// transition, and a user's edit meanwhile is based on the old version.
+
+// nextTransition returns the next write on the path to the version toward, whose final values are
+// goal, and records it in the shadow. A path never visits a status twice, so it always ends.
+func nextTransition(p *planner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
+	b := p.Sys.Binding
+	if !b.UsesTransitions(f) {
+		return goal, nil
+	}
+	sh, local := p.Shadow.Fields.Get(f), b.Locals(f)[0]
+	path := &shadow.Transition{Target: toward}
+	if sh.Transition != nil && sh.Transition.Target == toward {
+		path.Visited = sh.Transition.Visited
+	}
+	if current := p.Rec.Fields[local]; !slices.ContainsFunc(path.Visited, current.Equal) {
+		path.Visited = append(slices.Clip(path.Visited), current)
+	}
+	writes, problem := b.NextTransition(f, goal, p.Rec, path.Visited)
+	switch {
+	case problem != nil:
+		path.Visited = nil // a retry may take any path
+	case !writes[local].Equal(goal[local]):
+		path.Via = writes[local]
+	}
+	if sh.Transition != nil || !path.Via.IsNull() {
+		sh.Transition = path
+		p.setShadow(f, sh)
+	}
+	return model.ChangedValues(writes, p.Rec.Fields), problem
+}
+
+// atIntermediateStatus reports whether local has the intermediate status that the latest transition
+// of f leads to.
+func atIntermediateStatus(p *planner, f crdt.Field, local model.Tuple) bool {
+	path := p.Shadow.Fields.Get(f).Transition
+	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(p, f, local))
+}
+
+// statusValue returns the status in local, or null if the active binding does not map f.
+func statusValue(p *planner, f crdt.Field, local model.Tuple) value.Value {
+	if locals := p.Sys.Binding.Locals(f); len(locals) > 0 {
+		return local[locals[0]]
+	}
+	return value.Null()
+}
+
+// recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
+// atMillis on the system's clock.
+func recordIntermediateStatus(p *planner, f crdt.Field, observed model.Tuple, atMillis int64) {
+	sh := p.Shadow.Fields.Get(f)
+	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
+		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
+	} else {
+		sh.Reverting = model.Digest(observed)
+	}
+	sh.WroteMillis = atMillis
+	p.setShadow(f, sh)
+	p.note(f, journal.Echo, sh.Transition.Target, "echo.transition")
+}
+
+// isVisitedStatus reports whether observed is a status that the transition path of f has left.
+func isVisitedStatus(p *planner, f crdt.Field, observed model.Tuple) bool {
+	path := p.Shadow.Fields.Get(f).Transition
+	return path != nil && slices.ContainsFunc(path.Visited, statusValue(p, f, observed).Equal)
+}
+
+// holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
+// so that a retry may take the same path.
+func holdStuckTransition(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+	recordIntermediateStatus(p, f, observed, p.systemNow())
+	sh := p.Shadow.Fields.Get(f)
+	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
+	p.setShadow(f, sh)
+	p.openHold(Hold{
+		Field: f, Key: p.Shadow.Key, Code: CodeStuck, Version: w.Version.ID,
+		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",
+	})
+}
+
+// isInitialStatus reports whether observed is the status at which the transition path of a record
+// created by the agent starts: the one in on_create, or any if that sets none.
+func isInitialStatus(p *planner, f crdt.Field, observed model.Tuple) bool {
+	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, p.Sys.Binding.OnCreate()))
+}
