@@ -68,6 +68,7 @@ func (s *Store) stage(rows state.Rows) (Checkpoint, error) {
 	case summary.Meta.Index == 0:
 		return Checkpoint{}, errors.Join(fmt.Errorf("%w: %w: state of index 0", ErrBadSnapshot, ErrDamaged), discard(db))
 	}
+	db.setCheckpoint(db.lastWrite()) // a rewrite lets Stream see the database before it is committed
 	return Checkpoint{Index: summary.Meta.Index, db: db, ts: db.lastWrite()}, nil
 }
 

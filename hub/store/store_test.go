@@ -352,6 +352,11 @@ func TestRewriteWhileApplying(t *testing.T) {
 		for i := round; len(done) == 0; i++ {
 			h.step(t, i)
 			inMemory.step(t, i)
+			if v := s.db.Load().checkpointView(); v.txn != nil {
+				if v.Close(); v.ts == 0 {
+					t.Fatal("the active database has no checkpoint")
+				}
+			}
 		}
 		must(0, <-done)
 		if !reflect.DeepEqual(h.Image(), inMemory.Image()) {
