@@ -362,11 +362,6 @@ func TestMarkup(t *testing.T) {
 
 // TestInvalidFiles compares the findings of each file in testdata/broken with a golden file.
 func TestInvalidFiles(t *testing.T) {
-	defer func() {
-		if fixes < 10 {
-			t.Errorf("only %d findings have a fix", fixes)
-		}
-	}()
 	files, err := filepath.Glob("testdata/broken/*.yaml")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("%v, %d files", err, len(files))
@@ -391,37 +386,9 @@ func TestInvalidFiles(t *testing.T) {
 			if want := readFile(t, golden); got.String() != string(want) {
 				t.Errorf("got  %swant %s", got.String(), want)
 			}
-			for _, f := range findings {
-				checkFix(t, file, f, p)
-			}
 		})
 	}
 }
-
-// checkFix applies the fix of a finding, if it has one, and checks that the finding disappears.
-func checkFix(t *testing.T, file string, f binding.Finding, p *pact.Pact) {
-	t.Helper()
-	if strings.HasPrefix(f.Suggestion, "did you mean") && f.Fix == (yamlfile.Fix{}) {
-		t.Errorf("%s: the suggestion has no fix", f.Error())
-	}
-	if f.Fix == (yamlfile.Fix{}) {
-		return
-	}
-	fixedSource, ok := f.Fix.Apply(readFile(t, file))
-	if !ok {
-		t.Errorf("%s: %+v does not apply", f.Error(), f.Fix)
-	}
-	_, after := binding.Load(filepath.Base(file), fixedSource, p)
-	for _, g := range after {
-		if g.Code == f.Code && g.Path == f.Path || g.Code == "yaml.syntax" {
-			t.Errorf("%+v leaves %s", f.Fix, g.Error())
-		}
-	}
-	fixes++
-}
-
-// fixes counts the fixes that checkFix applied.
-var fixes int
 
 func FuzzLoad(f *testing.F) {
 	p := samplePact(f)

@@ -70,9 +70,6 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 	if len(missing) > 0 {
 		l.doc.Fail("binding.partial_table", r.Path+"/map", "add the rows, or set unmapped: hold or unmapped: keep",
 			"no mapping for %s", strings.Join(missing, ", "))
-		if n, ok := l.doc.Get(r.Path); ok {
-			n.FixByAdding("unmapped", unmappedHold)
-		}
 	}
 }
 
@@ -85,10 +82,6 @@ func (l *loader) checkUnambiguous(r *mapping.Rule) {
 			switch {
 			case row.WriteOnly && !ok:
 				l.doc.Fail("binding.write_only", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple))
-				if n, ok := l.doc.Get(row.Path); ok {
-					write, _ := n.Get("write")
-					n.FixByReplacing(write.Raw())
-				}
 			case i > 0 && r.Field.Type == pact.TypeEnum && !r.IsPart:
 			case !row.WriteOnly && !v.Equal(row.Value):
 				l.doc.Fail("binding.ambiguous", row.Path, "make one of the rows write-only: {write: VALUE}",

@@ -128,9 +128,6 @@ func (l *loader) choosePact(pacts []*pact.Pact) bool {
 		if l.b.minVersion > p.Version {
 			l.doc.Fail("binding.pact", "/pact", fmt.Sprintf("wait for that version, or write @%d", p.Version),
 				"the binding is for version %d of the pact, but the pact is at version %d", l.b.minVersion, p.Version)
-			if n, ok := l.doc.Get("/pact"); ok {
-				n.FixByReplacing(fmt.Sprintf("%s@%d", name, p.Version))
-			}
 			return false
 		}
 		view, ok := p.View(l.b.RecordIn(p))

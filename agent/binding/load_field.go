@@ -55,7 +55,6 @@ func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool
 	if in.Transform.Shape() != yamlfile.Absent {
 		in.Transform.FailKey("binding.unsupported", "use map, or read and write",
 			"transform scripts are not supported")
-		in.Transform.FixByRemoving()
 	}
 	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
 		return false
@@ -77,16 +76,13 @@ func checkLocals(n yamlfile.Node, in *fieldFile) bool {
 // checkUnmapped validates the unmapped key.
 func (l *loader) checkUnmapped(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
-		l.doc.FailKeyword("binding.unmapped", n.Path+"/unmapped", in.Unmapped, unmappedValues, "invalid value %q for unmapped", in.Unmapped)
+		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", yamlfile.DidYouMean(in.Unmapped, unmappedValues), "invalid value %q for unmapped", in.Unmapped)
 	}
 	if in.Unmapped == unmappedCategory && (f.Type != pact.TypeEnum || len(in.Fields) > 1) {
 		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "category applies only to an enum with one local field")
 	}
 	if in.Unmapped == unmappedClear && f.Required {
 		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
-		if node, ok := n.Get("unmapped"); ok {
-			node.FixByReplacing(unmappedHold)
-		}
 	}
 }
 
@@ -114,34 +110,17 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		if len(f.Writers) > 0 && len(f.Writers) < cmp.Or(len(f.Readers), len(l.pact.Members)) {
 			n.Fail("binding.one_writer", "add direction: send if your site is the writer, or else direction: receive",
 				"the pact allows only %v to write this field", f.Writers)
-			suggestKey(n, "direction", string(mapping.Receive))
 		}
 		in.Direction = mapping.Both
 		return
 	default:
-		l.doc.FailKeyword("binding.direction", path, string(in.Direction), directions, "invalid direction %q", in.Direction)
+		l.doc.Fail("binding.direction", path, yamlfile.DidYouMean(string(in.Direction), directions), "invalid direction %q", in.Direction)
 		return
 	}
 	if in.Direction != mapping.Both && len(f.Writers) == 0 {
 		l.doc.Fail("binding.one_writer", path, "set writer in the pact, or use direction: both",
 			"the field is one-way here, but the pact allows every member to write it")
-		if node, ok := n.Get("direction"); ok {
-			node.FixByReplacing(string(mapping.Both))
-		}
 	}
-}
-
-// suggestKey attaches a fix to the latest finding, which adds `key: word` to the rule at n.
-func suggestKey(n yamlfile.Node, key, word string) {
-	if _, isShortForm := n.Text(); isShortForm {
-		local := n.Raw()
-		if strings.ContainsAny(local, ",[]{}") {
-			local = yamlfile.Quote(local)
-		}
-		n.FixByReplacing("{field: " + local + ", " + key + ": " + word + "}")
-		return
-	}
-	n.FixByAdding(key, word)
 }
 
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
@@ -152,7 +131,6 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	for _, key := range []yamlfile.Node{in.Send, in.SendInternal, in.Byline, in.Max} {
 		if key.Shape() != yamlfile.Absent {
 			key.Fail("binding.comments", "remove the key", "this key applies only to comments, worklogs and attachments")
-			key.FixByRemoving()
 		}
 	}
 	r := l.rule(n, f, in)
@@ -201,7 +179,6 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
 		n.Fail("binding.match_by", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
 		if f.Type == pact.TypePerson {
-			suggestKey(n, "match_by", "email")
 		}
 		return nil
 	}
@@ -241,7 +218,6 @@ func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool
 	}
 	if in.Except.Shape() != yamlfile.Absent {
 		in.Except.FailKey("binding.except", "remove the key", "except applies only to sets")
-		in.Except.FixByRemoving()
 	}
 	structured := len(partsOf(r.Field)) > 0
 	if unmappable := structured || r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON || r.Field.Type == pact.TypeTextList; unmappable && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
@@ -260,7 +236,6 @@ func (l *loader) people(r *mapping.Rule, in *fieldFile) bool {
 		return true
 	case r.Field.Type != pact.TypePerson || in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent:
 		in.People.FailKey("binding.people", "remove the key", "people applies only to person fields without map or read")
-		in.People.FixByRemoving()
 	case isText:
 		r.People = namedPeople(in.People, path, l.read)
 	default:
@@ -274,7 +249,6 @@ func (l *loader) fallback(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	node, ok := n.Get("fallback")
 	if r.Fallback = strings.TrimSpace(in.Fallback); ok && (!r.KeepUnmapped || len(r.Locals) > 1 || r.Direction == mapping.Send) {
 		node.FailKey("binding.people", "remove the key", "fallback applies only to a person that is written to one local field, with unmapped: keep")
-		node.FixByRemoving()
 	}
 }
 
@@ -288,7 +262,6 @@ func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) b
 	switch {
 	case r.Direction == mapping.Receive:
 		l.doc.Fail("binding.default", path, "remove the key", "default has no effect on a field that is only received")
-		in.Default.FixByRemoving()
 	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
 		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "invalid value for pact field %s", r.Field.Name)
 	default:
@@ -399,11 +372,8 @@ func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	switch {
 	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
 		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
-		if node, ok := n.Get("format"); ok {
-			node.FixByRemoving()
-		}
 	case !slices.Contains(known, in.Format):
-		l.doc.FailKeyword("binding.format", path, in.Format, known, "unknown format %q", in.Format)
+		l.doc.Fail("binding.format", path, yamlfile.DidYouMean(in.Format, known), "unknown format %q", in.Format)
 	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
 		l.doc.Fail("binding.format", path, "remove one of them", "format cannot be combined with map, read or several local fields")
 	default:
@@ -428,10 +398,8 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 	switch d, err := time.ParseDuration(text); {
 	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == mapping.Receive:
 		in.Debounce.FailKey("binding.debounce", "remove the key", "debounce does not apply to sets, counters or fields that are only received")
-		in.Debounce.FixByRemoving()
 	case err != nil || d < minDebounce || d > maxDebounce:
 		in.Debounce.Fail("binding.debounce", "write a duration such as 30s or 2m", "debounce must be between 1s and 1h")
-		in.Debounce.FixByReplacing("30s")
 	default:
 		r.Debounce = d
 	}
@@ -477,13 +445,11 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	case in.Via == "":
 		if workflow, ok := n.Get("workflow"); ok {
 			workflow.FailKey("binding.via", "add via: transition", "workflow has no effect without via")
-			n.FixByAdding("via", viaTransition)
 		}
 	case in.Via != viaTransition:
-		l.doc.FailKeyword("binding.via", node.Path, in.Via, []string{viaTransition}, "invalid value %q for via", in.Via)
+		l.doc.Fail("binding.via", node.Path, yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
 		node.FailKey("binding.via", "remove the key", "via applies only to an enum that is written to one local field")
-		node.FixByRemoving()
 	default:
 		r.ViaTransition, r.Workflow = true, l.statuses(in.Workflow)
 	}

@@ -41,7 +41,6 @@ func checkTypedKeys(n yamlfile.Node, t pact.FieldType) bool {
 	} {
 		if node, ok := n.Get(k.key); ok && !k.applies {
 			node.FailKey("binding.rule_not_allowed", "remove the key", "%s applies only to %s, but the pact's field is %s", k.key, k.types, t)
-			node.FixByRemoving()
 			valid = false
 		}
 	}
@@ -155,7 +154,6 @@ func (l *loader) consent(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	switch {
 	case in.Default.Shape() != yamlfile.Absent:
 		in.Default.FailKey("binding.consent", "remove the key", "consent cannot have a default, because only the person can give it")
-		in.Default.FixByRemoving()
 		return false
 	case in.OptOut && (r.ExplicitTable || r.Read != nil || hasEmpty), hasEmpty && r.Table == nil:
 		n.Fail("binding.consent", "use opt_out for a boolean, or map and empty for a status", "opt_out, empty, and read or write cannot be combined in this way")

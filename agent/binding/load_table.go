@@ -48,7 +48,6 @@ func (l *loader) table(r *mapping.Rule, in *fieldFile) {
 		if len(r.Locals) > 1 && len(cells) == len(r.Locals) && !slices.ContainsFunc(cells, func(n yamlfile.Node) bool { return n.Shape() == yamlfile.List }) {
 			e.Value.Fail("binding.map", "write [[A, B]]: a list of combinations, each with one value per local field",
 				"the row for %s needs combinations of %d local values", e.Key, len(r.Locals))
-			e.Value.FixByReplacing("[" + e.Value.Raw() + "]")
 			continue
 		}
 		for _, cell := range cells {

@@ -122,7 +122,7 @@ func Bundle(name string, src []byte, read func(path string) ([]byte, error)) ([]
 		if people == nil {
 			return src, doc.Findings()
 		}
-		if src, ok = n.Replacement(inlinePeople(people)).Apply(src); !ok {
+		if src, ok = n.Replace(src, inlinePeople(people)); !ok {
 			n.Fail("binding.people", "write the path on one line", "the path spans several lines")
 			return src, doc.Findings()
 		}

@@ -134,7 +134,7 @@ func Load(name string, src []byte) (*pact.Pact, []yamlfile.Finding) {
 		Hub:         in.Hub,
 	}
 	if in.Encryption != "" && !slices.Contains(encryptionValues, in.Encryption) {
-		doc.FailKeyword("pact.invalid", "/encryption", in.Encryption, encryptionValues, "invalid value %q for encryption", in.Encryption)
+		doc.Fail("pact.invalid", "/encryption", yamlfile.DidYouMean(in.Encryption, encryptionValues), "invalid value %q for encryption", in.Encryption)
 	}
 	p.Key, p.PrimaryKey = loadKey(doc, "", in.Key, in.PrimaryKey)
 	p.Fields, p.Table = loadFields(doc, "", in.Fields), in.Table.table(doc, "/table")
@@ -173,8 +173,6 @@ func (l limits) limits(doc *yamlfile.Document) pact.Limits {
 	case l.HistoryDays < 0:
 		out.HistoryDays = 0
 		doc.Fail("pact.invalid", "/limits/history_days", "use 0 to disable history", "history_days is %d, but must not be negative", l.HistoryDays)
-		days, _ := doc.Get("/limits/history_days")
-		days.FixByReplacing("0")
 	case isSet && l.HistoryDays == 0:
 		out.HistoryDays = pact.HistoryNone
 	}
@@ -196,8 +194,6 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	switch {
 	case single && listed:
 		doc.Fail("pact.writers", path+"/writer", "remove one of them", "writer cannot be combined with writers")
-		one, _ := doc.Get(path + "/writer")
-		one.FixByRemoving()
 	case single:
 		writers = []crdt.Site{f.Writer}
 	case listed && len(writers) == 0:
@@ -209,8 +205,6 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	if f.Type == pact.TypePerson && len(f.Share) == 0 {
 		doc.Fail("pact.person", path, "add share: [email]",
 			"a person field needs share: [email], because people are identified by their email address")
-		person, _ := doc.Get(path)
-		person.FixByAdding("share", "[email]")
 	}
 	if f.Conflict == "" {
 		f.Conflict = f.Type.DefaultPolicy()

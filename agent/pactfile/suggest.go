@@ -102,8 +102,6 @@ func reportKey(doc *yamlfile.Document, root string, p *pact.Pact, n yamlfile.Nod
 			}
 		}
 		n.Fail("pact.invalid", "add required: true to "+field, "%s may be empty", field)
-		rule, _ := doc.Get(yamlfile.Join(root+"/fields", field))
-		rule.FixByAdding("required", "true")
 		return
 	}
 	var fields []string
@@ -119,7 +117,6 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	case "type":
 		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
 			n.Fail("pact.invalid", "use the type "+string(known), "%s", message)
-			n.FixByReplacing(string(known))
 			return
 		}
 		var types []string
@@ -150,7 +147,6 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	case "conflict":
 		if f.Type == pact.TypeConsent {
 			n.Fail("pact.invalid", "remove the key", "%s", message)
-			n.FixByRemoving()
 			return
 		}
 		if site, prefers := f.Conflict.Preferred(); prefers {
@@ -166,7 +162,6 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 		fallthrough
 	case "max", "withdraw", "share":
 		n.Fail("pact.invalid", "remove the key", "%s", message)
-		n.FixByRemoving()
 	case "visibility":
 		instead := "remove the key"
 		if f.Type.HasVisibility() {

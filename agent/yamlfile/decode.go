@@ -96,39 +96,28 @@ func (n Node) Want(shape Shape) bool {
 	if n.Shape() == shape {
 		return true
 	}
-	suggestion, text := "", ""
+	suggestion := ""
 	raw := n.doc.raw(n.yaml)
-	joined := keyWithoutSpace.FindStringSubmatch(raw)
 	switch {
-	case shape == Mapping && joined != nil:
-		suggestion, text = "add a space after the colon", joined[1]+": "+joined[2]
-		if n.doc.keys[n.Path].Line == n.yaml.Line { // on the line of its key
-			text = "{" + text + "}"
-		}
+	case shape == Mapping && keyWithoutSpace.MatchString(raw):
+		suggestion = "add a space after the colon"
 	case shape == Mapping && n.Shape() == List:
 		suggestion = "write KEY: VALUE, without dashes"
 	case shape == Mapping:
 		suggestion = "write KEY: VALUE, or {KEY: VALUE}"
 	case shape == List && raw != "":
-		text = "[" + raw + "]"
-		suggestion = "write " + clip(text)
+		suggestion = "write " + clip("["+raw+"]")
 	case shape == List:
 		suggestion = "write [A, B], or one element per line after a dash"
 	case shape == Scalar:
 		suggestion = "write a single value"
 	}
 	n.Fail("yaml.type", suggestion, "is %s, want %s", n.Shape(), shape)
-	if text != "" {
-		n.FixByReplacing(text)
-		if !strings.ContainsAny(raw, ",[]{}/") {
-			n.doc.markFixSafe()
-		}
-	}
 	return false
 }
 
 // keyWithoutSpace matches "key:value", which YAML reads as one string.
-var keyWithoutSpace = regexp.MustCompile(`^([a-z_]+):(\S.*)$`)
+var keyWithoutSpace = regexp.MustCompile(`^[a-z_]+:\S`)
 
 func (n Node) decodeStruct(v reflect.Value, skip []string) {
 	if !n.Want(Mapping) {
@@ -173,9 +162,6 @@ func missingKeySuggestion(f reflect.StructField, name string) string {
 // UnknownKey adds a finding that the node's key is not one of known.
 func (n Node) UnknownKey(key string, known []string) {
 	n.FailKey("yaml.unknown_key", DidYouMean(key, known), "unknown key %q", clip(key))
-	if n.isUnambiguousTypo(key, known) {
-		n.doc.markFixSafe()
-	}
 }
 
 // FailKey adds a finding at the key of the node.
@@ -248,18 +234,12 @@ func (n Node) decodeScalar(v reflect.Value) {
 			v.SetString(s)
 		} else {
 			n.Fail("yaml.type", "quote it", "is %s, want text", n.describe())
-			n.FixByReplacing(Quote(n.yaml.Value))
-			n.doc.markFixSafe()
 		}
 	case reflect.Bool:
 		if b, fits := got.(bool); fits {
 			v.SetBool(b)
 		} else {
 			n.Fail("yaml.type", "write true or false", "is %s, want a boolean", n.describe())
-			if word, ok := map[string]string{"yes": "true", "on": "true", "no": "false", "off": "false"}[strings.ToLower(n.yaml.Value)]; ok {
-				n.FixByReplacing(word)
-				n.doc.markFixSafe()
-			}
 		}
 	default:
 		n.decodeNumber(v, got)
@@ -304,7 +284,6 @@ func (n Node) failNotNumber(want string) {
 		return
 	}
 	n.Fail("yaml.type", "write "+digits, "is %s, want %s", n.describe(), want)
-	n.FixByReplacing(digits)
 }
 
 func (n Node) describe() string {

@@ -101,7 +101,6 @@ func (d *Document) checkHeader(key, want string) {
 		d.Fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
 		n.Fail("yaml.header", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
-		n.FixByReplacing(want)
 	}
 }
 
@@ -173,7 +172,7 @@ func (d *Document) Finding(code, path, suggestion, format string, args ...any) F
 	}
 	return Finding{
 		Code: code, File: file, Line: at.Line, Column: at.Column,
-		Path: path, Message: fmt.Sprintf(format, args...), Suggestion: suggestion, Fix: d.typoFix(at, suggestion),
+		Path: path, Message: fmt.Sprintf(format, args...), Suggestion: suggestion,
 	}
 }
 
@@ -203,12 +202,6 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		return
 	case n.Style&yaml.TaggedStyle != 0:
 		d.Fail("yaml.tag", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
-		if whole := d.taggedText(n); strings.HasPrefix(whole, "!!") {
-			_, value, _ := strings.Cut(whole, " ")
-			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(value)})
-		} else if whole != "" {
-			d.setFix(Fix{Line: n.Line, Column: n.Column, Old: whole, New: Quote(whole)})
-		}
 		return
 	}
 	if n.Kind == yaml.SequenceNode {
@@ -232,7 +225,6 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 			first := d.positions[keyPath]
 			d.positions[keyPath] = Position{k.Line, k.Column}
 			d.Fail("yaml.duplicate_key", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
-			d.setFix(d.removalFix(Position{k.Line, k.Column}, n.Content[i+1]))
 			d.positions[keyPath] = first
 			continue
 		}
@@ -240,18 +232,6 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		d.keys[keyPath] = Position{k.Line, k.Column}
 		d.walk(n.Content[i+1], k, keyPath, depth+1)
 	}
-}
-
-// taggedText returns the source text of a value that starts with a tag, or "" inside brackets. YAML
-// reads an unquoted expression that starts with ! as a tag.
-func (d *Document) taggedText(n *yaml.Node) string {
-	line := d.lines[n.Line-1]
-	from, ok := offset(line, n.Column)
-	if !ok || strings.ContainsAny(line[:from], "{[") {
-		return ""
-	}
-	whole, _, _ := strings.Cut(strings.TrimRight(line[from:], "\r"), " #")
-	return strings.TrimRight(whole, " ")
 }
 
 // syntaxFinding converts a parser error, which has a line number at best, to a finding.

@@ -1,9 +1,9 @@
 // Package yamlfile parses Entente's YAML files strictly. It rejects multiple documents, anchors,
 // aliases, tags, unknown or duplicate keys, and implicit type conversions.
 //
-// Load decodes a file into a struct. Errors are returned as findings, with a position, a suggestion
-// and often an automatic fix, and callers add their own with Document.Fail. Shapes.Describe derives
-// a JSON Schema from the same struct, and Format formats a file.
+// Load decodes a file into a struct. Errors are returned as findings, with a position and a
+// suggestion, and callers add their own with Document.Fail. Shapes.Describe derives a JSON Schema
+// from the same struct.
 package yamlfile
 
 import (
@@ -26,7 +26,6 @@ type Finding struct {
 	Suggestion string `json:"suggestion,omitempty"` // how to correct it, or ""
 	// Warning means that the file is usable, but may not do what its author intended.
 	Warning bool `json:"warning,omitempty"`
-	Fix     Fix  `json:"fix,omitzero"` // the suggestion as a text edit, if there is one
 }
 
 // Error formats the finding as "file:line:column: code: path: message (suggestion)".

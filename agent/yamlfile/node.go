@@ -164,6 +164,5 @@ func (n Node) FailAt(at Position, code, suggestion, format string, args ...any) 
 	n.doc.Fail(code, n.Path, suggestion, format, args...)
 	for i := before; i < len(n.doc.findings); i++ {
 		n.doc.findings[i].Line, n.doc.findings[i].Column = at.Line, at.Column
-		n.doc.findings[i].Fix = n.doc.typoFix(at, suggestion)
 	}
 }

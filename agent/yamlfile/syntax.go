@@ -41,7 +41,7 @@ func diagnoseSyntax(file string, src []byte) (Finding, bool) {
 			continue
 		}
 		if tab := strings.IndexByte(line[:indent], '\t'); tab >= 0 && s.quote.text == "" {
-			return s.finding(file, token{i, tab, "\t"}, "  ", "indent with spaces", "the indentation contains a tab"), true
+			return s.finding(file, token{i, tab, "\t"}, "indent with spaces", "the indentation contains a tab"), true
 		}
 		if key := keyLine.FindStringSubmatch(line); key != nil {
 			if f, ok := s.checkKey(file, i, key); ok {
@@ -80,14 +80,12 @@ func (s *syntaxScanner) checkKey(file string, line int, key []string) (Finding, 
 		level = s.levels[len(s.levels)-1]
 	}
 	if deeper && s.hasInlineValue || !deeper && level != indent {
-		f := s.finding(file, token{line, 0, key[1]}, strings.Repeat(" ", level), "align it with the other keys of its mapping", "the indentation does not match any line above")
-		f.Column = indent + 1
-		return f, true
+		return s.finding(file, token{line: line, column: indent}, "align it with the other keys of its mapping", "the indentation does not match any line above"), true
 	}
 	value, _, _ := strings.Cut(key[4], " #")
 	if value = strings.TrimRight(value, " "); value != "" && strings.IndexByte("\"'{[|>&*!#", value[0]) < 0 && strings.Contains(value, ": ") {
 		at := token{line, strings.LastIndex(s.lines[line], key[4]), value}
-		return s.finding(file, at, Quote(value), "quote the value", "a colon in an unquoted value starts another key"), true
+		return s.finding(file, at, "quote the value", "a colon in an unquoted value starts another key"), true
 	}
 	s.levels = append(s.levels, indent)
 	if key[2] != "" {
@@ -119,9 +117,7 @@ func (s *syntaxScanner) scan(file string, n, from int) (Finding, bool) {
 			s.quote = token{}
 			rest := strings.TrimSpace(line[i+1:])
 			if rest != "" && strings.IndexByte(",}]:#", rest[0]) < 0 && began.line == n && len(s.open) == 0 {
-				whole, _, _ := strings.Cut(line[began.column:], " #")
-				whole = strings.TrimRight(whole, " ")
-				return s.finding(file, token{n, began.column, whole}, Quote(whole), "quote the whole value", "unexpected text after the closing quote"), true
+				return s.finding(file, began, "quote the whole value", "unexpected text after the closing quote"), true
 			}
 		case s.quote.text != "":
 		case c == '#' && start:
@@ -148,24 +144,15 @@ func (s *syntaxScanner) unclosed(file string) (Finding, bool) {
 	if at.text == "" {
 		return Finding{}, false
 	}
-	line := s.lines[at.line]
-	end, _, _ := strings.Cut(line, " #")
-	end = strings.TrimRight(end, " ")
 	if s.quote.text != "" { // the closing brackets were scanned as quoted text
-		end, closing = strings.TrimRight(end, "}] "), s.quote.text
+		closing = s.quote.text
 	}
-	f := s.finding(file, at, "", "close it with "+closing, "%s is never closed", at.text)
-	f.Fix = Fix{Line: at.line + 1, Column: utf8.RuneCountInString(end) + 1, New: closing}
-	return f, true
+	return s.finding(file, at, "close it with "+closing, "%s is never closed", at.text), true
 }
 
-// finding returns a finding at a token, with a fix that replaces the token with text.
-func (s *syntaxScanner) finding(file string, at token, text, suggestion, message string, args ...any) Finding {
+// finding returns a finding at a token.
+func (s *syntaxScanner) finding(file string, at token, suggestion, message string, args ...any) Finding {
 	f := Finding{File: file, Line: at.line + 1, Column: utf8.RuneCountInString(s.lines[at.line][:at.column]) + 1, Suggestion: suggestion}
 	f.Message = fmt.Sprintf(message, args...)
-	f.Fix = Fix{Line: f.Line, Column: f.Column, Old: at.text, New: text}
 	return f
 }
-
-// Quote formats text as a single-quoted YAML scalar.
-func Quote(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

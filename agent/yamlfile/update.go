@@ -73,3 +73,23 @@ func updateNode(old, want *yaml.Node) (changed bool) {
 	old.Content = kept
 	return changed
 }
+
+// equal reports whether two nodes have the same value, ignoring the order of keys.
+func equal(a, b *yaml.Node) bool {
+	if a.Kind != b.Kind || len(a.Content) != len(b.Content) || a.Kind == yaml.ScalarNode && (a.Value != b.Value || a.ShortTag() != b.ShortTag()) {
+		return false
+	}
+	if a.Kind != yaml.MappingNode {
+		return slices.EqualFunc(a.Content, b.Content, equal)
+	}
+	other := map[string]*yaml.Node{}
+	for i := 0; i+1 < len(b.Content); i += 2 {
+		other[b.Content[i].Value] = b.Content[i+1]
+	}
+	for i := 0; i+1 < len(a.Content); i += 2 {
+		if same := other[a.Content[i].Value]; same == nil || !equal(a.Content[i+1], same) {
+			return false
+		}
+	}
+	return true
+}

@@ -9,10 +9,9 @@ import (
 
 // compileError is an error of the CEL compiler, reworded for the author of a binding.
 type compileError struct {
-	line, column     int // as in CEL: lines count from 1, columns from 0
-	message          string
-	suggestion       string
-	old, replacement string // a fix at that position, if old is not empty
+	line, column int // as in CEL: lines count from 1, columns from 0
+	message      string
+	suggestion   string
 }
 
 var (
@@ -40,7 +39,7 @@ func explainCompileError(source string, row, column int, message string, isMap b
 		for _, op := range foreignOperators {
 			if rest, ok := strings.CutPrefix(string(text[column:]), op.foreign); ok && !strings.HasPrefix(rest, "=") && (op.foreign == "=" || strings.HasPrefix(rest, " ") || strings.HasPrefix(rest, "(")) {
 				m.message = "CEL has no operator " + op.foreign
-				m.suggestion, m.old, m.replacement = "write "+op.cel, op.foreign, op.cel
+				m.suggestion = "write " + op.cel
 				break
 			}
 		}
@@ -62,16 +61,15 @@ func (m compileError) undeclaredName(text []rune, name, similar string, isMap bo
 	}
 	rest := string(text[min(len(text), m.column+len([]rune(name))):])
 	called, method := strings.HasPrefix(rest, "("), m.column > 0 && text[m.column-1] == '.'
-	m.old = name
 	switch {
 	case similar != "":
-		m.message, m.suggestion, m.replacement = "unknown name "+name, `did you mean "`+similar+`"?`, similar
+		m.message, m.suggestion = "unknown name "+name, `did you mean "`+similar+`"?`
 	case called || method:
-		m.message, m.suggestion, m.old = "unknown function "+name, "use CEL's standard and string functions; expressions cannot access the clock, files or the network", ""
+		m.message, m.suggestion = "unknown function "+name, "use CEL's standard and string functions; expressions cannot access the clock, files or the network"
 	case isMap:
-		m.message, m.suggestion, m.replacement = "unknown name "+name, "write it."+name, "it."+name
+		m.message, m.suggestion = "unknown name "+name, "write it."+name
 	default:
-		m.message, m.suggestion, m.replacement = "unknown name "+name, "the value is in the variable it", "it"
+		m.message, m.suggestion = "unknown name "+name, "the value is in the variable it"
 	}
 	return m
 }
@@ -80,7 +78,4 @@ func (m compileError) undeclaredName(text []rune, name, similar string, isMap bo
 func (m compileError) report(n yamlfile.Node, key string) {
 	at := n.InnerPosition(m.line, m.column)
 	n.FailAt(at, "binding.expression", m.suggestion, "%s: %s", key, m.message)
-	if m.old != "" {
-		n.FixAt(at, m.old, m.replacement)
-	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
-	"github.com/entente-sync/entente/cmd/entente/workspace"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -21,22 +20,16 @@ func TestBindingHasOneDocumentForEachRecordType(t *testing.T) {
 	}}
 	text, err := builtin.Binding(p, builtin.Target{Site: "acme", Name: "acme-crm", Connection: "crm", Spec: spec, Scope: map[string]string{"region": "eu"}})
 	check(t, err)
-	formatted, findings := workspace.FormatText("crm.yaml", text)
-	if len(findings) > 0 {
-		t.Fatal(findings)
+	all, findings := binding.LoadAll("crm.yaml", text, p)
+	var systems []string
+	for _, b := range all {
+		systems = append(systems, b.System())
 	}
-	for _, text := range [][]byte{text, formatted} {
-		all, findings := binding.LoadAll("crm.yaml", text, p)
-		var systems []string
-		for _, b := range all {
-			systems = append(systems, b.System())
-		}
-		if len(findings) > 0 || !slices.Equal(systems, []string{"crm-contact", "crm-contact-company"}) {
-			t.Fatalf("systems %q, findings %v in\n%s", systems, findings, text)
-		}
-		if targets, _ := all[0].Targets(all); targets["company"] != systems[1] || all[1].Object() != "account" || len(all[1].Scope()) != 2 {
-			t.Errorf("targets %v in\n%s", targets, text)
-		}
+	if len(findings) > 0 || !slices.Equal(systems, []string{"crm-contact", "crm-contact-company"}) {
+		t.Fatalf("systems %q, findings %v in\n%s", systems, findings, text)
+	}
+	if targets, _ := all[0].Targets(all); targets["company"] != systems[1] || all[1].Object() != "account" || len(all[1].Scope()) != 2 {
+		t.Errorf("targets %v in\n%s", targets, text)
 	}
 	p.Related = p.Related[1:]
 	if got := builtin.Identify(p); got != "" {

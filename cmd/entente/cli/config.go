@@ -18,8 +18,8 @@ import (
 )
 
 func newConfig() *cobra.Command {
-	return cmdutil.NewGroup("config", "Validate, format and inspect configuration files",
-		"Validate, format and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no\n"+
+	return cmdutil.NewGroup("config", "Validate and inspect configuration files",
+		"Validate and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no\n"+
 			"running agent.",
 		append(authoring.ConfigCommands(), newConfigShow())...)
 }

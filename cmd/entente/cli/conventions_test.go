@@ -107,8 +107,8 @@ func TestFlags(t *testing.T) {
 			if want, ok := reserved[f.Name]; ok && kind != want {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, want)
 			}
-			if at == "entente config fmt --check" || at == "entente --version" {
-				return // conventional names that other commands use differently
+			if at == "entente --version" {
+				return // a conventional name that other commands use differently
 			}
 			if had, ok := kinds[f.Name]; ok && had != kind {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, had)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/signature"
 )
@@ -125,7 +126,7 @@ func (in *emailNotificationsFile) load(r *reader, roots *x509.CertPool) notify.S
 		r.doc.Fail("config.address", at+"/server", "write HOST:PORT, such as smtp.example.com:587", "%q is not an address", in.Server)
 	}
 	if modes := []string{notify.StartTLS, notify.ImplicitTLS, notify.NoTLS}; in.TLS != "" && !slices.Contains(modes, in.TLS) {
-		r.doc.FailKeyword("config.notifications", at+"/tls", in.TLS, modes, "unknown value %q", in.TLS)
+		r.doc.Fail("config.notifications", at+"/tls", yamlfile.DidYouMean(in.TLS, modes), "unknown value %q", in.TLS)
 	}
 	checkAddress := func(at, address string) {
 		if _, err := mail.ParseAddress(address); err != nil {

@@ -25,7 +25,13 @@ func compileSchemas(t *testing.T) map[string]*jsonschema.Schema {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for kind, s := range schemas(slices.Sorted(maps.Keys(specs))) {
+	bindingSchema, err := binding.SchemaOptions{Connectors: slices.Sorted(maps.Keys(specs))}.Schema()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for kind, s := range map[string]*yamlfile.Schema{
+		pactfile.Kind: pactfile.Schema(), binding.Kind: bindingSchema, binding.KindTest: binding.TestSchema(), binding.KindPeople: binding.PeopleSchema(),
+	} {
 		out[kind] = compile(t, s)
 	}
 	return out

@@ -1,5 +1,5 @@
-// Package workspace lints, tests and formats the pacts, bindings and people tables under a set of
-// paths, including YAML blocks in Markdown. Open loads them; Format works on the paths directly.
+// Package workspace lints and tests the pacts, bindings and people tables under a set of
+// paths, including YAML blocks in Markdown. Open loads them.
 // The package uses no network, credentials or clock.
 package workspace
 

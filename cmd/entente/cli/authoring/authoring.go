@@ -13,5 +13,5 @@ func BindingCommands() []*cobra.Command {
 
 // ConfigCommands returns this package's subcommands of "entente config".
 func ConfigCommands() []*cobra.Command {
-	return []*cobra.Command{newLint(), newFmt(), newSchema()}
+	return []*cobra.Command{newLint(), newSchema()}
 }

@@ -20,23 +20,18 @@ type lintResult struct {
 }
 
 func newLint() *cobra.Command {
-	var strict, offline, fix bool
+	var strict, offline bool
 	c := &cobra.Command{
 		Use:   "lint PATH...",
 		Short: "Validate pacts, bindings and people tables offline",
 		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. A directory, or DIR/..., is searched\n" +
-			"recursively. No network or credentials are needed, and no file is changed without --fix.\n" +
+			"recursively. No network or credentials are needed, and no file is changed.\n" +
 			"The exit code is 2 if there are errors.",
 		Args: cobra.MinimumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			w, err := workspace.Open(args, workspace.Options{NoSchema: offline})
 			if err != nil {
 				return render.UsageError(err)
-			}
-			if fix {
-				if w, err = applyFixes(w, args, workspace.Options{NoSchema: offline}); err != nil {
-					return err
-				}
 			}
 			out := lintResult{Documents: w.Documents, Findings: w.Findings()}
 			out.Warnings = len(yamlfile.Warnings(out.Findings))
@@ -46,27 +41,8 @@ func newLint() *cobra.Command {
 	}
 	render.AddOutputFlag(c)
 	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
-	c.Flags().BoolVar(&fix, "fix", false, "correct unambiguous typos and syntax errors in place, and report the remaining problems")
 	c.Flags().BoolVar(&offline, "offline", false, "do not compare bindings with saved schemas of their systems")
 	return c
-}
-
-// applyFixes applies safe fixes and lints again, repeatedly, because one fix may reveal another.
-func applyFixes(w *workspace.Workspace, paths []string, opts workspace.Options) (*workspace.Workspace, error) {
-	const maxRounds = 20
-	for range maxRounds {
-		applied, err := workspace.ApplyFixes(w.Findings())
-		if err != nil {
-			return nil, render.EnvironmentError(err)
-		}
-		if applied == 0 {
-			break
-		}
-		if w, err = workspace.Open(paths, opts); err != nil {
-			return nil, render.UsageError(err)
-		}
-	}
-	return w, nil
 }
 
 func (l lintResult) report(c *cobra.Command, ok bool) error {

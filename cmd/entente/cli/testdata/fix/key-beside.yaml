@@ -1,8 +1,0 @@
-apiVersion: entente/v1
-kind: Binding
-pact: tickets@4
-system: {name: tracker, connector: redmine, scope: {project: ops}}
-metadata: {name: acme}
-fields:
-  number: id
-  status: {field: status, feild: state}
