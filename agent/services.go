@@ -56,7 +56,7 @@ func (a *Agent) buildServices() {
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
-		BindingServiceClient:  bindings.New(env, hooks, a.hubs),
+		BindingServiceClient:  bindings.New(env, hooks),
 		ConfigServiceClient:   admin.FixedConfig{},
 		ConflictServiceClient: conflicts.New(env),
 		ErasureServiceClient:  erasures.New(env),

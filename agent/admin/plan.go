@@ -8,7 +8,6 @@ import (
 
 // planActionTexts is indexed by the kinds of journal entries.
 var planActionTexts = map[string]string{
-	"":                "ignored",
 	"shared":          "newly shared",
 	"edited":          "sent to the other sites",
 	"writing":         "written to this system",

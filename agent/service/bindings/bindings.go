@@ -47,15 +47,14 @@ type Agent interface {
 type Service struct {
 	env   *service.Env
 	agent Agent
-	hub   service.HubHistory
 
 	mu   sync.Mutex // guards runs, and the plan of each run
 	runs []*run     // oldest first
 }
 
 // New returns the service.
-func New(env *service.Env, agent Agent, hub service.HubHistory) *Service {
-	return &Service{env: env, agent: agent, hub: hub}
+func New(env *service.Env, agent Agent) *Service {
+	return &Service{env: env, agent: agent}
 }
 
 // ListBindings returns the stored versions of each system's binding.
@@ -223,9 +222,6 @@ func (s *Service) copyForCaller(ctx context.Context, p *adminv1.Plan) *adminv1.P
 	if adminrpc.CallerFrom(ctx).ReadOnly {
 		for _, e := range p.Outcome.GetEffects() {
 			e.Examples = nil
-		}
-		for _, d := range p.Outcome.GetReplay().GetDifferences() {
-			d.Examples = nil
 		}
 	} else if p.Outcome != nil {
 		s.env.AuditRead(ctx, "binding plan "+p.Id, p.System, "all")

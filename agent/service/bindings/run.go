@@ -11,10 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/service/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // run is one running or finished plan.
@@ -35,7 +33,7 @@ func (s *Service) update(r *run, change func(*adminv1.Plan)) {
 }
 
 // execute computes a plan and applies it if that was requested. A failure of the system
-// or the hub fails only the plan; the returned errors are those of the store.
+// fails only the plan; the returned errors are those of the store.
 func (s *Service) execute(ctx context.Context, r *run) error {
 	fail := func(state adminv1.Plan_State, message string) error {
 		s.update(r, func(p *adminv1.Plan) { p.State, p.Error = state, message })
@@ -95,27 +93,12 @@ func (s *Service) compute(ctx context.Context, r *run) (hash string, err error) 
 	if r.req.Rate > 0 {
 		request.Interval = time.Second / time.Duration(r.req.Rate)
 	}
-	if r.req.Since != nil {
-		request.Since = r.req.Since.AsTime()
-	}
-	if p.Limits.HistoryDays > 0 {
-		request.History = func(ctx context.Context, key crdt.Key) ([]wire.Version, error) {
-			ctx, cancel := context.WithTimeout(ctx, service.CallTimeout)
-			defer cancel()
-			return service.Versions(ctx, s.hub, wire.HistoryQuery{Key: key})
-		}
-	}
-	// The margin keeps "--since 7d" from counting as older than seven days of history.
-	historyStart := s.env.Now().AddDate(0, 0, -p.Limits.HistoryDays).Add(-service.CallTimeout)
 	if request.Paused, err = service.Read(s.env, r.system.IsPaused); err != nil {
 		return "", err
 	}
 	outcome, hash, err := plan.Run(ctx, request)
 	if err != nil {
 		return "", err
-	}
-	if replay := outcome.Replay; replay != nil {
-		replay.HistoryDays, replay.Truncated = uint32(p.Limits.HistoryDays), p.Limits.HistoryDays == 0 || request.Since.Before(historyStart)
 	}
 	err = s.env.Store.View(func(tx store.Tx) error {
 		for _, e := range outcome.Effects {

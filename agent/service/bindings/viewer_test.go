@@ -17,7 +17,6 @@ func TestViewerGetsPlansWithoutExamples(t *testing.T) {
 	examples := []*adminv1.PlanExample{{To: &adminv1.FieldValue{Text: "unshared"}}}
 	s := &Service{env: &service.Env{AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, runs: []*run{{plan: &adminv1.Plan{Id: "a", Outcome: &adminv1.PlanOutcome{
 		Effects: []*adminv1.PlanEffect{{Count: 1, Examples: examples}},
-		Replay:  &adminv1.PlanReplay{Differences: []*adminv1.PlanDifference{{Examples: examples}}},
 	}}}, {sequence: 1, plan: &adminv1.Plan{Id: "running"}}}}
 	for _, viewer := range []bool{true, false} {
 		ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: viewer})

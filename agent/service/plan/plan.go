@@ -1,15 +1,13 @@
 // Package plan computes the effect of a candidate binding on live data. [Run] reads the
 // records of a system, syncs each on an in-memory copy of the store under both the
-// candidate and the active binding, and sums the differences. It can also replay past
-// edits under both bindings. It writes nothing to the store, the system or the hub.
+// candidate and the active binding, and sums the differences. It writes nothing to the
+// store, the system or the hub.
 package plan
 
 import (
 	"context"
 	"slices"
 	"time"
-
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/core/dryrun"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -27,7 +25,6 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/retry"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Request is the input of [Run].
@@ -41,11 +38,6 @@ type Request struct {
 	// Paused means that the system is paused. The plan then covers everything that
 	// happens when it resumes, and not only the differences from the active binding.
 	Paused bool
-	// Since, unless it is zero, is the time from which edits are replayed.
-	Since time.Time
-	// History returns the versions of a register. If it is nil, only the current
-	// versions are replayed.
-	History func(context.Context, crdt.Key) ([]wire.Version, error)
 	// Sample limits the number of records to read. 0 means all.
 	Sample int
 	// Interval is the minimum time between two calls to the system.
@@ -59,17 +51,14 @@ type Request struct {
 
 // Run plans the records that the system lists or that are linked, one at a time, and
 // returns the outcome and its hash. The agent keeps syncing meanwhile, so each record is
-// planned as it is when it is read. Errors are those of the connector, History, the store
-// and the context.
+// planned as it is when it is read. Errors are those of the connector, the store and
+// the context.
 func Run(ctx context.Context, r Request) (outcome *adminv1.PlanOutcome, hash string, err error) {
 	keys, err := r.listKeys(ctx)
 	if err != nil {
 		return nil, "", err
 	}
 	t := newTally(r.pact())
-	if !r.Since.IsZero() {
-		t.outcome.Replay = &adminv1.PlanReplay{Since: timestamppb.New(r.Since)}
-	}
 	for i, key := range keys {
 		if err := r.planRecord(ctx, t, key); err != nil {
 			return nil, "", err
@@ -168,10 +157,7 @@ func (r *Request) planRecord(ctx context.Context, t *tally, key connectors.Key) 
 		}
 	}
 	t.add(key, rec.Number, &candidate, &active, current)
-	if t.outcome.Replay == nil {
-		return nil
-	}
-	return r.replayRecord(ctx, t.outcome.Replay, &rec)
+	return nil
 }
 
 // planQueuedCreates plans the shared records that wait to be created in the system.

@@ -115,25 +115,18 @@ func (t *tally) addToTotals(action *dryrun.PlannedAction, newlyShared bool) {
 }
 
 func (t *tally) addEffect(action *dryrun.PlannedAction, example *adminv1.PlanExample) {
-	e := insertSorted(&t.outcome.Effects,
-		&adminv1.PlanEffect{Action: &adminv1.PlanAction{Kind: string(action.Kind), Code: action.Code}, Field: string(action.Field)},
-		func(a, b *adminv1.PlanEffect) int {
-			return cmp.Or(cmp.Compare(a.Action.Kind, b.Action.Kind), cmp.Compare(a.Field, b.Field), cmp.Compare(a.Action.Code, b.Action.Code))
-		})
+	effect := &adminv1.PlanEffect{Action: &adminv1.PlanAction{Kind: string(action.Kind), Code: action.Code}, Field: string(action.Field)}
+	i, found := slices.BinarySearchFunc(t.outcome.Effects, effect, func(a, b *adminv1.PlanEffect) int {
+		return cmp.Or(cmp.Compare(a.Action.Kind, b.Action.Kind), cmp.Compare(a.Field, b.Field), cmp.Compare(a.Action.Code, b.Action.Code))
+	})
+	if !found {
+		t.outcome.Effects = slices.Insert(t.outcome.Effects, i, effect)
+	}
+	e := t.outcome.Effects[i]
 	e.Count++
 	e.Examples = append(e.Examples, example)
 	slices.SortStableFunc(e.Examples, func(a, b *adminv1.PlanExample) int { return cmp.Compare(a.Key, b.Key) })
 	e.Examples = e.Examples[:min(len(e.Examples), maxExamples)]
-}
-
-// insertSorted returns the element of a sorted list that equals item, after inserting
-// item if there is none.
-func insertSorted[T any](list *[]T, item T, compare func(a, b T) int) T {
-	i, found := slices.BinarySearchFunc(*list, item, compare)
-	if !found {
-		*list = slices.Insert(*list, i, item)
-	}
-	return (*list)[i]
 }
 
 // digest identifies the actions on one record.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -49,9 +48,6 @@ fields:
   stock: effort
   comments: {field: comments}
 `}
-
-// openBinding is a candidate binding that maps todo to another local status.
-var openBinding = strings.Replace(rich.Binding, "todo: new", "todo: open", 1)
 
 type fields = map[string]value.Value
 
@@ -107,13 +103,6 @@ func totals(t *adminv1.PlanTotals) string {
 	return fmt.Sprint(t.Creates, t.Fields, t.Transitions, t.Entries, t.Holds)
 }
 
-func differences(r *adminv1.PlanReplay) (out []string) {
-	for _, d := range r.Differences {
-		out = append(out, fmt.Sprintf("%d %s:%s>%s", d.Count, d.Field, d.Active.Kind, d.Candidate.Kind))
-	}
-	return out
-}
-
 func TestFirstConnectionIsPlanned(t *testing.T) {
 	paused := rich
 	paused.Paused = true
@@ -140,28 +129,6 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 	must(t, err)
 	waitInSync(t, acme, globex)
 	equal(t, "tickets and holds after", []int{len(acme.Titles()), int(globex.Status().Holds)}, "[3 1]")
-}
-
-// A replay finds the same differences in a system with change history and in one without.
-func TestReplayComparesBindings(t *testing.T) {
-	noHistory, caps := rich, memory.All()
-	caps.History = false
-	noHistory.System.Capabilities = &caps
-	acme, globex := startRichPair(t, noHistory)
-	acme.System.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
-	waitForFields(t, fields{"status": value.Text("new")}, acme, globex)
-	globex.Stop()
-	globex.Run()
-	for _, status := range []string{"done", "new", "done"} {
-		must(t, globex.System.Edit("kim", "1", fields{"status": value.Text(status)}, time.Time{}))
-		waitForFields(t, fields{"status": value.Text(status)}, acme, globex)
-	}
-	for _, m := range []*company.Company{acme, globex} {
-		p := runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
-		equal(t, "replay at "+m.Status().Site, differences(p.Replay), "[1 status:edited>held 1 status:writing>writing]")
-		equal(t, "effects on current records", p.Effects, "[]")
-		equal(t, "edits since a future time", runPlan(t, m, &adminv1.StartPlanRequest{Source: openBinding, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
-	}
 }
 
 // undo previews an undo, applies it, and returns its changes as sorted "field:old>new" strings.
@@ -255,19 +222,4 @@ func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
 	}
 	slices.Sort(out)
 	return out
-}
-
-func TestReplayCountsFieldThatOnlyCandidateBinds(t *testing.T) {
-	opts := rich
-	opts.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
-	acme, globex := startRichPair(t, opts)
-	globex.System.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
-	company.Eventually(t, "the ticket is shared", func() bool { return acme.Titles()["printer"] == 1 })
-	for i, status := range []string{"new", "done", "done", "new"} {
-		title := value.Text(strconv.Itoa(i))
-		must(t, globex.System.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
-		waitForFields(t, fields{"title": title}, acme, globex)
-	}
-	p := runPlan(t, globex, &adminv1.StartPlanRequest{Source: rich.Binding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
-	equal(t, "differences", differences(p.Replay), "[3 status:>edited]")
 }

@@ -41,7 +41,6 @@ func newPlan() *cobra.Command {
 	p.addFlags(c)
 	c.Flags().StringVar(&p.req.System, "system", "", "plan this system's active binding; with -f, select its binding in a file that has several")
 	c.MarkFlagsOneRequired("file", "system")
-	c.Flags().Var(pastTime(&p.req.Since), "since", "also replay the edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
 	c.Flags().Uint32Var(&p.req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
 	render.AddExitCodeFlag(c, "the plan has changes")
 	c.AddCommand(newPlanList(), newPlanCancel())
@@ -122,7 +121,7 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	if err := report(c, planSummary(plan), plan, exitCode, func(w io.Writer) error { return p.writePlan(w, agent, plan) }); err != nil {
 		return err
 	}
-	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0 || plan.Outcome.Replay.GetDiffering() > 0)
+	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0)
 }
 
 // readBinding returns the text of a binding, with the files that it refers to inlined. system selects
@@ -244,18 +243,6 @@ func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
 	}
 	if outcome.ValidatedWrites > 0 {
 		fmt.Fprintf(t, "%s validated %s with its own dry run\n", plan.System, render.Count(int(outcome.ValidatedWrites), "write"))
-	}
-	if r := outcome.Replay; r != nil {
-		fmt.Fprintf(t, "replayed %s since %s UTC: %d with a different result\n", render.Count(int(r.Edits), "edit"), dateTime(r.Since), r.Differing)
-		if len(r.Differences) > 0 {
-			t.Row("  EDITS", "FIELD", "ACTIVE BINDING", "NEW BINDING", "EXAMPLES (ACTIVE -> NEW)")
-		}
-		for _, d := range r.Differences {
-			t.Row(fmt.Sprint("  ", d.Count), render.OrDash(d.Field), describeAction(d.Active), describeAction(d.Candidate), describeExamples(d.Examples, d.Count))
-		}
-		if r.Truncated {
-			fmt.Fprintf(t, "note: the pact keeps %d days of history (limits.history_days); values overwritten before then were not replayed\n", r.HistoryDays)
-		}
 	}
 	writeWarnings(t, outcome.Warnings)
 	for _, problem := range plan.Problems {

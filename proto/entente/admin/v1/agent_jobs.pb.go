@@ -1215,16 +1215,14 @@ type StartPlanRequest struct {
 	Sample uint32 `protobuf:"varint,5,opt,name=sample,proto3" json:"sample,omitempty"`
 	// The limit in records per second. 0 means no limit.
 	Rate uint32 `protobuf:"varint,6,opt,name=rate,proto3" json:"rate,omitempty"`
-	// If set, the edits made since this time are replayed under both bindings.
-	Since *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=since,proto3" json:"since,omitempty"`
 	// Activate the candidate when the plan is complete.
-	Apply bool `protobuf:"varint,8,opt,name=apply,proto3" json:"apply,omitempty"`
+	Apply bool `protobuf:"varint,7,opt,name=apply,proto3" json:"apply,omitempty"`
 	// If set, the candidate is activated only if the plan has this hash.
-	Hash   string `protobuf:"bytes,9,opt,name=hash,proto3" json:"hash,omitempty"`
-	Reason string `protobuf:"bytes,10,opt,name=reason,proto3" json:"reason,omitempty"`
+	Hash   string `protobuf:"bytes,8,opt,name=hash,proto3" json:"hash,omitempty"`
+	Reason string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	// If set, source is a draft of MappingService for system, and the file must still have
 	// this hash.
-	FileHash      string `protobuf:"bytes,11,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
+	FileHash      string `protobuf:"bytes,10,opt,name=file_hash,json=fileHash,proto3" json:"file_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1299,13 +1297,6 @@ func (x *StartPlanRequest) GetRate() uint32 {
 		return x.Rate
 	}
 	return 0
-}
-
-func (x *StartPlanRequest) GetSince() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Since
-	}
-	return nil
 }
 
 func (x *StartPlanRequest) GetApply() bool {
@@ -1390,7 +1381,7 @@ type Plan struct {
 	State  Plan_State             `protobuf:"varint,5,opt,name=state,proto3,enum=entente.admin.v1.Plan_State" json:"state,omitempty"`
 	// Why the plan failed.
 	Error string `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
-	// Identifies the outcome, except for the replay. Empty until the outcome is known.
+	// Identifies the outcome. Empty until the outcome is known.
 	Hash              string `protobuf:"bytes,7,opt,name=hash,proto3" json:"hash,omitempty"`
 	ActiveRevision    string `protobuf:"bytes,8,opt,name=active_revision,json=activeRevision,proto3" json:"active_revision,omitempty"`
 	CandidateRevision string `protobuf:"bytes,9,opt,name=candidate_revision,json=candidateRevision,proto3" json:"candidate_revision,omitempty"`
@@ -1582,10 +1573,8 @@ type PlanOutcome struct {
 	// The number of writes that the system validated with its own dry run.
 	ValidatedWrites uint32                 `protobuf:"varint,6,opt,name=validated_writes,json=validatedWrites,proto3" json:"validated_writes,omitempty"`
 	Warnings        []*NotificationWarning `protobuf:"bytes,7,rep,name=warnings,proto3" json:"warnings,omitempty"`
-	// Set if the request had a since time.
-	Replay        *PlanReplay `protobuf:"bytes,8,opt,name=replay,proto3" json:"replay,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *PlanOutcome) Reset() {
@@ -1663,13 +1652,6 @@ func (x *PlanOutcome) GetValidatedWrites() uint32 {
 func (x *PlanOutcome) GetWarnings() []*NotificationWarning {
 	if x != nil {
 		return x.Warnings
-	}
-	return nil
-}
-
-func (x *PlanOutcome) GetReplay() *PlanReplay {
-	if x != nil {
-		return x.Replay
 	}
 	return nil
 }
@@ -1826,11 +1808,10 @@ func (x *PlanEffect) GetExamples() []*PlanExample {
 	return nil
 }
 
-// PlanAction is what a binding does with a record or an edit.
+// PlanAction is what a binding does with a record.
 type PlanAction struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The kind of journal entry that the action causes, such as "edited" or "held".
-	// Empty if the binding does nothing.
 	Kind string `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// The code of a hold or refusal.
 	Code          string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
@@ -1885,13 +1866,11 @@ func (x *PlanAction) GetCode() string {
 type PlanExample struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The local key, or the record ID if the system does not have the record yet.
-	Key string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	// The time of a replayed edit.
-	At   *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=at,proto3" json:"at,omitempty"`
-	From *FieldValue            `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
-	To   *FieldValue            `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	Key  string      `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	From *FieldValue `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	To   *FieldValue `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
 	// The number that users see, if it differs from the key.
-	Number        string `protobuf:"bytes,5,opt,name=number,proto3" json:"number,omitempty"`
+	Number        string `protobuf:"bytes,4,opt,name=number,proto3" json:"number,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1933,13 +1912,6 @@ func (x *PlanExample) GetKey() string {
 	return ""
 }
 
-func (x *PlanExample) GetAt() *timestamppb.Timestamp {
-	if x != nil {
-		return x.At
-	}
-	return nil
-}
-
 func (x *PlanExample) GetFrom() *FieldValue {
 	if x != nil {
 		return x.From
@@ -1961,173 +1933,6 @@ func (x *PlanExample) GetNumber() string {
 	return ""
 }
 
-// PlanReplay compares the active and the candidate binding on past edits.
-type PlanReplay struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Since *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=since,proto3" json:"since,omitempty"`
-	// The numbers of replayed edits, and of those that the bindings treat differently.
-	Edits     uint32 `protobuf:"varint,2,opt,name=edits,proto3" json:"edits,omitempty"`
-	Differing uint32 `protobuf:"varint,3,opt,name=differing,proto3" json:"differing,omitempty"`
-	// Sorted by field and actions.
-	Differences []*PlanDifference `protobuf:"bytes,4,rep,name=differences,proto3" json:"differences,omitempty"`
-	// True if the pact's history starts later than since, so that older versions that
-	// were overwritten are not replayed.
-	Truncated     bool   `protobuf:"varint,5,opt,name=truncated,proto3" json:"truncated,omitempty"`
-	HistoryDays   uint32 `protobuf:"varint,6,opt,name=history_days,json=historyDays,proto3" json:"history_days,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PlanReplay) Reset() {
-	*x = PlanReplay{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[20]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PlanReplay) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PlanReplay) ProtoMessage() {}
-
-func (x *PlanReplay) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[20]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PlanReplay.ProtoReflect.Descriptor instead.
-func (*PlanReplay) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{20}
-}
-
-func (x *PlanReplay) GetSince() *timestamppb.Timestamp {
-	if x != nil {
-		return x.Since
-	}
-	return nil
-}
-
-func (x *PlanReplay) GetEdits() uint32 {
-	if x != nil {
-		return x.Edits
-	}
-	return 0
-}
-
-func (x *PlanReplay) GetDiffering() uint32 {
-	if x != nil {
-		return x.Differing
-	}
-	return 0
-}
-
-func (x *PlanReplay) GetDifferences() []*PlanDifference {
-	if x != nil {
-		return x.Differences
-	}
-	return nil
-}
-
-func (x *PlanReplay) GetTruncated() bool {
-	if x != nil {
-		return x.Truncated
-	}
-	return false
-}
-
-func (x *PlanReplay) GetHistoryDays() uint32 {
-	if x != nil {
-		return x.HistoryDays
-	}
-	return 0
-}
-
-// PlanDifference counts the edits of one field with the same pair of actions.
-type PlanDifference struct {
-	state     protoimpl.MessageState `protogen:"open.v1"`
-	Field     string                 `protobuf:"bytes,1,opt,name=field,proto3" json:"field,omitempty"`
-	Active    *PlanAction            `protobuf:"bytes,2,opt,name=active,proto3" json:"active,omitempty"`
-	Candidate *PlanAction            `protobuf:"bytes,3,opt,name=candidate,proto3" json:"candidate,omitempty"`
-	Count     uint32                 `protobuf:"varint,4,opt,name=count,proto3" json:"count,omitempty"`
-	// "from" is the value under the active binding, "to" the value under the candidate.
-	Examples      []*PlanExample `protobuf:"bytes,5,rep,name=examples,proto3" json:"examples,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *PlanDifference) Reset() {
-	*x = PlanDifference{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[21]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *PlanDifference) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*PlanDifference) ProtoMessage() {}
-
-func (x *PlanDifference) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[21]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use PlanDifference.ProtoReflect.Descriptor instead.
-func (*PlanDifference) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{21}
-}
-
-func (x *PlanDifference) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *PlanDifference) GetActive() *PlanAction {
-	if x != nil {
-		return x.Active
-	}
-	return nil
-}
-
-func (x *PlanDifference) GetCandidate() *PlanAction {
-	if x != nil {
-		return x.Candidate
-	}
-	return nil
-}
-
-func (x *PlanDifference) GetCount() uint32 {
-	if x != nil {
-		return x.Count
-	}
-	return 0
-}
-
-func (x *PlanDifference) GetExamples() []*PlanExample {
-	if x != nil {
-		return x.Examples
-	}
-	return nil
-}
-
 type GetPlanRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2137,7 +1942,7 @@ type GetPlanRequest struct {
 
 func (x *GetPlanRequest) Reset() {
 	*x = GetPlanRequest{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +1954,7 @@ func (x *GetPlanRequest) String() string {
 func (*GetPlanRequest) ProtoMessage() {}
 
 func (x *GetPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +1967,7 @@ func (x *GetPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlanRequest.ProtoReflect.Descriptor instead.
 func (*GetPlanRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetPlanRequest) GetId() string {
@@ -2181,7 +1986,7 @@ type GetPlanResponse struct {
 
 func (x *GetPlanResponse) Reset() {
 	*x = GetPlanResponse{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +1998,7 @@ func (x *GetPlanResponse) String() string {
 func (*GetPlanResponse) ProtoMessage() {}
 
 func (x *GetPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2011,7 @@ func (x *GetPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPlanResponse.ProtoReflect.Descriptor instead.
 func (*GetPlanResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetPlanResponse) GetPlan() *Plan {
@@ -2226,7 +2031,7 @@ type ListPlansRequest struct {
 
 func (x *ListPlansRequest) Reset() {
 	*x = ListPlansRequest{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2238,7 +2043,7 @@ func (x *ListPlansRequest) String() string {
 func (*ListPlansRequest) ProtoMessage() {}
 
 func (x *ListPlansRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2251,7 +2056,7 @@ func (x *ListPlansRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPlansRequest.ProtoReflect.Descriptor instead.
 func (*ListPlansRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ListPlansRequest) GetPageSize() int32 {
@@ -2278,7 +2083,7 @@ type ListPlansResponse struct {
 
 func (x *ListPlansResponse) Reset() {
 	*x = ListPlansResponse{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2095,7 @@ func (x *ListPlansResponse) String() string {
 func (*ListPlansResponse) ProtoMessage() {}
 
 func (x *ListPlansResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2108,7 @@ func (x *ListPlansResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListPlansResponse.ProtoReflect.Descriptor instead.
 func (*ListPlansResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListPlansResponse) GetPlans() []*Plan {
@@ -2329,7 +2134,7 @@ type CancelPlanRequest struct {
 
 func (x *CancelPlanRequest) Reset() {
 	*x = CancelPlanRequest{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2341,7 +2146,7 @@ func (x *CancelPlanRequest) String() string {
 func (*CancelPlanRequest) ProtoMessage() {}
 
 func (x *CancelPlanRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2354,7 +2159,7 @@ func (x *CancelPlanRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelPlanRequest.ProtoReflect.Descriptor instead.
 func (*CancelPlanRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CancelPlanRequest) GetId() string {
@@ -2372,7 +2177,7 @@ type CancelPlanResponse struct {
 
 func (x *CancelPlanResponse) Reset() {
 	*x = CancelPlanResponse{}
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2384,7 +2189,7 @@ func (x *CancelPlanResponse) String() string {
 func (*CancelPlanResponse) ProtoMessage() {}
 
 func (x *CancelPlanResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_jobs_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2397,7 +2202,7 @@ func (x *CancelPlanResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelPlanResponse.ProtoReflect.Descriptor instead.
 func (*CancelPlanResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_jobs_proto_rawDescGZIP(), []int{25}
 }
 
 var File_entente_admin_v1_agent_jobs_proto protoreflect.FileDescriptor
@@ -2502,20 +2307,19 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"|\n" +
 	"\x14ListBindingsResponse\x12<\n" +
 	"\bversions\x18\x01 \x03(\v2 .entente.admin.v1.BindingVersionR\bversions\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xad\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xfb\x01\n" +
 	"\x10StartPlanRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x16\n" +
 	"\x06system\x18\x03 \x01(\tR\x06system\x12\x18\n" +
 	"\aversion\x18\x04 \x01(\rR\aversion\x12\x16\n" +
 	"\x06sample\x18\x05 \x01(\rR\x06sample\x12\x12\n" +
-	"\x04rate\x18\x06 \x01(\rR\x04rate\x120\n" +
-	"\x05since\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x14\n" +
-	"\x05apply\x18\b \x01(\bR\x05apply\x12\x12\n" +
-	"\x04hash\x18\t \x01(\tR\x04hash\x12\x16\n" +
-	"\x06reason\x18\n" +
-	" \x01(\tR\x06reason\x12\x1b\n" +
-	"\tfile_hash\x18\v \x01(\tR\bfileHash\"?\n" +
+	"\x04rate\x18\x06 \x01(\rR\x04rate\x12\x14\n" +
+	"\x05apply\x18\a \x01(\bR\x05apply\x12\x12\n" +
+	"\x04hash\x18\b \x01(\tR\x04hash\x12\x16\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\x12\x1b\n" +
+	"\tfile_hash\x18\n" +
+	" \x01(\tR\bfileHash\"?\n" +
 	"\x11StartPlanResponse\x12*\n" +
 	"\x04plan\x18\x01 \x01(\v2\x16.entente.admin.v1.PlanR\x04plan\"\xd3\x05\n" +
 	"\x04Plan\x12\x0e\n" +
@@ -2546,7 +2350,7 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\fSTATE_FAILED\x10\x03\x12\x12\n" +
 	"\x0eSTATE_CANCELED\x10\x04\x12\x0f\n" +
 	"\vSTATE_STALE\x10\x05\x12\x11\n" +
-	"\rSTATE_APPLIED\x10\x06\"\xa9\x03\n" +
+	"\rSTATE_APPLIED\x10\x06\"\xf3\x02\n" +
 	"\vPlanOutcome\x126\n" +
 	"\x06counts\x18\x01 \x01(\v2\x1e.entente.admin.v1.RecordCountsR\x06counts\x12\x12\n" +
 	"\x04busy\x18\x02 \x01(\rR\x04busy\x126\n" +
@@ -2554,8 +2358,7 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\bincoming\x18\x04 \x01(\v2\x1c.entente.admin.v1.PlanTotalsR\bincoming\x128\n" +
 	"\boutgoing\x18\x05 \x01(\v2\x1c.entente.admin.v1.PlanTotalsR\boutgoing\x12)\n" +
 	"\x10validated_writes\x18\x06 \x01(\rR\x0fvalidatedWrites\x12A\n" +
-	"\bwarnings\x18\a \x03(\v2%.entente.admin.v1.NotificationWarningR\bwarnings\x124\n" +
-	"\x06replay\x18\b \x01(\v2\x1c.entente.admin.v1.PlanReplayR\x06replay\"\xe2\x02\n" +
+	"\bwarnings\x18\a \x03(\v2%.entente.admin.v1.NotificationWarningR\bwarnings\"\xe2\x02\n" +
 	"\n" +
 	"PlanTotals\x12\x18\n" +
 	"\acreates\x18\x01 \x01(\rR\acreates\x12\x16\n" +
@@ -2579,27 +2382,12 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\n" +
 	"PlanAction\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
-	"\x04code\x18\x02 \x01(\tR\x04code\"\xc3\x01\n" +
+	"\x04code\x18\x02 \x01(\tR\x04code\"\x97\x01\n" +
 	"\vPlanExample\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12*\n" +
-	"\x02at\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x120\n" +
-	"\x04from\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x04from\x12,\n" +
-	"\x02to\x18\x04 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x02to\x12\x16\n" +
-	"\x06number\x18\x05 \x01(\tR\x06number\"\xf7\x01\n" +
-	"\n" +
-	"PlanReplay\x120\n" +
-	"\x05since\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x14\n" +
-	"\x05edits\x18\x02 \x01(\rR\x05edits\x12\x1c\n" +
-	"\tdiffering\x18\x03 \x01(\rR\tdiffering\x12B\n" +
-	"\vdifferences\x18\x04 \x03(\v2 .entente.admin.v1.PlanDifferenceR\vdifferences\x12\x1c\n" +
-	"\ttruncated\x18\x05 \x01(\bR\ttruncated\x12!\n" +
-	"\fhistory_days\x18\x06 \x01(\rR\vhistoryDays\"\xe9\x01\n" +
-	"\x0ePlanDifference\x12\x14\n" +
-	"\x05field\x18\x01 \x01(\tR\x05field\x124\n" +
-	"\x06active\x18\x02 \x01(\v2\x1c.entente.admin.v1.PlanActionR\x06active\x12:\n" +
-	"\tcandidate\x18\x03 \x01(\v2\x1c.entente.admin.v1.PlanActionR\tcandidate\x12\x14\n" +
-	"\x05count\x18\x04 \x01(\rR\x05count\x129\n" +
-	"\bexamples\x18\x05 \x03(\v2\x1d.entente.admin.v1.PlanExampleR\bexamples\" \n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x120\n" +
+	"\x04from\x18\x02 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x04from\x12,\n" +
+	"\x02to\x18\x03 \x01(\v2\x1c.entente.admin.v1.FieldValueR\x02to\x12\x16\n" +
+	"\x06number\x18\x04 \x01(\tR\x06number\" \n" +
 	"\x0eGetPlanRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\"=\n" +
 	"\x0fGetPlanResponse\x12*\n" +
@@ -2640,7 +2428,7 @@ func file_entente_admin_v1_agent_jobs_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_jobs_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_entente_admin_v1_agent_jobs_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_entente_admin_v1_agent_jobs_proto_goTypes = []any{
 	(Job_Kind)(0),                 // 0: entente.admin.v1.Job.Kind
 	(Job_State)(0),                // 1: entente.admin.v1.Job.State
@@ -2665,86 +2453,76 @@ var file_entente_admin_v1_agent_jobs_proto_goTypes = []any{
 	(*PlanEffect)(nil),            // 20: entente.admin.v1.PlanEffect
 	(*PlanAction)(nil),            // 21: entente.admin.v1.PlanAction
 	(*PlanExample)(nil),           // 22: entente.admin.v1.PlanExample
-	(*PlanReplay)(nil),            // 23: entente.admin.v1.PlanReplay
-	(*PlanDifference)(nil),        // 24: entente.admin.v1.PlanDifference
-	(*GetPlanRequest)(nil),        // 25: entente.admin.v1.GetPlanRequest
-	(*GetPlanResponse)(nil),       // 26: entente.admin.v1.GetPlanResponse
-	(*ListPlansRequest)(nil),      // 27: entente.admin.v1.ListPlansRequest
-	(*ListPlansResponse)(nil),     // 28: entente.admin.v1.ListPlansResponse
-	(*CancelPlanRequest)(nil),     // 29: entente.admin.v1.CancelPlanRequest
-	(*CancelPlanResponse)(nil),    // 30: entente.admin.v1.CancelPlanResponse
-	nil,                           // 31: entente.admin.v1.PlanTotals.TransitionsEntry
-	nil,                           // 32: entente.admin.v1.PlanTotals.HoldsEntry
-	(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 34: google.protobuf.Duration
-	(*AgentProblem)(nil),          // 35: entente.admin.v1.AgentProblem
-	(*FieldValue)(nil),            // 36: entente.admin.v1.FieldValue
+	(*GetPlanRequest)(nil),        // 23: entente.admin.v1.GetPlanRequest
+	(*GetPlanResponse)(nil),       // 24: entente.admin.v1.GetPlanResponse
+	(*ListPlansRequest)(nil),      // 25: entente.admin.v1.ListPlansRequest
+	(*ListPlansResponse)(nil),     // 26: entente.admin.v1.ListPlansResponse
+	(*CancelPlanRequest)(nil),     // 27: entente.admin.v1.CancelPlanRequest
+	(*CancelPlanResponse)(nil),    // 28: entente.admin.v1.CancelPlanResponse
+	nil,                           // 29: entente.admin.v1.PlanTotals.TransitionsEntry
+	nil,                           // 30: entente.admin.v1.PlanTotals.HoldsEntry
+	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 32: google.protobuf.Duration
+	(*AgentProblem)(nil),          // 33: entente.admin.v1.AgentProblem
+	(*FieldValue)(nil),            // 34: entente.admin.v1.FieldValue
 }
 var file_entente_admin_v1_agent_jobs_proto_depIdxs = []int32{
 	0,  // 0: entente.admin.v1.Job.kind:type_name -> entente.admin.v1.Job.Kind
 	1,  // 1: entente.admin.v1.Job.state:type_name -> entente.admin.v1.Job.State
-	33, // 2: entente.admin.v1.Job.since:type_name -> google.protobuf.Timestamp
-	33, // 3: entente.admin.v1.Job.started:type_name -> google.protobuf.Timestamp
-	33, // 4: entente.admin.v1.Job.ended:type_name -> google.protobuf.Timestamp
+	31, // 2: entente.admin.v1.Job.since:type_name -> google.protobuf.Timestamp
+	31, // 3: entente.admin.v1.Job.started:type_name -> google.protobuf.Timestamp
+	31, // 4: entente.admin.v1.Job.ended:type_name -> google.protobuf.Timestamp
 	4,  // 5: entente.admin.v1.Job.counts:type_name -> entente.admin.v1.RecordCounts
 	5,  // 6: entente.admin.v1.Job.warnings:type_name -> entente.admin.v1.NotificationWarning
-	34, // 7: entente.admin.v1.Job.remaining:type_name -> google.protobuf.Duration
-	33, // 8: entente.admin.v1.Job.wait_until:type_name -> google.protobuf.Timestamp
+	32, // 7: entente.admin.v1.Job.remaining:type_name -> google.protobuf.Duration
+	31, // 8: entente.admin.v1.Job.wait_until:type_name -> google.protobuf.Timestamp
 	3,  // 9: entente.admin.v1.ListJobsResponse.jobs:type_name -> entente.admin.v1.Job
 	0,  // 10: entente.admin.v1.StartJobRequest.kind:type_name -> entente.admin.v1.Job.Kind
-	33, // 11: entente.admin.v1.StartJobRequest.since:type_name -> google.protobuf.Timestamp
+	31, // 11: entente.admin.v1.StartJobRequest.since:type_name -> google.protobuf.Timestamp
 	3,  // 12: entente.admin.v1.StartJobResponse.jobs:type_name -> entente.admin.v1.Job
 	1,  // 13: entente.admin.v1.SetJobStateRequest.state:type_name -> entente.admin.v1.Job.State
 	3,  // 14: entente.admin.v1.SetJobStateResponse.job:type_name -> entente.admin.v1.Job
-	33, // 15: entente.admin.v1.BindingVersion.at:type_name -> google.protobuf.Timestamp
+	31, // 15: entente.admin.v1.BindingVersion.at:type_name -> google.protobuf.Timestamp
 	12, // 16: entente.admin.v1.ListBindingsResponse.versions:type_name -> entente.admin.v1.BindingVersion
-	33, // 17: entente.admin.v1.StartPlanRequest.since:type_name -> google.protobuf.Timestamp
-	17, // 18: entente.admin.v1.StartPlanResponse.plan:type_name -> entente.admin.v1.Plan
-	2,  // 19: entente.admin.v1.Plan.state:type_name -> entente.admin.v1.Plan.State
-	33, // 20: entente.admin.v1.Plan.started:type_name -> google.protobuf.Timestamp
-	18, // 21: entente.admin.v1.Plan.outcome:type_name -> entente.admin.v1.PlanOutcome
-	35, // 22: entente.admin.v1.Plan.problems:type_name -> entente.admin.v1.AgentProblem
-	4,  // 23: entente.admin.v1.PlanOutcome.counts:type_name -> entente.admin.v1.RecordCounts
-	20, // 24: entente.admin.v1.PlanOutcome.effects:type_name -> entente.admin.v1.PlanEffect
-	19, // 25: entente.admin.v1.PlanOutcome.incoming:type_name -> entente.admin.v1.PlanTotals
-	19, // 26: entente.admin.v1.PlanOutcome.outgoing:type_name -> entente.admin.v1.PlanTotals
-	5,  // 27: entente.admin.v1.PlanOutcome.warnings:type_name -> entente.admin.v1.NotificationWarning
-	23, // 28: entente.admin.v1.PlanOutcome.replay:type_name -> entente.admin.v1.PlanReplay
-	31, // 29: entente.admin.v1.PlanTotals.transitions:type_name -> entente.admin.v1.PlanTotals.TransitionsEntry
-	32, // 30: entente.admin.v1.PlanTotals.holds:type_name -> entente.admin.v1.PlanTotals.HoldsEntry
-	21, // 31: entente.admin.v1.PlanEffect.action:type_name -> entente.admin.v1.PlanAction
-	22, // 32: entente.admin.v1.PlanEffect.examples:type_name -> entente.admin.v1.PlanExample
-	33, // 33: entente.admin.v1.PlanExample.at:type_name -> google.protobuf.Timestamp
-	36, // 34: entente.admin.v1.PlanExample.from:type_name -> entente.admin.v1.FieldValue
-	36, // 35: entente.admin.v1.PlanExample.to:type_name -> entente.admin.v1.FieldValue
-	33, // 36: entente.admin.v1.PlanReplay.since:type_name -> google.protobuf.Timestamp
-	24, // 37: entente.admin.v1.PlanReplay.differences:type_name -> entente.admin.v1.PlanDifference
-	21, // 38: entente.admin.v1.PlanDifference.active:type_name -> entente.admin.v1.PlanAction
-	21, // 39: entente.admin.v1.PlanDifference.candidate:type_name -> entente.admin.v1.PlanAction
-	22, // 40: entente.admin.v1.PlanDifference.examples:type_name -> entente.admin.v1.PlanExample
-	17, // 41: entente.admin.v1.GetPlanResponse.plan:type_name -> entente.admin.v1.Plan
-	17, // 42: entente.admin.v1.ListPlansResponse.plans:type_name -> entente.admin.v1.Plan
-	6,  // 43: entente.admin.v1.JobService.ListJobs:input_type -> entente.admin.v1.ListJobsRequest
-	8,  // 44: entente.admin.v1.JobService.StartJob:input_type -> entente.admin.v1.StartJobRequest
-	10, // 45: entente.admin.v1.JobService.SetJobState:input_type -> entente.admin.v1.SetJobStateRequest
-	13, // 46: entente.admin.v1.BindingService.ListBindings:input_type -> entente.admin.v1.ListBindingsRequest
-	15, // 47: entente.admin.v1.BindingService.StartPlan:input_type -> entente.admin.v1.StartPlanRequest
-	25, // 48: entente.admin.v1.BindingService.GetPlan:input_type -> entente.admin.v1.GetPlanRequest
-	27, // 49: entente.admin.v1.BindingService.ListPlans:input_type -> entente.admin.v1.ListPlansRequest
-	29, // 50: entente.admin.v1.BindingService.CancelPlan:input_type -> entente.admin.v1.CancelPlanRequest
-	7,  // 51: entente.admin.v1.JobService.ListJobs:output_type -> entente.admin.v1.ListJobsResponse
-	9,  // 52: entente.admin.v1.JobService.StartJob:output_type -> entente.admin.v1.StartJobResponse
-	11, // 53: entente.admin.v1.JobService.SetJobState:output_type -> entente.admin.v1.SetJobStateResponse
-	14, // 54: entente.admin.v1.BindingService.ListBindings:output_type -> entente.admin.v1.ListBindingsResponse
-	16, // 55: entente.admin.v1.BindingService.StartPlan:output_type -> entente.admin.v1.StartPlanResponse
-	26, // 56: entente.admin.v1.BindingService.GetPlan:output_type -> entente.admin.v1.GetPlanResponse
-	28, // 57: entente.admin.v1.BindingService.ListPlans:output_type -> entente.admin.v1.ListPlansResponse
-	30, // 58: entente.admin.v1.BindingService.CancelPlan:output_type -> entente.admin.v1.CancelPlanResponse
-	51, // [51:59] is the sub-list for method output_type
-	43, // [43:51] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	17, // 17: entente.admin.v1.StartPlanResponse.plan:type_name -> entente.admin.v1.Plan
+	2,  // 18: entente.admin.v1.Plan.state:type_name -> entente.admin.v1.Plan.State
+	31, // 19: entente.admin.v1.Plan.started:type_name -> google.protobuf.Timestamp
+	18, // 20: entente.admin.v1.Plan.outcome:type_name -> entente.admin.v1.PlanOutcome
+	33, // 21: entente.admin.v1.Plan.problems:type_name -> entente.admin.v1.AgentProblem
+	4,  // 22: entente.admin.v1.PlanOutcome.counts:type_name -> entente.admin.v1.RecordCounts
+	20, // 23: entente.admin.v1.PlanOutcome.effects:type_name -> entente.admin.v1.PlanEffect
+	19, // 24: entente.admin.v1.PlanOutcome.incoming:type_name -> entente.admin.v1.PlanTotals
+	19, // 25: entente.admin.v1.PlanOutcome.outgoing:type_name -> entente.admin.v1.PlanTotals
+	5,  // 26: entente.admin.v1.PlanOutcome.warnings:type_name -> entente.admin.v1.NotificationWarning
+	29, // 27: entente.admin.v1.PlanTotals.transitions:type_name -> entente.admin.v1.PlanTotals.TransitionsEntry
+	30, // 28: entente.admin.v1.PlanTotals.holds:type_name -> entente.admin.v1.PlanTotals.HoldsEntry
+	21, // 29: entente.admin.v1.PlanEffect.action:type_name -> entente.admin.v1.PlanAction
+	22, // 30: entente.admin.v1.PlanEffect.examples:type_name -> entente.admin.v1.PlanExample
+	34, // 31: entente.admin.v1.PlanExample.from:type_name -> entente.admin.v1.FieldValue
+	34, // 32: entente.admin.v1.PlanExample.to:type_name -> entente.admin.v1.FieldValue
+	17, // 33: entente.admin.v1.GetPlanResponse.plan:type_name -> entente.admin.v1.Plan
+	17, // 34: entente.admin.v1.ListPlansResponse.plans:type_name -> entente.admin.v1.Plan
+	6,  // 35: entente.admin.v1.JobService.ListJobs:input_type -> entente.admin.v1.ListJobsRequest
+	8,  // 36: entente.admin.v1.JobService.StartJob:input_type -> entente.admin.v1.StartJobRequest
+	10, // 37: entente.admin.v1.JobService.SetJobState:input_type -> entente.admin.v1.SetJobStateRequest
+	13, // 38: entente.admin.v1.BindingService.ListBindings:input_type -> entente.admin.v1.ListBindingsRequest
+	15, // 39: entente.admin.v1.BindingService.StartPlan:input_type -> entente.admin.v1.StartPlanRequest
+	23, // 40: entente.admin.v1.BindingService.GetPlan:input_type -> entente.admin.v1.GetPlanRequest
+	25, // 41: entente.admin.v1.BindingService.ListPlans:input_type -> entente.admin.v1.ListPlansRequest
+	27, // 42: entente.admin.v1.BindingService.CancelPlan:input_type -> entente.admin.v1.CancelPlanRequest
+	7,  // 43: entente.admin.v1.JobService.ListJobs:output_type -> entente.admin.v1.ListJobsResponse
+	9,  // 44: entente.admin.v1.JobService.StartJob:output_type -> entente.admin.v1.StartJobResponse
+	11, // 45: entente.admin.v1.JobService.SetJobState:output_type -> entente.admin.v1.SetJobStateResponse
+	14, // 46: entente.admin.v1.BindingService.ListBindings:output_type -> entente.admin.v1.ListBindingsResponse
+	16, // 47: entente.admin.v1.BindingService.StartPlan:output_type -> entente.admin.v1.StartPlanResponse
+	24, // 48: entente.admin.v1.BindingService.GetPlan:output_type -> entente.admin.v1.GetPlanResponse
+	26, // 49: entente.admin.v1.BindingService.ListPlans:output_type -> entente.admin.v1.ListPlansResponse
+	28, // 50: entente.admin.v1.BindingService.CancelPlan:output_type -> entente.admin.v1.CancelPlanResponse
+	43, // [43:51] is the sub-list for method output_type
+	35, // [35:43] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_jobs_proto_init() }
@@ -2760,7 +2538,7 @@ func file_entente_admin_v1_agent_jobs_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_jobs_proto_rawDesc), len(file_entente_admin_v1_agent_jobs_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   30,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   2,
 		},
