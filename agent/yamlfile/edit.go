@@ -13,7 +13,7 @@ import (
 var ErrLayout = errors.New("the YAML at this place has a layout that can only be edited by hand")
 
 // Set returns the document src with value under the keys of path. It adds missing keys at the end
-// of their mapping. Unlike [Update], it changes no byte outside the old value.
+// of their mapping. It changes no byte outside the old value.
 //
 // value is YAML: either one line, or a line break followed by an unindented block. Lines in src
 // must end with "\n" alone. Set fails if src is invalid or path leads through a list or scalar.

@@ -127,7 +127,7 @@ func TestFlags(t *testing.T) {
 // Every command that prints a result supports all output formats.
 func TestOutputs(t *testing.T) {
 	textOnly := []string{ // servers, interactive commands, and commands that write files
-		"agent login", "agent run", "hub run", "dev", "dev system", "completion", "context edit", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "binding show",
+		"agent login", "agent run", "hub run", "dev", "dev system", "completion", "hub cert init", "hub cert renew", "hub cert revoke", "hub init", "binding show",
 	}
 	for _, c := range commands(t) {
 		name := strings.TrimPrefix(c.CommandPath(), "entente ")

@@ -93,7 +93,7 @@ func addCommands(root *cobra.Command) {
 	addGroup(root, "Configure", pact, binding, authoring.NewConnector(), newConfig())
 	addGroup(root, "Operate", agentcmd.OperationCommands()...)
 	addGroup(root, "Troubleshoot", newDoctor(), newExplain(), newDebug())
-	addGroup(root, "Other", newContext(), newCompletion(), newVersion())
+	addGroup(root, "Other", newCompletion(), newVersion())
 }
 
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {

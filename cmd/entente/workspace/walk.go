@@ -146,7 +146,7 @@ func (w *walker) addDocument(s source, explicit bool) {
 			return
 		}
 	}
-	for _, k := range serverKinds() {
+	for _, k := range append(serverKinds(), config.KindContexts) {
 		if s.kind == k && !explicit {
 			return
 		}

@@ -45,10 +45,17 @@ func TestAdministratorGuides(t *testing.T) {
 			for _, number := range []string{"T-6", "T-7"} { // Globex's system has other numbers
 				p.Set(number, find(t, d.terminal.Run("entente record why "+number+" title"), `of record (\w+)`))
 			}
-			d.terminal.Run("entente context add globex" + strings.Replace(d.globex, "--socket", "--agent", 1) + " && entente context select globex")
+			selectContext(d.terminal, "globex", strings.TrimPrefix(d.globex, " --socket "))
 		},
 		"the other copy is held": func() { d.terminal.Await("entente holds ls", `record\.merged `) },
 	})
+}
+
+// selectContext writes a contexts file with one context, and selects it.
+func selectContext(terminal *page.Terminal, name string, sockets ...string) {
+	const format = "apiVersion: entente/v1\nkind: Contexts\nselected: %[1]s\ncontexts:\n  %[1]s: {agents: [%[2]s]}\n"
+	text := fmt.Sprintf(format, name, strings.Join(sockets, ", "))
+	terminal.Run(`mkdir -p "$XDG_CONFIG_HOME/entente" && printf %s '` + text + `' > "$XDG_CONFIG_HOME/entente/contexts.yaml"`)
 }
 
 // awaitIdle waits until neither agent has an op to send, or a read or write to make.
@@ -66,8 +73,8 @@ func (d *demo) runHoldsAndBrakes() {
 			acme, globex := d.page.DemoSides(d.terminal.Process("entente dev"))
 			d.pair = newPair(d.t, d.page, acme.Connection.URL, globex.Connection.URL)
 			d.globex = " --socket " + globex.Socket
-			d.page.Set("ADMIN_SOCKET", acme.Socket)
 			d.terminal.Await("entente status", `(?m)(connected .* 20 +0 +0 +0$(?s:.*)){2}`)
+			selectContext(d.terminal, "demo", acme.Socket)
 		},
 		"two tickets become urgent": func() {
 			d.tracker.post("/tickets/3", "f-priority", "Urgent")

@@ -3,10 +3,12 @@
 package operate_test
 
 import (
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
 // TestOperatePages runs the hub's page, and then the pages that need its hub and its two agents.
@@ -78,8 +80,15 @@ func runAgentPage(t *testing.T, p *page.Page) {
 			p.Terminals["main"] = acme
 		},
 		"two agents": func() {
-			setPath(p, "/srv/production", acme.Dir)
-			setPath(p, "/srv/staging", p.Terminal("globex").Dir)
+			var sockets []string
+			for _, dir := range []string{acme.Dir, p.Terminal("globex").Dir} {
+				socket, err := config.AgentSocket(filepath.Join(dir, "agent.yaml"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				sockets = append(sockets, socket)
+			}
+			selectContext(acme, "all", sockets...)
 		},
 		"a finished job":    func() { acme.Run("entente backfill resync tracker T-1 --wait") },
 		"the job is listed": func() { p.Find(`"kind": ?"KIND_RESYNC"`) },

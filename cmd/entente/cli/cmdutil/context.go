@@ -15,8 +15,8 @@ type ContextFlag struct{ Name string }
 
 // Add adds the flag to c, which must already have a --socket flag.
 func (f *ContextFlag) Add(c *cobra.Command) {
-	c.Flags().StringVar(&f.Name, "context", "", "saved context to connect to; see entente context")
-	CompleteFlag(c, "context", ContextNames)
+	c.Flags().StringVar(&f.Name, "context", "", "context to connect to, from your entente/contexts.yaml")
+	CompleteFlag(c, "context", contextNames)
 	c.MarkFlagsMutuallyExclusive("socket", "context")
 }
 
@@ -30,7 +30,7 @@ func (f *ContextFlag) Resolve() (target config.Context, name string, err error) 
 	if _, err := config.ContextsFile(); err != nil && name == "" {
 		return target, "", nil // a user without a home directory has no contexts
 	}
-	_, all, err := LoadContexts()
+	all, err := loadContexts()
 	if err != nil {
 		return target, "", err
 	}
@@ -41,18 +41,18 @@ func (f *ContextFlag) Resolve() (target config.Context, name string, err error) 
 	return target, name, err
 }
 
-// LoadContexts returns the path and content of the user's contexts file.
-func LoadContexts() (path string, all *config.Contexts, err error) {
-	if path, err = config.ContextsFile(); err != nil {
-		return "", nil, render.EnvironmentError(err)
+// loadContexts reads the user's contexts file.
+func loadContexts() (*config.Contexts, error) {
+	path, err := config.ContextsFile()
+	if err != nil {
+		return nil, render.EnvironmentError(err)
 	}
-	all, err = config.LoadContexts(path)
-	return path, all, err
+	return config.LoadContexts(path)
 }
 
-// ContextNames returns the names of the saved contexts, for shell completion.
-func ContextNames() []string {
-	_, all, err := LoadContexts()
+// contextNames returns the names of the saved contexts, for shell completion.
+func contextNames() []string {
+	all, err := loadContexts()
 	if err != nil {
 		return nil
 	}
