@@ -371,6 +371,16 @@ func wantCode(t *testing.T, code string) func(any, error) {
 	}
 }
 
+// wantError is like wantCode, but checks the start of the error's text, which is "code: message".
+func wantError(t *testing.T, prefix string) func(any, error) {
+	return func(_ any, err error) {
+		t.Helper()
+		if err == nil || !strings.HasPrefix(err.Error(), prefix) {
+			t.Errorf("got error %v, want %q", err, prefix)
+		}
+	}
+}
+
 // newDesk returns an empty in-memory ticket system.
 func newDesk() *sandbox.System { return sandbox.New(sandbox.Config{Name: "desk"}) }
 

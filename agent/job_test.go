@@ -72,11 +72,11 @@ func TestInvalidJobRequestsAreRejected(t *testing.T) {
 	desk, ctx := newDesk(), t.Context()
 	a := start(t, newConfig(t, &hub{}, desk))
 	wantCode(t, adminrpc.CodeInvalid)(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_REBIND, Name: "desk"}))
-	wantCode(t, "job.system")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "tickets"}))
+	wantError(t, `admin.not_found: the agent has no system "tickets"`)(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "tickets"}))
 	wantCode(t, "job.filter")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: "it."}))
 	wantCode(t, adminrpc.CodeInvalid)(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_DONE}))
-	wantCode(t, "job.unknown")(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_PAUSED}))
+	wantError(t, "admin.not_found: the system has no job")(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_PAUSED}))
 
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
-	wantCode(t, "job.no_schema")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: `it.stauts == "New"`}))
+	wantCode(t, "connection.failed")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: `it.stauts == "New"`}))
 }

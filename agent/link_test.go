@@ -77,5 +77,5 @@ func TestLinkReportsUnavailableSystemNotMissingRecord(t *testing.T) {
 	desk := newDesk()
 	a := startWithDuplicates(t, desk)
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
-	wantCode(t, "link.read_failed")(a.ChangeLink(t.Context(), &adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_LINK, Record: "1", Other: "1"}))
+	wantCode(t, "connection.failed")(a.ChangeLink(t.Context(), &adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_LINK, Record: "1", Other: "1"}))
 }

@@ -20,7 +20,7 @@ func TestPauseSurvivesRestartAndLosesNothing(t *testing.T) {
 			t.Fatalf("pause %q = %v, %v", name, resp, err)
 		}
 	}
-	wantCode(t, "pause.unknown")(a.PauseSystems(t.Context(), &adminv1.PauseSystemsRequest{Name: "dsk"}))
+	wantCode(t, "admin.not_found")(a.PauseSystems(t.Context(), &adminv1.PauseSystemsRequest{Name: "dsk"}))
 	desk.Create("ana", titled("printer"), time.Time{})
 	a.stop()
 

@@ -103,15 +103,15 @@ func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
 	changed := func(from, to string) *adminv1.StartPlanRequest {
 		return &adminv1.StartPlanRequest{File: "new.yaml", Source: strings.Replace(bindingText, from, to, 1)}
 	}
-	for req, code := range map[*adminv1.StartPlanRequest]string{
-		{File: "new.yaml", Source: "kind: Binding"}:        "plan.invalid",
-		changed("name: desk, conn", "name: desc, conn"):    "plan.system",
-		changed("connector: memory", "connector: other"):   "plan.unplannable",
-		changed("memory}", "memory, scope: {project: X}}"): "plan.unplannable",
-		{Source: markingBinding, Sample: 1, Apply: true}:   "plan.sampled",
-		{System: "desk", Version: 9}:                       "plan.version",
+	for req, want := range map[*adminv1.StartPlanRequest]string{
+		{File: "new.yaml", Source: "kind: Binding"}:        "config.invalid",
+		changed("name: desk, conn", "name: desc, conn"):    "admin.not_found: the agent has no system",
+		changed("connector: memory", "connector: other"):   "config.file_only",
+		changed("memory}", "memory, scope: {project: X}}"): "config.file_only",
+		{Source: markingBinding, Sample: 1, Apply: true}:   "admin.invalid: the plan of a sample",
+		{System: "desk", Version: 9}:                       "admin.not_found: the binding of desk has no version 9",
 	} {
-		wantCode(t, code)(a.StartPlan(t.Context(), req))
+		wantError(t, want)(a.StartPlan(t.Context(), req))
 	}
 	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Plan_STATE_STALE); p.Hash == "" {
 		t.Error("a stale plan has no hash")

@@ -315,7 +315,7 @@ func TestReloadsLoseAndDuplicateNothingWhileEditsFlow(t *testing.T) {
 func TestInvalidBindingChangesNothing(t *testing.T) {
 	s, key := startPair(t, "")
 	for text, want := range map[string]string{
-		bindingOf("desk", "titel"):                                      "desk.yaml:8:3: binding.unknown_field",
+		bindingOf("desk", "titel"):                                      `desk.yaml:8:3: binding.pact: /fields/titel: pact tickets has no field "titel"`,
 		bindingOf("desk") + "colour: red\n":                             "desk.yaml:8:1: yaml.unknown_key",
 		strings.Replace(bindingOf("desk"), "tickets@1", "tikets", 1):    "desk.yaml:4:7: binding.pact",
 		strings.Replace(bindingOf("desk"), "tickets@1", "tickets@x", 1): `"x" is not a version number`,
@@ -390,7 +390,7 @@ func TestBindingWaitsForItsPact(t *testing.T) {
 	s.reload("desk", bindingOf("desk"))
 	s.waitUntilIdle(1)
 
-	wantCode(t, "pact.active")(nil, s.supervisor.ErasePact(t.Context(), "tickets"))
+	wantCode(t, "ledger.not_ended")(nil, s.supervisor.ErasePact(t.Context(), "tickets"))
 	s.activate(0, "")
 	s.waitForLine("pact tickets is not active")
 	s.over.Store(true)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/bindingfile"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -45,7 +46,7 @@ func TestFileAndRunningBindingStayTheSame(t *testing.T) {
 	unloaded := second + "# not loaded\n"
 	write(unloaded)
 	rollback := &adminv1.StartPlanRequest{System: "desk", Version: 1, Apply: true}
-	if p := s.runPlan(rollback, adminv1.Plan_STATE_FAILED); !strings.Contains(p.Error, bindingfile.CodeChanged) {
+	if p := s.runPlan(rollback, adminv1.Plan_STATE_FAILED); !strings.Contains(p.Error, adminrpc.CodeStale) {
 		t.Errorf("got %q, want a refusal to overwrite the file", p.Error)
 	}
 	draft := &adminv1.StartPlanRequest{System: "desk", Source: first, FileHash: bindingfile.Hash([]byte(second)), Apply: true}

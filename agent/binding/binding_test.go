@@ -317,11 +317,11 @@ fields:
 	}
 	want := []string{
 		`b.yaml:6:1: binding.required: /on_create: local field "category" is required to create a record (set it under on_create, or map it)`,
-		`b.yaml:6:22: binding.local_value: /on_create/tracker: "tracker" has no value "Incidnt" (did you mean "Incident"?)`,
+		`b.yaml:6:22: binding.local_field: /on_create/tracker: "tracker" has no value "Incidnt" (did you mean "Incident"?)`,
 		`b.yaml:8:10: binding.local_field: /fields/title/field: the system has no field "sumary" (did you mean "summary"?)`,
-		`b.yaml:9:3: binding.unmapped_local: /fields/status: no mapping for option "Opened" of local field "status" (add it to a row, or set unmapped: hold or unmapped: keep)`,
-		`b.yaml:9:56: binding.local_value: /fields/status/map/in_progress: "status" has no value "Openned" (did you mean "Opened"?)`,
-		`b.yaml:10:10: binding.read_only: /fields/votes/field: local field "votes" is read-only (set direction: send)`,
+		`b.yaml:9:3: binding.map: /fields/status: no mapping for option "Opened" of local field "status" (add it to a row, or set unmapped: hold or unmapped: keep)`,
+		`b.yaml:9:56: binding.local_field: /fields/status/map/in_progress: "status" has no value "Openned" (did you mean "Opened"?)`,
+		`b.yaml:10:10: binding.direction: /fields/votes/field: local field "votes" is read-only (set direction: send)`,
 		`b.yaml:11:10: binding.kind: /fields/hours/field: pact type decimal is not compatible with local field "summary", which is text (add map, or read and write)`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
@@ -354,7 +354,7 @@ func TestMarkup(t *testing.T) {
 		t.Errorf("%v %q", problem, v.AsText())
 	}
 	for _, text := range []string{"title: {field: a, format: wiki}", "description: {field: a, format: wikki}", "description: {field: a, format: wiki, read: it.value, write: it}"} {
-		if _, findings := binding.Load("b.yaml", header("fields:\n  "+text+"\n"), samplePact(t)); len(findings) != 1 || findings[0].Code != "binding.format" {
+		if _, findings := binding.Load("b.yaml", header("fields:\n  "+text+"\n"), samplePact(t)); len(findings) != 1 || findings[0].Code != "binding.invalid" || !strings.Contains(findings[0].Message, "format") {
 			t.Errorf("%s: %v", text, findings)
 		}
 	}

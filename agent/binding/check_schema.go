@@ -60,7 +60,7 @@ func (b Checks) CheckWrites(c connectors.Capabilities) []Finding {
 			safe = true
 		}
 		if usesDeltas := r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter; usesDeltas && r.Direction != mapping.Send && !safe {
-			out = append(out, b.doc.Finding("binding.unsafe_write", r.Path, "set direction: send, and make this site the field's writer in the pact",
+			out = append(out, b.doc.Finding("binding.direction", r.Path, "set direction: send, and make this site the field's writer in the pact",
 				"the system cannot update %q without overwriting concurrent edits", r.Locals[0]))
 		}
 	}
@@ -109,7 +109,7 @@ func (c *schemaCheck) checkRule(r *mapping.Rule) {
 			c.checkWorkflow(r, f)
 			c.checkScreens(path, r, f)
 			if f.ReadOnly && !c.inField {
-				c.fail("binding.read_only", path, "set direction: send", "local field %q is read-only", name)
+				c.fail("binding.direction", path, "set direction: send", "local field %q is read-only", name)
 			}
 		}
 		switch {
@@ -133,7 +133,7 @@ func (c *schemaCheck) checkRule(r *mapping.Rule) {
 		for _, name := range slices.Sorted(maps.Keys(extras)) {
 			at := yamlfile.Join(yamlfile.Join(r.Path+"/with", label), name)
 			if f, ok := c.lookUp(at, name); ok && f.ReadOnly {
-				c.fail("binding.read_only", at, "", "local field %q is read-only", name)
+				c.fail("binding.direction", at, "", "local field %q is read-only", name)
 			}
 			c.checkOption(at, c.fields[name], extras[name])
 		}
@@ -268,7 +268,7 @@ func (c *schemaCheck) checkTableOptions(r *mapping.Rule, i int, f connectors.Fie
 	}
 	for _, label := range f.Values {
 		if !r.Table.HasLabel(i, label) {
-			c.fail("binding.unmapped_local", r.Path, "add it to a row, or set unmapped: hold or unmapped: keep",
+			c.fail("binding.map", r.Path, "add it to a row, or set unmapped: hold or unmapped: keep",
 				"no mapping for option %q of local field %q", label, f.Name)
 		}
 	}
@@ -279,7 +279,7 @@ func (c *schemaCheck) checkOption(path string, f connectors.FieldSchema, v value
 	if f.Kind != connectors.FieldEnum || len(f.Values) == 0 || v.IsNull() || slices.Contains(f.Values, text) {
 		return
 	}
-	c.fail("binding.local_value", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
+	c.fail("binding.local_field", path, yamlfile.DidYouMean(text, f.Values), "%q has no value %q", f.Name, text)
 }
 
 // convertible reports whether a local kind can be bound to a type that it only resembles. Package
@@ -348,7 +348,7 @@ func (c *schemaCheck) checkLinkField() {
 	switch f, ok := c.lookUp(linkFieldPath, name); {
 	case !ok:
 	case f.ReadOnly:
-		c.fail("binding.read_only", linkFieldPath, "use a writable text field", "local field %q is read-only", name)
+		c.fail("binding.direction", linkFieldPath, "use a writable text field", "local field %q is read-only", name)
 	case f.Kind != connectors.FieldText && f.Kind != connectors.FieldRichText:
 		c.fail("binding.kind", linkFieldPath, "use a text field", "%q is %s and cannot show links", name, f.Kind)
 	}

@@ -81,7 +81,7 @@ type roundTripTest struct {
 }
 
 func (t *roundTripTest) fail(path, want, got, format string, args ...any) {
-	f := t.b.doc.Finding("binding.round_trip", path, "", "%s: %s", t.r.Field.Name, fmt.Sprintf(format, args...))
+	f := t.b.doc.Finding("binding.expression", path, "", "%s: %s", t.r.Field.Name, fmt.Sprintf(format, args...))
 	t.failures = append(t.failures, TestFailure{Finding: f, Field: string(t.r.Field.Name), Want: want, Got: got})
 }
 

@@ -22,15 +22,15 @@ func (l *loader) onExisting(in *file) {
 	l.b.onExisting, l.b.linkBy = model.Choice(in.OnExisting), in.LinkBy
 	switch links := l.b.onExisting == model.ChooseLink; {
 	case in.OnExisting != "" && !slices.Contains(existingValues, l.b.onExisting):
-		l.doc.Fail("binding.on_existing", "/on_existing", "use ask, copy or link", "invalid value %q for on_existing", in.OnExisting)
+		l.doc.Fail("binding.invalid", "/on_existing", "use ask, copy or link", "invalid value %q for on_existing", in.OnExisting)
 	case len(in.LinkBy) > 0 && !links:
-		l.doc.Fail("binding.on_existing", "/link_by", "add on_existing: link", "link_by has no effect")
+		l.doc.Fail("binding.invalid", "/link_by", "add on_existing: link", "link_by has no effect")
 	case links && len(in.LinkBy) == 0: // the other site may be the one that compares the numbers
 		l.b.shareNumber = true
 	}
 	for _, name := range in.LinkBy {
 		if f, ok := l.pact.Field(name); !ok || !model.IsLinkable(f) {
-			l.doc.Fail("binding.on_existing", "/link_by", "name a text, number or date", "%q is not a field of the pact with one plain value", name)
+			l.doc.Fail("binding.invalid", "/link_by", "name a text, number or date", "%q is not a field of the pact with one plain value", name)
 		}
 	}
 }

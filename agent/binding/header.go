@@ -62,12 +62,12 @@ func readHeader(doc *yamlfile.Document, in *file, connectors []string) Header {
 	h.passTo, h.matchSource = in.PassTo, strings.TrimSpace(match)
 	h.compileMatch = sync.OnceValues(func() (*expr.Program, error) { return expr.CompileCondition(cmp.Or(match, "true"), "match") })
 	if c := in.System.Connector; c != "" && connectors != nil && !slices.Contains(connectors, c) {
-		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, connectors), "unknown connector %q", c)
+		doc.Fail("binding.invalid", "/system/connector", yamlfile.DidYouMean(c, connectors), "unknown connector %q", c)
 	}
 	if h.system.Name = cmp.Or(in.System.Name, in.System.Connection, in.System.Connector); h.system.Name == "" {
-		doc.Fail("binding.system", "/system", "add connection, with a name from the agent's file", "system needs at least one of name, connection and connector")
+		doc.Fail("binding.invalid", "/system", "add connection, with a name from the agent's file", "system needs at least one of name, connection and connector")
 	} else if _, err := crdt.ParseSite(h.system.Name); err != nil { // the hub applies this rule to the name in a link
-		doc.Fail("binding.system", "/system/name", "set name to lower-case letters, digits and inner hyphens, at most 63",
+		doc.Fail("binding.invalid", "/system/name", "set name to lower-case letters, digits and inner hyphens, at most 63",
 			"%q is not a valid name for a system", h.system.Name)
 	}
 	name, version, hasVersion := strings.Cut(in.Pact, "@")

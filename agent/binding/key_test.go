@@ -17,7 +17,9 @@ func TestNaturalKeyMustBeMapped(t *testing.T) {
 	}
 	text := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: stock@1\nsystem: {name: shop}\nfields:\n  name: label\n"
 	b, findings := binding.Load("b.yaml", []byte(text), p)
-	if b != nil || !slices.ContainsFunc(findings, func(f binding.Finding) bool { return f.Code == "binding.key" && strings.HasPrefix(f.Message, "sku ") }) {
+	if b != nil || !slices.ContainsFunc(findings, func(f binding.Finding) bool {
+		return f.Code == "binding.required" && strings.HasPrefix(f.Message, "sku ")
+	}) {
 		t.Errorf("findings %+v", findings)
 	}
 	if _, findings = binding.Load("b.yaml", []byte(text+"  sku: number\n"), p); len(findings) > 0 {

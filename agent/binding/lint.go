@@ -16,7 +16,7 @@ func (l *loader) lint() {
 	fields, _ := l.doc.Get("/fields")
 	for _, f := range l.pact.Key {
 		if _, isSet := fields.Get(string(f)); !isSet && fields.Shape() == yamlfile.Mapping {
-			l.doc.Fail("binding.key", "/fields", "map it; otherwise existing records would be duplicated",
+			l.doc.Fail("binding.required", "/fields", "map it; otherwise existing records would be duplicated",
 				"%s is one of the pact's fields that identify a record, so it must be mapped", f)
 		}
 	}
@@ -68,7 +68,7 @@ func (l *loader) checkComplete(r *mapping.Rule) {
 		missing = append(missing, "every other "+string(r.Field.Type))
 	}
 	if len(missing) > 0 {
-		l.doc.Fail("binding.partial_table", r.Path+"/map", "add the rows, or set unmapped: hold or unmapped: keep",
+		l.doc.Fail("binding.map", r.Path+"/map", "add the rows, or set unmapped: hold or unmapped: keep",
 			"no mapping for %s", strings.Join(missing, ", "))
 	}
 }
@@ -81,10 +81,10 @@ func (l *loader) checkUnambiguous(r *mapping.Rule) {
 			v, ok := r.Table.Read(tuple)
 			switch {
 			case row.WriteOnly && !ok:
-				l.doc.Fail("binding.write_only", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple))
+				l.doc.Fail("binding.map", row.Path, "remove write: to make it a normal row", "%s is written here, but no row reads it", mapping.Labels(tuple))
 			case i > 0 && r.Field.Type == pact.TypeEnum && !r.IsPart:
 			case !row.WriteOnly && !v.Equal(row.Value):
-				l.doc.Fail("binding.ambiguous", row.Path, "make one of the rows write-only: {write: VALUE}",
+				l.doc.Fail("binding.map", row.Path, "make one of the rows write-only: {write: VALUE}",
 					"%s is already mapped to %s", mapping.Labels(tuple), mapping.Labels([]value.Value{v}))
 			}
 		}
@@ -102,16 +102,16 @@ func (l *loader) checkRoundTrip(r *mapping.Rule) {
 		}
 		out, p := r.Encode(v)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.Path+"/write", "", "write fails on the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.expression", r.Path+"/write", "", "write fails on the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
 			return
 		}
 		got, p := r.Decode(out)
 		if p != nil {
-			l.doc.Fail("binding.round_trip", r.Path+"/read", "", "read fails on the result of write for the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
+			l.doc.Fail("binding.expression", r.Path+"/read", "", "read fails on the result of write for the sample %s: %s", mapping.Labels([]value.Value{v}), p.Message)
 			return
 		}
 		if !got.Equal(v) {
-			l.doc.Fail("binding.round_trip", r.Path+"/read", "make read the inverse of write for every value that the pact allows",
+			l.doc.Fail("binding.expression", r.Path+"/read", "make read the inverse of write for every value that the pact allows",
 				"read(write(v)) is %s for the sample v = %s", mapping.Labels([]value.Value{got}), mapping.Labels([]value.Value{v}))
 			return
 		}
@@ -126,7 +126,7 @@ func (b Checks) CheckReaders(site crdt.Site) []Finding {
 		f := &b.pact.Fields[i]
 		path := yamlfile.Join("/fields", string(f.Name))
 		if _, mapped := b.doc.Get(path); mapped && !f.MayRead(site) {
-			out = append(out, b.doc.Finding("binding.not_reader", path, "remove the rule, or propose a pact version that adds "+string(site)+" to readers",
+			out = append(out, b.doc.Finding("binding.pact", path, "remove the rule, or propose a pact version that adds "+string(site)+" to readers",
 				"the pact allows only %v to read %s", f.Readers, f.Name))
 		}
 	}

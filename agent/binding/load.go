@@ -107,7 +107,7 @@ func readScope(n yamlfile.Node) map[string]string {
 				item.Decode(&text)
 			}
 			if e.Value.Shape() == yamlfile.List && strings.Contains(text, ",") {
-				item.Fail("binding.system", "", "an element of a scope list cannot contain a comma")
+				item.Fail("binding.invalid", "", "an element of a scope list cannot contain a comma")
 			}
 			texts = append(texts, text)
 		}
@@ -132,7 +132,7 @@ func (l *loader) choosePact(pacts []*pact.Pact) bool {
 		}
 		view, ok := p.View(l.b.RecordIn(p))
 		if !ok {
-			l.doc.Fail("binding.record", "/record", yamlfile.DidYouMean(string(l.b.record), typeNames(p)), "pact %s has no record type %q", name, l.b.record)
+			l.doc.Fail("binding.pact", "/record", yamlfile.DidYouMean(string(l.b.record), typeNames(p)), "pact %s has no record type %q", name, l.b.record)
 			return false
 		}
 		l.pact, l.b.pact = view, view
@@ -160,7 +160,7 @@ func (l *loader) header(in *file) {
 	l.b.linkOnly, l.b.references = in.Create != nil && !*in.Create, in.References
 	for _, record := range slices.Sorted(maps.Keys(in.References)) {
 		if _, ok := l.pact.RecordType(crdt.Type(record)); !ok {
-			l.doc.Fail("binding.record", yamlfile.Join("/references", record), yamlfile.DidYouMean(record, typeNames(l.pact)),
+			l.doc.Fail("binding.pact", yamlfile.Join("/references", record), yamlfile.DidYouMean(record, typeNames(l.pact)),
 				"pact %s has no record type %q", l.pact.Name, record)
 		}
 	}
@@ -172,26 +172,26 @@ func (l *loader) header(in *file) {
 	l.onOutOfScope(in)
 	l.onDelete(in.OnDelete)
 	if d := l.b.onDelete; in.ReadOnly && !d.Ignore && !d.NeedsOperator() {
-		l.doc.Fail("binding.on_delete", "/on_delete", "use hold or ignore", "on_delete changes the record, but the binding is read_only")
+		l.doc.Fail("binding.invalid", "/on_delete", "use hold or ignore", "on_delete changes the record, but the binding is read_only")
 	}
 	l.b.onCreate = l.values(in.OnCreate)
 	l.onExisting(in)
 	l.brakes(in.Brakes)
 	if l.b.onAutomation = model.AutomationPolicy(in.OnAutomation); in.OnAutomation != "" && !slices.Contains(automationValues, in.OnAutomation) {
-		l.doc.Fail("binding.on_automation", "/on_automation", "use share, local or revert", "invalid value %q for on_automation", in.OnAutomation)
+		l.doc.Fail("binding.invalid", "/on_automation", "use share, local or revert", "invalid value %q for on_automation", in.OnAutomation)
 	}
 	site, prefers := strings.CutPrefix(in.OnInitialSync, preferPrefix)
 	switch {
 	case in.OnInitialSync == "", in.OnInitialSync == initialSyncNewest, in.OnInitialSync == initialSyncHold:
 	case !prefers:
-		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "use newest, prefer SITE, or hold", "invalid value %q for on_initial_sync", in.OnInitialSync)
+		l.doc.Fail("binding.invalid", "/on_initial_sync", "use newest, prefer SITE, or hold", "invalid value %q for on_initial_sync", in.OnInitialSync)
 	case !l.pact.IsMember(crdt.Site(site)):
 		var members []string
 		for _, m := range l.pact.Members {
 			members = append(members, string(m))
 		}
 		n, _ := l.doc.Get("/on_initial_sync")
-		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is not a member of the pact", site)
+		n.FailAt(n.InnerPosition(1, len(preferPrefix)), "binding.invalid", yamlfile.DidYouMean(site, members), "%q is not a member of the pact", site)
 	}
 }
 
@@ -236,7 +236,7 @@ func (l *loader) value(n yamlfile.Node) value.Value {
 			return v
 		}
 	}
-	n.Fail("yaml.range", "", "the number is out of range")
+	n.Fail("yaml.value", "", "the number is out of range")
 	return value.Null()
 }
 
@@ -253,11 +253,11 @@ func (l *loader) onOutOfScope(in *file) {
 	switch in.OnOutOfScope {
 	case "", outOfScopeDetach, outOfScopeKeep:
 	default:
-		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "use detach to stop syncing the record, or keep to continue", "invalid value %q for on_out_of_scope", in.OnOutOfScope)
+		l.doc.Fail("binding.invalid", "/on_out_of_scope", "use detach to stop syncing the record, or keep to continue", "invalid value %q for on_out_of_scope", in.OnOutOfScope)
 		return
 	}
 	if in.OnOutOfScope != "" && in.Match.Shape() == yamlfile.Absent {
-		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or add match", "on_out_of_scope has no effect without match")
+		l.doc.Warn("binding.invalid", "/on_out_of_scope", "remove the key, or add match", "on_out_of_scope has no effect without match")
 	}
 	l.b.onOutOfScope = in.OnOutOfScope
 }
@@ -278,7 +278,7 @@ func (l *loader) onDelete(n yamlfile.Node) {
 			l.b.onDelete.Set = l.values(in.Set)
 		}
 		if in.Comment == "" && len(l.b.onDelete.Set) == 0 {
-			n.Fail("binding.on_delete", hint, "on_delete needs set or comment")
+			n.Fail("binding.invalid", hint, "on_delete needs set or comment")
 		}
 		return
 	}
@@ -292,7 +292,7 @@ func (l *loader) onDelete(n yamlfile.Node) {
 		if !ok {
 			word = n.Shape().String()
 		}
-		n.Fail("binding.on_delete", hint, "on_delete cannot be %s", word)
+		n.Fail("binding.invalid", hint, "on_delete cannot be %s", word)
 	}
 }
 
@@ -311,7 +311,7 @@ func (l *loader) brakes(n yamlfile.Node) {
 	}
 	for _, e := range n.Entries() {
 		if !known[e.Key] {
-			e.Value.FailKey("binding.brake", yamlfile.DidYouMean(e.Key, brakeKinds), "unknown brake %q", e.Key)
+			e.Value.FailKey("binding.invalid", yamlfile.DidYouMean(e.Key, brakeKinds), "unknown brake %q", e.Key)
 			continue
 		}
 		scalar, _ := e.Value.Scalar()
@@ -327,7 +327,7 @@ func (l *loader) brakes(n yamlfile.Node) {
 				continue
 			}
 		}
-		e.Value.Fail("binding.brake", "use a positive number of changes per hour, or none", "invalid brake limit")
+		e.Value.Fail("binding.invalid", "use a positive number of changes per hour, or none", "invalid brake limit")
 	}
 }
 

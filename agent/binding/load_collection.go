@@ -30,7 +30,7 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	collection := CollectionOf(f.Type)
 	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
 		if other, isSet := n.Get(key); isSet {
-			other.Fail("binding.comments", "remove the key", "this key does not apply to comments, worklogs or attachments")
+			other.Fail("binding.invalid", "remove the key", "this key does not apply to comments, worklogs or attachments")
 		}
 	}
 	if in.Field == "" {
@@ -38,7 +38,7 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		return
 	}
 	if i := slices.IndexFunc(l.b.collections, func(r mapping.CollectionRule) bool { return r.Local == collection }); i >= 0 {
-		n.Fail("binding.comments", "remove one of them", "%s are already mapped to %s", collection, l.b.collections[i].Name)
+		n.Fail("binding.invalid", "remove one of them", "%s are already mapped to %s", collection, l.b.collections[i].Name)
 		return
 	}
 	text := &mapping.Rule{Field: f, Locals: []string{in.Field}}
@@ -61,7 +61,7 @@ func (l *loader) collection(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 
 // send loads the keys send and send_internal, and reports combinations that cannot be meant.
 func (l *loader) send(rule *mapping.CollectionRule, f *pact.Field, in *fieldFile) {
-	const code = "binding.send_internal"
+	const code = "binding.invalid"
 	var internal bool
 	given := in.SendInternal.Shape() != yamlfile.Absent
 	if given && !in.SendInternal.Decode(&internal) {
@@ -104,7 +104,7 @@ func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 		return
 	}
 	if rule.Local != connectors.Attachments {
-		in.Max.Fail("binding.comments", "remove the key", "max applies only to attachments")
+		in.Max.Fail("binding.invalid", "remove the key", "max applies only to attachments")
 		return
 	}
 	text, isText := in.Max.Text()
@@ -123,7 +123,7 @@ func (l *loader) maxBytes(rule *mapping.CollectionRule, in *fieldFile) {
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
 	if err != nil || n < 1 || n > (1<<40)/unit || unit == 1 && number != text {
-		in.Max.Fail("binding.max", "write a size such as 25 MiB", "invalid size %q", text)
+		in.Max.Fail("binding.invalid", "write a size such as 25 MiB", "invalid size %q", text)
 		return
 	}
 	rule.MaxBytes = n * unit

@@ -21,12 +21,12 @@ func (l *loader) fields(n yamlfile.Node) {
 		return
 	}
 	if len(n.Entries()) == 0 {
-		n.Fail("binding.empty", "add a rule, such as "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
+		n.Fail("binding.required", "add a rule, such as "+strings.Join(l.fieldNames()[:1], "")+": LOCAL_FIELD", "the binding maps no field")
 	}
 	for _, e := range n.Entries() {
 		f, ok := l.pact.Field(crdt.Field(e.Key))
 		if !ok {
-			e.Value.FailKey("binding.unknown_field", yamlfile.DidYouMean(e.Key, l.fieldNames()),
+			e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, l.fieldNames()),
 				"%s has no field %q", l.describeRecord(), e.Key)
 			continue
 		}
@@ -53,7 +53,7 @@ func (l *loader) describeRecord() string {
 // checkCommon validates the keys that fields of all types have.
 func (l *loader) checkCommon(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
 	if in.Transform.Shape() != yamlfile.Absent {
-		in.Transform.FailKey("binding.unsupported", "use map, or read and write",
+		in.Transform.FailKey("binding.invalid", "use map, or read and write",
 			"transform scripts are not supported")
 	}
 	if !checkTypedKeys(n, f.Type) || !checkLocals(n, in) {
@@ -76,13 +76,13 @@ func checkLocals(n yamlfile.Node, in *fieldFile) bool {
 // checkUnmapped validates the unmapped key.
 func (l *loader) checkUnmapped(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if in.Unmapped != "" && !slices.Contains(unmappedValues, in.Unmapped) {
-		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", yamlfile.DidYouMean(in.Unmapped, unmappedValues), "invalid value %q for unmapped", in.Unmapped)
+		l.doc.Fail("binding.invalid", n.Path+"/unmapped", yamlfile.DidYouMean(in.Unmapped, unmappedValues), "invalid value %q for unmapped", in.Unmapped)
 	}
 	if in.Unmapped == unmappedCategory && (f.Type != pact.TypeEnum || len(in.Fields) > 1) {
-		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "category applies only to an enum with one local field")
+		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "category applies only to an enum with one local field")
 	}
 	if in.Unmapped == unmappedClear && f.Required {
-		l.doc.Fail("binding.unmapped", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
+		l.doc.Fail("binding.invalid", n.Path+"/unmapped", "use hold or keep", "the field is required by the pact and cannot be cleared")
 	}
 }
 
@@ -108,7 +108,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	case mapping.Both, mapping.Send, mapping.Receive:
 	case "":
 		if len(f.Writers) > 0 && len(f.Writers) < cmp.Or(len(f.Readers), len(l.pact.Members)) {
-			n.Fail("binding.one_writer", "add direction: send if your site is the writer, or else direction: receive",
+			n.Fail("binding.direction", "add direction: send if your site is the writer, or else direction: receive",
 				"the pact allows only %v to write this field", f.Writers)
 		}
 		in.Direction = mapping.Both
@@ -118,7 +118,7 @@ func (l *loader) direction(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		return
 	}
 	if in.Direction != mapping.Both && len(f.Writers) == 0 {
-		l.doc.Fail("binding.one_writer", path, "set writer in the pact, or use direction: both",
+		l.doc.Fail("binding.direction", path, "set writer in the pact, or use direction: both",
 			"the field is one-way here, but the pact allows every member to write it")
 	}
 }
@@ -130,7 +130,7 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	}
 	for _, key := range []yamlfile.Node{in.Send, in.SendInternal, in.Byline, in.Max} {
 		if key.Shape() != yamlfile.Absent {
-			key.Fail("binding.comments", "remove the key", "this key applies only to comments, worklogs and attachments")
+			key.Fail("binding.invalid", "remove the key", "this key applies only to comments, worklogs and attachments")
 		}
 	}
 	r := l.rule(n, f, in)
@@ -177,7 +177,7 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 		}
 	}
 	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
-		n.Fail("binding.match_by", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
+		n.Fail("binding.invalid", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
 		if f.Type == pact.TypePerson {
 		}
 		return nil
@@ -217,12 +217,12 @@ func (l *loader) checkType(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool
 		return l.set(n, r, in)
 	}
 	if in.Except.Shape() != yamlfile.Absent {
-		in.Except.FailKey("binding.except", "remove the key", "except applies only to sets")
+		in.Except.FailKey("binding.invalid", "remove the key", "except applies only to sets")
 	}
 	structured := len(partsOf(r.Field)) > 0
 	if unmappable := structured || r.Field.Type == pact.TypeCounter || r.Field.Type == pact.TypeJSON || r.Field.Type == pact.TypeTextList; unmappable && (in.Map.Shape() != yamlfile.Absent || hasExpressions(in) ||
 		in.Default.Shape() != yamlfile.Absent || len(r.Locals) > 1) {
-		n.Fail("binding.rule_not_allowed", "remove those keys", "a %s field maps to one local field, without map, read, write or default", r.Field.Type)
+		n.Fail("binding.invalid", "remove those keys", "a %s field maps to one local field, without map, read, write or default", r.Field.Type)
 		return false
 	}
 	return !structured || l.structured(n, r, in)
@@ -261,9 +261,9 @@ func (l *loader) defaultValue(n yamlfile.Node, r *mapping.Rule, in *fieldFile) b
 	v, p := mapping.Coerce(r.Field.Type, l.value(in.Default))
 	switch {
 	case r.Direction == mapping.Receive:
-		l.doc.Fail("binding.default", path, "remove the key", "default has no effect on a field that is only received")
+		l.doc.Fail("binding.invalid", path, "remove the key", "default has no effect on a field that is only received")
 	case p != nil || v.IsNull() || r.Checker.Check(v) != nil:
-		l.doc.Fail("binding.default", path, valueHint(r.Field, in.Default), "invalid value for pact field %s", r.Field.Name)
+		l.doc.Fail("binding.invalid", path, valueHint(r.Field, in.Default), "invalid value for pact field %s", r.Field.Name)
 	default:
 		r.Default = v
 		return true
@@ -328,7 +328,7 @@ func (l *loader) checkRef(n yamlfile.Node, in *fieldFile) bool {
 	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
 		return true
 	}
-	n.Fail("binding.ref", "use only field and direction, and read and write if the system does not return plain record keys",
+	n.Fail("binding.invalid", "use only field and direction, and read and write if the system does not return plain record keys",
 		"a ref field cannot have map, default, except or unmapped")
 	return false
 }
@@ -340,7 +340,7 @@ func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	for _, item := range in.Except.Items() {
 		text, ok := item.Text()
 		if !ok || strings.TrimSpace(text) == "" {
-			item.Fail("binding.except", "", "must be a non-empty string")
+			item.Fail("binding.invalid", "", "must be a non-empty string")
 			continue
 		}
 		r.Except[strings.TrimSpace(text)] = true
@@ -349,7 +349,7 @@ func (l *loader) set(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 		in.Except.Want(yamlfile.List)
 	}
 	if len(r.Locals) > 1 || in.Unmapped != "" || in.Default.Shape() != yamlfile.Absent || hasExpressions(in) {
-		n.Fail("binding.set", "use only field, direction, except and map", "a set maps to one local field, without read, write, default or unmapped")
+		n.Fail("binding.invalid", "use only field, direction, except and map", "a set maps to one local field, without read, write, default or unmapped")
 		return false
 	}
 	return true
@@ -371,11 +371,11 @@ func (l *loader) format(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	}
 	switch {
 	case r.Field.Type != pact.TypeRichText && r.Field.Type != pact.TypeComments:
-		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
+		l.doc.Fail("binding.invalid", path, "remove the key, or make the pact's field richtext", "format does not apply to a %s field", r.Field.Type)
 	case !slices.Contains(known, in.Format):
-		l.doc.Fail("binding.format", path, yamlfile.DidYouMean(in.Format, known), "unknown format %q", in.Format)
+		l.doc.Fail("binding.invalid", path, yamlfile.DidYouMean(in.Format, known), "unknown format %q", in.Format)
 	case in.Map.Shape() != yamlfile.Absent || in.Read.Shape() != yamlfile.Absent || len(r.Locals) != 1:
-		l.doc.Fail("binding.format", path, "remove one of them", "format cannot be combined with map, read or several local fields")
+		l.doc.Fail("binding.invalid", path, "remove one of them", "format cannot be combined with map, read or several local fields")
 	default:
 		r.Format, r.FormatOverride = markup.Format(in.Format), markup.Format(in.Format)
 		return true
@@ -397,9 +397,9 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 	text, _ := in.Debounce.Text()
 	switch d, err := time.ParseDuration(text); {
 	case r.Field.Type.IsSet() || r.Field.Type == pact.TypeCounter || r.Direction == mapping.Receive:
-		in.Debounce.FailKey("binding.debounce", "remove the key", "debounce does not apply to sets, counters or fields that are only received")
+		in.Debounce.FailKey("binding.invalid", "remove the key", "debounce does not apply to sets, counters or fields that are only received")
 	case err != nil || d < minDebounce || d > maxDebounce:
-		in.Debounce.Fail("binding.debounce", "write a duration such as 30s or 2m", "debounce must be between 1s and 1h")
+		in.Debounce.Fail("binding.invalid", "write a duration such as 30s or 2m", "debounce must be between 1s and 1h")
 	default:
 		r.Debounce = d
 	}
@@ -408,7 +408,7 @@ func (l *loader) debounce(r *mapping.Rule, in *fieldFile) {
 // safetyStock loads the safety_stock key.
 func (l *loader) safetyStock(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	if in.SafetyStock < 0 || in.SafetyStock > 0 && (r.Field.Type != pact.TypeCounter || r.Direction == mapping.Send) {
-		l.doc.Fail("binding.safety_stock", n.Path+"/safety_stock", "remove the key, or write a positive number",
+		l.doc.Fail("binding.invalid", n.Path+"/safety_stock", "remove the key, or write a positive number",
 			"safety_stock must not be negative, and applies only to counters that the system receives")
 		return
 	}
@@ -429,9 +429,9 @@ func (l *loader) timeZone(n yamlfile.Node, f *pact.Field, in *fieldFile) *time.L
 	zone, err := time.LoadLocation(in.TimeZone)
 	switch {
 	case in.TimeZone != "" && f.Type != pact.TypeDate && f.Type != pact.TypeComments:
-		l.doc.Fail("binding.time_zone", path, "remove the key", "only comments and dates have a time zone")
+		l.doc.Fail("binding.invalid", path, "remove the key", "only comments and dates have a time zone")
 	case err != nil || zone == time.Local:
-		l.doc.Fail("binding.time_zone", path, "use an IANA name such as Europe/Berlin", "unknown time zone %q", in.TimeZone)
+		l.doc.Fail("binding.invalid", path, "use an IANA name such as Europe/Berlin", "unknown time zone %q", in.TimeZone)
 	default:
 		return zone
 	}
@@ -444,12 +444,12 @@ func (l *loader) via(n yamlfile.Node, r *mapping.Rule, in *fieldFile) {
 	switch {
 	case in.Via == "":
 		if workflow, ok := n.Get("workflow"); ok {
-			workflow.FailKey("binding.via", "add via: transition", "workflow has no effect without via")
+			workflow.FailKey("binding.invalid", "add via: transition", "workflow has no effect without via")
 		}
 	case in.Via != viaTransition:
-		l.doc.Fail("binding.via", node.Path, yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
+		l.doc.Fail("binding.invalid", node.Path, yamlfile.DidYouMean(in.Via, []string{viaTransition}), "invalid value %q for via", in.Via)
 	case r.Field.Type != pact.TypeEnum || len(r.Locals) != 1 || r.Direction == mapping.Send:
-		node.FailKey("binding.via", "remove the key", "via applies only to an enum that is written to one local field")
+		node.FailKey("binding.invalid", "remove the key", "via applies only to an enum that is written to one local field")
 	default:
 		r.ViaTransition, r.Workflow = true, l.statuses(in.Workflow)
 	}

@@ -40,7 +40,7 @@ func checkTypedKeys(n yamlfile.Node, t pact.FieldType) bool {
 		{"empty", "consent", t == pact.TypeConsent},
 	} {
 		if node, ok := n.Get(k.key); ok && !k.applies {
-			node.FailKey("binding.rule_not_allowed", "remove the key", "%s applies only to %s, but the pact's field is %s", k.key, k.types, t)
+			node.FailKey("binding.invalid", "remove the key", "%s applies only to %s, but the pact's field is %s", k.key, k.types, t)
 			valid = false
 		}
 	}
@@ -53,9 +53,9 @@ func (l *loader) structured(n yamlfile.Node, r *mapping.Rule, in *fieldFile) boo
 	hasParts := in.Parts.Shape() != yamlfile.Absent
 	switch {
 	case in.Currency != "" && hasParts:
-		n.Fail("binding.currency", "remove one of them", "currency cannot be combined with parts")
+		n.Fail("binding.invalid", "remove one of them", "currency cannot be combined with parts")
 	case in.Currency != "" && !pact.IsCurrency(in.Currency):
-		l.doc.Fail("binding.currency", n.Path+"/currency", "write an ISO 4217 code, such as USD", "invalid currency %q", in.Currency)
+		l.doc.Fail("binding.invalid", n.Path+"/currency", "write an ISO 4217 code, such as USD", "invalid currency %q", in.Currency)
 	case hasParts:
 		return l.parts(in.Parts, r)
 	case in.Items.Shape() != yamlfile.Absent:
@@ -90,7 +90,7 @@ func (l *loader) parts(n yamlfile.Node, r *mapping.Rule) bool {
 		node, mapped := n.Get(string(f.Name))
 		if !mapped {
 			if f.Required || r.Field.Type == pact.TypeMoney || slices.Contains(r.Field.Key, f.Name) {
-				n.Fail("binding.parts", "add "+string(f.Name)+": LOCAL_NAME", "%s of %s must be mapped", f.Name, r.Field.Name)
+				n.Fail("binding.required", "add "+string(f.Name)+": LOCAL_NAME", "%s of %s must be mapped", f.Name, r.Field.Name)
 				valid = false
 			}
 			continue
@@ -111,12 +111,12 @@ func (l *loader) parts(n yamlfile.Node, r *mapping.Rule) bool {
 	}
 	for _, e := range n.Entries() {
 		if !slices.Contains(names, e.Key) {
-			e.Value.FailKey("binding.unknown_field", yamlfile.DidYouMean(e.Key, names), "%s has no part %q", r.Field.Name, e.Key)
+			e.Value.FailKey("binding.pact", yamlfile.DidYouMean(e.Key, names), "%s has no part %q", r.Field.Name, e.Key)
 			valid = false
 		}
 	}
 	if valid && len(r.Parts) == 0 {
-		n.Fail("binding.parts", "add a rule, such as "+names[0]+": LOCAL_NAME", "no part of %s is mapped", r.Field.Name)
+		n.Fail("binding.required", "add a rule, such as "+names[0]+": LOCAL_NAME", "no part of %s is mapped", r.Field.Name)
 		return false
 	}
 	if !r.Nested {
@@ -153,10 +153,10 @@ func (l *loader) consent(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 	hasEmpty := in.Empty.Shape() != yamlfile.Absent
 	switch {
 	case in.Default.Shape() != yamlfile.Absent:
-		in.Default.FailKey("binding.consent", "remove the key", "consent cannot have a default, because only the person can give it")
+		in.Default.FailKey("binding.invalid", "remove the key", "consent cannot have a default, because only the person can give it")
 		return false
 	case in.OptOut && (r.ExplicitTable || r.Read != nil || hasEmpty), hasEmpty && r.Table == nil:
-		n.Fail("binding.consent", "use opt_out for a boolean, or map and empty for a status", "opt_out, empty, and read or write cannot be combined in this way")
+		n.Fail("binding.invalid", "use opt_out for a boolean, or map and empty for a status", "opt_out, empty, and read or write cannot be combined in this way")
 		return false
 	case in.OptOut:
 		r.Table, r.OptOut = mapping.OptOutTable(n.Path), true
@@ -181,7 +181,7 @@ func (l *loader) consent(n yamlfile.Node, r *mapping.Rule, in *fieldFile) bool {
 		return true
 	}
 	if _, ok := r.Table.Write(unsubscribed); !ok || r.IsWriteOnly(unsubscribed) {
-		in.Map.Fail("binding.consent", "add unsubscribed: LOCAL_VALUE", "the table must read and write unsubscribed")
+		in.Map.Fail("binding.invalid", "add unsubscribed: LOCAL_VALUE", "the table must read and write unsubscribed")
 		return false
 	}
 	return true

@@ -157,7 +157,7 @@ func (l *loader) checkEmptyFields() {
 		return
 	}
 	for _, name := range slices.DeleteFunc(l.b.match.FailsIfEmpty(), isPseudoField) {
-		l.doc.Warn("binding.empty_field", "/match", fmt.Sprintf("test it first, as in it.%s != null && ...; compare a boolean with == true", name),
+		l.doc.Warn("binding.expression", "/match", fmt.Sprintf("test it first, as in it.%s != null && ...; compare a boolean with == true", name),
 			"match fails if %s is empty; such a record is held and does not sync", name)
 	}
 }

@@ -106,7 +106,7 @@ func TestMatchThatFailsOnAnEmptyFieldHasAWarning(t *testing.T) {
 	} {
 		b := loadMatch(t, match)
 		_, p := b.InScope(locals{"x": value.Null()})
-		warned := slices.ContainsFunc(b.Warnings(), func(f binding.Finding) bool { return f.Code == "binding.empty_field" })
+		warned := slices.ContainsFunc(b.Warnings(), func(f binding.Finding) bool { return strings.HasPrefix(f.Message, "match fails if ") })
 		if warned != fails || (p != nil) != fails {
 			t.Errorf("%s: warned %t, problem %v", match, warned, p)
 		}
@@ -166,7 +166,7 @@ func TestSendInternal(t *testing.T) {
 				got = "sent"
 			}
 		}
-		if len(findings) > 0 && findings[0].Code == "binding.send_internal" {
+		if len(findings) > 0 && findings[0].Code == "binding.invalid" && strings.Contains(findings[0].Message, "internal") {
 			got += map[bool]string{true: "warning", false: "error"}[findings[0].Warning]
 		}
 		if got != want {

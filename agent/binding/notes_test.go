@@ -27,7 +27,7 @@ fields:
 		{Name: "summary", Kind: connectors.FieldText},
 	}}
 	for field, want := range map[string]string{
-		"partner": "", "summary": "binding.local_field", "none": "binding.local_field", "id": "binding.read_only", "due": "binding.kind",
+		"partner": "", "summary": "binding.local_field", "none": "binding.local_field", "id": "binding.direction", "due": "binding.kind",
 	} {
 		b, findings := binding.Load("binding.yaml", []byte(`apiVersion: entente/v1
 kind: Binding

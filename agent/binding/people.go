@@ -44,13 +44,13 @@ func readPeople(n yamlfile.Node) *mapping.People {
 	addressByName := map[string]string{}
 	for i, e := range n.Entries() {
 		if i >= maxPeople {
-			n.Fail("people.size", "", "more than %d people", maxPeople)
+			n.Fail("binding.people", "", "more than %d people", maxPeople)
 			break
 		}
 		row := mapping.Row{Path: e.Value.Path}
 		address, p := mapping.ParsePerson(e.Key)
 		if p != nil || address.AsText() != e.Key {
-			e.Value.FailKey("people.person", "write an email address in lower case", "%q is not a valid email address for a pact", e.Key)
+			e.Value.FailKey("binding.people", "write an email address in lower case", "%q is not a valid email address for a pact", e.Key)
 			continue
 		}
 		row.Value = address
@@ -61,12 +61,12 @@ func readPeople(n yamlfile.Node) *mapping.People {
 		for _, name := range names {
 			text, ok := name.Text()
 			if text = strings.TrimSpace(text); !ok || text == "" {
-				name.Fail("yaml.type", "", "must be a user name or email address")
+				name.Fail("yaml.value", "", "must be a user name or email address")
 				continue
 			}
 			key := strings.ToLower(text)
 			if other, duplicate := addressByName[key]; duplicate {
-				name.Fail("people.duplicate", "remove one of them", "%q is already mapped to %s", text, other)
+				name.Fail("binding.people", "remove one of them", "%q is already mapped to %s", text, other)
 				continue
 			}
 			addressByName[key] = e.Key

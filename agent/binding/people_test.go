@@ -84,11 +84,11 @@ func TestPeople(t *testing.T) {
 
 func TestInvalidPeopleFiles(t *testing.T) {
 	for text, want := range map[string]string{
-		"people: [a]": `p.yaml:3:1: yaml.type: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
-		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: people.person: /people/Ann@acme.example: "Ann@acme.example" is not a valid email address for a pact (write an email address in lower case)
-p.yaml:3:33: people.person: /people/bob: "bob" is not a valid email address for a pact (write an email address in lower case)`,
-		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: people.duplicate: /people/b@x.example/1: "ANN" is already mapped to a@x.example (remove one of them)`,
-		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.type: /people/a@x.example: must be a user name or email address`,
+		"people: [a]": `p.yaml:3:1: yaml.value: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
+		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: binding.people: /people/Ann@acme.example: "Ann@acme.example" is not a valid email address for a pact (write an email address in lower case)
+p.yaml:3:33: binding.people: /people/bob: "bob" is not a valid email address for a pact (write an email address in lower case)`,
+		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: binding.people: /people/b@x.example/1: "ANN" is already mapped to a@x.example (remove one of them)`,
+		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.value: /people/a@x.example: must be a user name or email address`,
 	} {
 		p, findings := binding.LoadPeople("p.yaml", []byte("apiVersion: entente/v1\nkind: People\n"+text))
 		if got := yamlfile.Err(findings); p != nil || got == nil || got.Error() != want {
@@ -140,7 +140,7 @@ func TestDefault(t *testing.T) {
 func TestExpensiveExpressionWarns(t *testing.T) {
 	_, findings := loadFiles(t, `match: it.labels.exists(a, it.labels.exists(b, it.labels.exists(c, a + b == c)))
 fields: {title: t}`, nil)
-	if len(findings) != 1 || !findings[0].Warning || findings[0].Code != "binding.expensive" || !strings.Contains(findings[0].Message, "3 loops are nested") {
+	if len(findings) != 1 || !findings[0].Warning || findings[0].Code != "binding.expression" || !strings.Contains(findings[0].Message, "3 loops are nested") {
 		t.Errorf("%v", yamlfile.Err(findings))
 	}
 	for _, cheap := range []string{`"todev" in it.labels`, `it.labels.exists(l, l == "todev")`, `it.a != "" && it.b.startsWith("x") || it.c.matches("^a.*b$")`} {

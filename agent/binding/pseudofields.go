@@ -36,7 +36,7 @@ func (l *loader) checkNumberOrURL(n yamlfile.Node, r *mapping.Rule) {
 	}
 	l.b.usesNumberOrURL = true
 	if r.Direction != mapping.Send || len(r.Field.Writers) != 1 {
-		n.Fail("binding.number_or_url", "set direction: send, and make this site the field's only writer in the pact",
+		n.Fail("binding.direction", "set direction: send, and make this site the field's only writer in the pact",
 			"$number and $url are read-only, so the field can only be sent")
 	}
 }

@@ -86,7 +86,7 @@ func TestRefsNeedLinkFields(t *testing.T) {
 func TestRefsRejectTables(t *testing.T) {
 	for _, field := range []string{`{field: up, map: {"1": "2"}}`, `{field: up, default: "1"}`, "{field: up, unmapped: clear}"} {
 		_, findings := loadTreeBinding(t, "  parent: "+field+"\n")
-		if len(findings) != 1 || !strings.HasPrefix(findings[0].Code, "binding.ref") {
+		if len(findings) != 1 || findings[0].Code != "binding.invalid" || !strings.HasPrefix(findings[0].Message, "a ref field cannot have") {
 			t.Errorf("%s: %v", field, findings)
 		}
 	}

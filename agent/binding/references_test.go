@@ -63,8 +63,8 @@ func TestDocumentsKeepTheirLinesAndRevisions(t *testing.T) {
 	if len(before) != 2 || len(after) != 2 || before[1].Revision() != after[1].Revision() {
 		t.Fatalf("loaded %d and %d bindings, or the edit of one changed the revision of another", len(before), len(after))
 	}
-	if len(findings) != 1 || findings[0].Code != "binding.record" || findings[0].Line != 24 {
-		t.Errorf("findings = %v, want binding.record on line 24", findings)
+	if len(findings) != 1 || findings[0].Code != "binding.pact" || !strings.Contains(findings[0].Message, "has no record type") || findings[0].Line != 24 {
+		t.Errorf("findings = %v, want binding.pact on line 24", findings)
 	}
 	if b := after[1]; !b.LinkOnly() || b.Receives("name") || !b.Sends("name") {
 		t.Error("a read_only binding may write")

@@ -150,24 +150,25 @@ func TestStructuredValuesThatAreHeld(t *testing.T) {
 
 func TestInvalidStructuredRules(t *testing.T) {
 	for rule, want := range map[string]string{
-		"email: {field: a, currency: USD}":                                                     "binding.rule_not_allowed",
-		"total: {field: a, currency: usd}":                                                     "binding.currency",
-		"total: {currency: USD, parts: {amount: a, currency: b}}":                              "binding.currency",
-		"total: {parts: {amount: a}}":                                                          "binding.parts",
-		"total: {field: a, read: it.value, write: it}":                                         "binding.rule_not_allowed",
-		"address: {parts: {}}":                                                                 "binding.parts",
-		"address: {parts: {town: a}}":                                                          "binding.unknown_field",
+		"email: {field: a, currency: USD}":                                                     "binding.invalid: currency applies only to",
+		"total: {field: a, currency: usd}":                                                     "binding.invalid: invalid currency",
+		"total: {currency: USD, parts: {amount: a, currency: b}}":                              "binding.invalid: currency cannot be combined with parts",
+		"total: {parts: {amount: a}}":                                                          "binding.required: must be mapped",
+		"total: {field: a, read: it.value, write: it}":                                         "binding.invalid: maps to one local field",
+		"address: {parts: {}}":                                                                 "binding.required: no part of",
+		"address: {parts: {town: a}}":                                                          "binding.pact: has no part",
 		"address: {parts: {city: a, region: a}}":                                               "binding.local_field",
 		"lines: {items: {sku: a}}":                                                             "binding.local_field",
-		"lines: {field: l, items: {quantity: a}}":                                              "binding.parts",
+		"lines: {field: l, items: {quantity: a}}":                                              "binding.required: must be mapped",
 		"lines: {field: l, items: {sku: {field: a, direction: send}}}":                         "yaml.unknown_key",
-		"lines: {field: l, items: {sku: a, state: {field: b, map: {open: x}}}}":                "binding.partial_table",
-		"consent: {field: a, default: subscribed}":                                             "binding.consent",
-		"consent: {field: a, map: {subscribed: x}, unmapped: keep}":                            "binding.consent",
-		"consent: {field: a, opt_out: true, empty: x}":                                         "binding.consent",
-		"consent: {field: a, map: {subscribed: x, unsubscribed: z}, unmapped: hold, empty: z}": "binding.ambiguous",
+		"lines: {field: l, items: {sku: a, state: {field: b, map: {open: x}}}}":                "binding.map: no mapping for",
+		"consent: {field: a, default: subscribed}":                                             "binding.invalid: consent cannot have a default",
+		"consent: {field: a, map: {subscribed: x}, unmapped: keep}":                            "binding.invalid: must read and write unsubscribed",
+		"consent: {field: a, opt_out: true, empty: x}":                                         "binding.invalid: cannot be combined in this way",
+		"consent: {field: a, map: {subscribed: x, unsubscribed: z}, unmapped: hold, empty: z}": "binding.map: is already mapped to",
 	} {
-		if _, findings := loadShop(t, rule); len(findings) != 1 || findings[0].Code != want {
+		code, message, _ := strings.Cut(want, ": ")
+		if _, findings := loadShop(t, rule); len(findings) != 1 || findings[0].Code != code || !strings.Contains(findings[0].Message, message) {
 			t.Errorf("%s: findings %v, want %s", rule, findings, want)
 		}
 	}

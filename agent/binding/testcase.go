@@ -99,7 +99,7 @@ func (l *loader) entry(item yamlfile.Node, in *testCaseFile, c *testCase) {
 			known = append(known, string(r.Name))
 		}
 		n, _ := item.Get("entry")
-		n.Fail("binding.unknown_field", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no collection %q", e.Collection)
+		n.Fail("binding.pact", yamlfile.DidYouMean(string(e.Collection), known), "the binding maps no collection %q", e.Collection)
 		return
 	}
 	c.collection = l.b.collections[at]
@@ -119,12 +119,12 @@ func (l *loader) pactValues(n yamlfile.Node) map[crdt.Field]value.Value {
 		f, ok := l.pact.Field(crdt.Field(name))
 		at, _ := n.Get(name)
 		if !ok {
-			at.FailKey("binding.unknown_field", yamlfile.DidYouMean(name, l.fieldNames()), "pact %s has no field %q", l.pact.Name, name)
+			at.FailKey("binding.pact", yamlfile.DidYouMean(name, l.fieldNames()), "pact %s has no field %q", l.pact.Name, name)
 			continue
 		}
 		if _, isSet := l.doc.Get("/fields/" + name); l.b.fields[f.Name] == nil {
 			if !isSet { // otherwise its rule already has a finding
-				at.FailKey("binding.unknown_field", "map it under fields, or remove it from the test case", "the binding does not map %s", name)
+				at.FailKey("binding.pact", "map it under fields, or remove it from the test case", "the binding does not map %s", name)
 			}
 			continue
 		}

@@ -21,9 +21,6 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// CodeChanged is the code of the error for a file that has changed since an edit began.
-const CodeChanged = "binding.file_changed"
-
 // File is the content of a binding file, with the changes that have not been written yet. It is not
 // safe for concurrent use.
 type File struct {
@@ -68,7 +65,7 @@ func Open(path, system string) (*File, error) {
 }
 
 func unreadable(path string, err error) error {
-	return adminrpc.Errorf(adminrpc.Refused, "binding.file_unreadable", "cannot read the binding in %s: %v", path, err).
+	return adminrpc.Errorf(adminrpc.Refused, "config.file", "cannot read the binding in %s: %v", path, err).
 		WithHint("correct the file on the agent's host")
 }
 
@@ -83,7 +80,7 @@ func (f *File) Hash() string { return Hash(f.stored) }
 
 // Changed returns the error for an edit that began with another content of f.
 func (f *File) Changed() error {
-	return adminrpc.Errorf(adminrpc.Refused, CodeChanged, "%s was changed in the meantime, so nothing was saved", filepath.Base(f.Path)).
+	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s was changed in the meantime, so nothing was saved", filepath.Base(f.Path)).
 		WithHint("make your change again in the current file")
 }
 
@@ -175,7 +172,7 @@ func (f *File) EditPeople(name string, edit func(source string) (string, error))
 	return nil
 }
 
-// Write writes the changed files, each atomically. It fails with CodeChanged if one differs from what
+// Write writes the changed files, each atomically. It fails with adminrpc.CodeStale if one differs from what
 // was read.
 func (f *File) Write() error {
 	if p := f.people; p != nil {
@@ -202,7 +199,7 @@ func (f *File) rewrite(path string, stored, content []byte) error {
 		err = atomicfile.Rewrite(path, content)
 	}
 	if err != nil {
-		return adminrpc.Errorf(adminrpc.Refused, "binding.file_unwritable", "cannot write %s, so nothing was changed: %v", path, err).
+		return adminrpc.Errorf(adminrpc.Refused, "config.read_only", "cannot write %s, so nothing was changed: %v", path, err).
 			WithHint("let the agent write to the file and its directory, or change the file where it is deployed from")
 	}
 	return nil

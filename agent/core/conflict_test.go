@@ -176,7 +176,7 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 
 func TestRestoreIsRefused(t *testing.T) {
 	for code, invalidate := range map[string]func(*site, connectors.Key, *event.RestoreCommand){
-		"conflict.unknown": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Op.Seq += 1000 },
+		"admin.not_found": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Op.Seq += 1000 },
 		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
 			p := tickets()
 			pactField(p, "title").Writers = []crdt.Site{"globex"}
@@ -188,7 +188,7 @@ func TestRestoreIsRefused(t *testing.T) {
 			s.cfg.Pacts["ops"] = p
 		},
 		"conflict.changed": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Current = e.Op },
-		"conflict.busy": func(s *site, a connectors.Key, _ *event.RestoreCommand) {
+		"admin.busy": func(s *site, a connectors.Key, _ *event.RestoreCommand) {
 			s.edit(a, "title", "newest")
 			s.observe(a)
 		},
@@ -200,7 +200,7 @@ func TestRestoreIsRefused(t *testing.T) {
 			invalidate(acme, a, &e)
 			before := len(acme.pending())
 			result := acme.runRestoreCommand(e)
-			if result.Refusal.Code != code || result.Refusal.Message == "" || result.Refusal.Temporary != (code == "conflict.busy") {
+			if result.Refusal.Code != code || result.Refusal.Message == "" || result.Refusal.Temporary != (code == "admin.busy") {
 				t.Errorf("%+v", result)
 			}
 			if after := len(acme.pending()); after != before {
@@ -216,7 +216,7 @@ func TestRestoreIsRefused(t *testing.T) {
 func TestRestoreInUnknownPactIsRefused(t *testing.T) {
 	_, acme, _, _, _ := newConflict(t)
 	c := acme.openConflicts()[0]
-	if a := acme.runRestoreCommand(event.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
+	if a := acme.runRestoreCommand(event.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "admin.not_found" {
 		t.Errorf("%+v", a)
 	}
 }

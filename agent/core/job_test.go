@@ -194,14 +194,14 @@ func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 	setState := func(state model.JobState) effect.CommandResult {
 		return acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
 	}
-	if a := setState(model.JobPaused); a.Refusal.Code != "job.unknown" {
+	if a := setState(model.JobPaused); a.Refusal.Code != "admin.not_found" || a.Refusal.Message != "the system has no job" {
 		t.Errorf("%+v", a)
 	}
 	acme.startJob(model.JobBackfill, nil)
 	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "desk", Kind: model.JobResync}); a.Refusal.Code != "job.running" {
 		t.Errorf("%+v", a)
 	}
-	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: model.JobResync}); a.Refusal.Code != "job.system" {
+	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: model.JobResync}); a != effect.RefuseUnknownSystem() {
 		t.Errorf("%+v", a)
 	}
 	if setState(model.JobPaused) != (effect.CommandResult{}) || setState(model.JobPaused) != (effect.CommandResult{AlreadyDone: true}) {

@@ -74,10 +74,10 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	id, second := acme.recordOf(a), acme.recordOf(other)
 	head := w.hub.head
 	for want, got := range map[string]effect.CommandResult{
-		"link.unknown_record": acme.link(crdt.RecordID{7}, "99"),
+		"admin.not_found":     acme.link(crdt.RecordID{7}, "99"),
 		"link.already_linked": acme.link(id, other),
 		"link.not_linked":     acme.unlink(id, other),
-		"merge.denied":        acme.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
+		"admin.other_site":    acme.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
 	} {
 		if got.Refusal.Code != want {
 			t.Errorf("%+v, want %s", got, want)

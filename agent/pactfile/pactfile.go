@@ -193,17 +193,17 @@ func (f field) field(doc *yamlfile.Document, path, name string) pact.Field {
 	list, listed := doc.Get(path + "/writers")
 	switch {
 	case single && listed:
-		doc.Fail("pact.writers", path+"/writer", "remove one of them", "writer cannot be combined with writers")
+		doc.Fail("pact.invalid", path+"/writer", "remove one of them", "writer cannot be combined with writers")
 	case single:
 		writers = []crdt.Site{f.Writer}
 	case listed && len(writers) == 0:
-		list.Fail("pact.writers", "remove the key to let every member write", "writers is empty, so no site could write this field")
+		list.Fail("pact.invalid", "remove the key to let every member write", "writers is empty, so no site could write this field")
 	}
 	if readers, isSet := doc.Get(path + "/readers"); isSet && len(f.Readers) == 0 {
 		readers.Fail("pact.invalid", "remove the key to let every member read", "readers is empty, so no site could read this field")
 	}
 	if f.Type == pact.TypePerson && len(f.Share) == 0 {
-		doc.Fail("pact.person", path, "add share: [email]",
+		doc.Fail("pact.invalid", path, "add share: [email]",
 			"a person field needs share: [email], because people are identified by their email address")
 	}
 	if f.Conflict == "" {

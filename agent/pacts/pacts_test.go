@@ -14,6 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
@@ -30,7 +31,7 @@ func TestPairing(t *testing.T) {
 	if _, err := os.Stat(filePath(globex.dir, ops)); err == nil || !bytes.Equal(offer.Document, terms("acme", "globex").Encode()) {
 		t.Fatal("the preview stores something, or shows other terms")
 	}
-	expectCode(t, errorOf(globex.AcceptInvitation(globex.ctx(), &adminv1.AcceptInvitationRequest{Code: code, Hash: "x"})), codeChanged)
+	expectCode(t, errorOf(globex.AcceptInvitation(globex.ctx(), &adminv1.AcceptInvitationRequest{Code: code, Hash: "x"})), adminrpc.CodeStale)
 	for _, globex.offline = range []bool{true, false} {
 		if info := must(globex.AcceptInvitation(globex.ctx(), &adminv1.AcceptInvitationRequest{Code: code, Hash: offer.Hash})).Pact; info.UploadPending != globex.offline {
 			t.Errorf("offline is %v, but the pact is %v", globex.offline, info)
@@ -432,7 +433,7 @@ func TestBadRequests(t *testing.T) {
 		{codeNoMatch, errorOf(a.AcceptProposal(ctx, &adminv1.AcceptProposalRequest{Hash: "00000000"}))},
 		{codeNoMatch, errorOf(a.CancelInvitation(ctx, &adminv1.CancelInvitationRequest{}))},
 		{"ledger.malformed", errorOf(a.LeavePact(ctx, &adminv1.LeavePactRequest{Reason: strings.Repeat("x", 2000)}))},
-		{"invite.malformed", a.join("entente-invite-abc")},
+		{"token.malformed", a.join("entente-invite-abc")},
 		{codeNoMatch, errorOf(outsider.GetPact(ctx, &adminv1.GetPactRequest{}))},
 	} {
 		if c.err == nil || !strings.HasPrefix(c.err.Error(), c.code+": ") {

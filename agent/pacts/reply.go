@@ -152,7 +152,7 @@ func (s *Service) AcceptInvitation(ctx context.Context, req *adminv1.AcceptInvit
 			return err
 		}
 		if !strings.HasPrefix(invitationHash(inv), strings.ToLower(req.Hash)) {
-			return adminrpc.Errorf(adminrpc.Refused, codeChanged, "the invitation is not the one that was previewed").WithHint("review it again")
+			return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the invitation is not the one that was previewed").WithHint("review it again")
 		}
 		if r.Reply == nil || r.Reply.Invitation != inv.ID {
 			if err := r.reply(code, inv); err != nil {

@@ -23,7 +23,6 @@ const (
 	codeUnchanged   = "pact.unchanged"
 	codeUnconfirmed = "pact.unconfirmed"
 	codeFingerprint = "invite.fingerprint"
-	codeChanged     = "invite.changed"
 	codeAccepted    = "invite.accepted"
 	codeUsed        = "invite.used"
 )

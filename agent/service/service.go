@@ -96,7 +96,7 @@ func (s *System) HasStarted(tx store.Tx) (bool, error) {
 
 // InvalidBinding returns the error for a binding with findings.
 func InvalidBinding(file string, findings []binding.Finding) error {
-	e := adminrpc.Errorf(adminrpc.Invalid, "plan.invalid", "%s is not a valid binding", file).WithHint("fix the file and try again")
+	e := adminrpc.Errorf(adminrpc.Invalid, "config.invalid", "%s is not a valid binding", file).WithHint("fix the file and try again")
 	for _, f := range findings {
 		e.Message += "\n" + f.Error()
 	}

@@ -76,7 +76,7 @@ func (s System) Compile(site crdt.Site, file string, source []byte, pacts []*pac
 	if !s.IsDeferred() { // else it is compiled again when its object is loaded
 		findings = append(b.Checks().CheckWrites(s.Capabilities()), findings...)
 		if err := s.checkRoles(); err != nil {
-			findings = append(findings, b.Finding("config.agent", "/system", "", err.Error()))
+			findings = append(findings, b.Finding("config.invalid", "/system", "", err.Error()))
 		}
 	}
 	if len(findings) > 0 {
@@ -89,7 +89,7 @@ func (s System) Compile(site crdt.Site, file string, source []byte, pacts []*pac
 func (s *System) FileBinding(site crdt.Site, pacts []*pact.Pact) (*binding.Binding, []binding.Finding) {
 	if s.Binding != nil {
 		if err := s.CheckObject(); err != nil { // Validate could not check a deferred object
-			return nil, []binding.Finding{s.Binding.Finding("config.agent", "/system", "", err.Error())}
+			return nil, []binding.Finding{s.Binding.Finding("config.invalid", "/system", "", err.Error())}
 		}
 		return s.Binding, nil
 	}

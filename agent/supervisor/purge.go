@@ -81,7 +81,7 @@ func (s *Supervisor) rewriteFiles(erased []crdt.Key) error {
 // ErasePact deletes the local data of a pact that has ended: its inbox, outbox, journal and spooled
 // attachments, and the links, holds and other state of its systems. It changes no business system.
 // It then rewrites the store, so that no file keeps the data; other pacts wait meanwhile. It fails
-// with the code pact.active if the pact is active, and waits for Run to start.
+// with the code ledger.not_ended if the pact is active, and waits for Run to start.
 func (s *Supervisor) ErasePact(ctx context.Context, name crdt.Pact) error {
 	return s.do(ctx, func(ctx context.Context) error {
 		if s.standing {
@@ -89,7 +89,7 @@ func (s *Supervisor) ErasePact(ctx context.Context, name crdt.Pact) error {
 		}
 		s.applyPacts(ctx)
 		if s.agent.Config.Pact(name) != nil {
-			return adminrpc.Errorf(adminrpc.Refused, "pact.active", "pact %s is active, so its data cannot be erased", name).WithHint("leave the pact first")
+			return adminrpc.Errorf(adminrpc.Refused, "ledger.not_ended", "pact %s is active, so its data cannot be erased", name).WithHint("leave the pact first")
 		}
 		if err := s.stopAgent(); err != nil {
 			return err

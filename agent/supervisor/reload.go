@@ -220,7 +220,7 @@ func findingsOf(err error, file string) []yamlfile.Finding {
 		}
 	}
 	if collect(err); err != nil && len(findings) == 0 {
-		return []yamlfile.Finding{{Code: "config.agent", File: file, Message: err.Error()}}
+		return []yamlfile.Finding{{Code: "config.invalid", File: file, Message: err.Error()}}
 	}
 	return findings
 }

@@ -58,7 +58,7 @@ func (set *Set) Apply(ctx context.Context, b *binding.Binding, reason, planHash 
 		return 0, err
 	}
 	if stored, _ := file.Header(); stored == nil || stored.Revision() != s.Binding().Revision() && stored.Revision() != b.Revision() {
-		return 0, adminrpc.Errorf(adminrpc.Refused, bindingfile.CodeChanged, "%s has changes that the agent has not loaded, so nothing was applied", file.Path).
+		return 0, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s has changes that the agent has not loaded, so nothing was applied", file.Path).
 			WithHint("undo them, or load them with entente agent reload")
 	}
 	_, source := b.Source()

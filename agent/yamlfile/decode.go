@@ -45,7 +45,7 @@ func (n Node) decodeValue(v reflect.Value, skip []string) {
 		return
 	}
 	if n.Shape() == Null {
-		n.Fail("yaml.null", "add a value or remove the key", "has no value")
+		n.Fail("yaml.value", "add a value or remove the key", "has no value")
 		return
 	}
 	switch {
@@ -84,7 +84,7 @@ func (n Node) decodeAny(v reflect.Value) {
 	case Scalar:
 		scalar, ok := n.Scalar()
 		if !ok {
-			n.Fail("yaml.range", "", "the number is out of range")
+			n.Fail("yaml.value", "", "the number is out of range")
 			return
 		}
 		v.Set(reflect.ValueOf(scalar))
@@ -112,7 +112,7 @@ func (n Node) Want(shape Shape) bool {
 	case shape == Scalar:
 		suggestion = "write a single value"
 	}
-	n.Fail("yaml.type", suggestion, "is %s, want %s", n.Shape(), shape)
+	n.Fail("yaml.value", suggestion, "is %s, want %s", n.Shape(), shape)
 	return false
 }
 
@@ -199,7 +199,7 @@ func (n Node) decodeDuration(v reflect.Value) {
 	text, ok := n.Text()
 	d, err := time.ParseDuration(text)
 	if !ok || err != nil {
-		n.Fail("yaml.type", `write it with a unit: "30s", "5m", "1h"`, "is not a duration")
+		n.Fail("yaml.value", `write it with a unit: "30s", "5m", "1h"`, "is not a duration")
 		return
 	}
 	v.SetInt(int64(d))
@@ -208,7 +208,7 @@ func (n Node) decodeDuration(v reflect.Value) {
 func (n Node) decodeText(v reflect.Value) {
 	text, ok := n.Text()
 	if !ok {
-		n.Fail("yaml.type", "write text", "is %s, want text", n.describe())
+		n.Fail("yaml.value", "write text", "is %s, want text", n.describe())
 		return
 	}
 	if err := v.Addr().Interface().(encoding.TextUnmarshaler).UnmarshalText([]byte(text)); err != nil {
@@ -225,7 +225,7 @@ func (n Node) decodeScalar(v reflect.Value) {
 		got, ok = text, true
 	}
 	if !ok {
-		n.Fail("yaml.range", "", "the number is out of range")
+		n.Fail("yaml.value", "", "the number is out of range")
 		return
 	}
 	switch v.Kind() {
@@ -233,13 +233,13 @@ func (n Node) decodeScalar(v reflect.Value) {
 		if s, fits := got.(string); fits {
 			v.SetString(s)
 		} else {
-			n.Fail("yaml.type", "quote it", "is %s, want text", n.describe())
+			n.Fail("yaml.value", "quote it", "is %s, want text", n.describe())
 		}
 	case reflect.Bool:
 		if b, fits := got.(bool); fits {
 			v.SetBool(b)
 		} else {
-			n.Fail("yaml.type", "write true or false", "is %s, want a boolean", n.describe())
+			n.Fail("yaml.value", "write true or false", "is %s, want a boolean", n.describe())
 		}
 	default:
 		n.decodeNumber(v, got)
@@ -252,13 +252,13 @@ func (n Node) decodeNumber(v reflect.Value, got any) {
 	switch {
 	case v.CanInt() && isInt:
 		if v.OverflowInt(i) {
-			n.Fail("yaml.range", "", "the number is out of range")
+			n.Fail("yaml.value", "", "the number is out of range")
 		} else {
 			v.SetInt(i)
 		}
 	case v.CanUint() && isInt:
 		if i < 0 || v.OverflowUint(uint64(i)) {
-			n.Fail("yaml.range", "", "the number is out of range")
+			n.Fail("yaml.value", "", "the number is out of range")
 		} else {
 			v.SetUint(uint64(i))
 		}
@@ -280,10 +280,10 @@ func (n Node) decodeNumber(v reflect.Value, got any) {
 func (n Node) failNotNumber(want string) {
 	digits := strings.Trim(n.yaml.Value, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ %")
 	if _, err := strconv.ParseUint(digits, 10, 32); err != nil {
-		n.Fail("yaml.type", "write digits only", "is %s, want %s", n.describe(), want)
+		n.Fail("yaml.value", "write digits only", "is %s, want %s", n.describe(), want)
 		return
 	}
-	n.Fail("yaml.type", "write "+digits, "is %s, want %s", n.describe(), want)
+	n.Fail("yaml.value", "write "+digits, "is %s, want %s", n.describe(), want)
 }
 
 func (n Node) describe() string {

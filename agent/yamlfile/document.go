@@ -42,20 +42,20 @@ type Document struct {
 func Parse(file string, src []byte) (*Document, []Finding) {
 	d := &Document{File: file, positions: map[string]Position{"": {1, 1}}, keys: map[string]Position{}}
 	if len(src) > MaxBytes {
-		d.Fail("yaml.size", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
+		d.Fail("yaml.syntax", "", "", "the file has %d bytes, limit %d", len(src), MaxBytes)
 		return nil, d.findings
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(src))
 	var doc, second yaml.Node
 	if err := decoder.Decode(&doc); errors.Is(err, io.EOF) {
-		d.Fail("yaml.empty", "", "", "the file is empty")
+		d.Fail("yaml.missing_key", "", "", "the file is empty")
 		return nil, d.findings
 	} else if err != nil {
 		return nil, []Finding{d.syntaxFinding(err, src)}
 	}
 	if err := decoder.Decode(&second); err == nil {
 		d.positions[""] = Position{max(second.Line, 1), max(second.Column, 1)}
-		d.Fail("yaml.documents", "", "move it to its own file", "the file has a second YAML document")
+		d.Fail("yaml.syntax", "", "move it to its own file", "the file has a second YAML document")
 	} else if !errors.Is(err, io.EOF) {
 		d.findings = append(d.findings, d.syntaxFinding(err, src))
 	}
@@ -85,7 +85,7 @@ func Load(file string, src []byte, kind string, out any) (*Document, []Finding) 
 func (d *Document) Decode(kind string, out any) []Finding {
 	root := d.Root()
 	if root.yaml.Kind != yaml.MappingNode {
-		root.Fail("yaml.type", "", "the file must be a mapping of keys to values")
+		root.Fail("yaml.value", "", "the file must be a mapping of keys to values")
 		return d.Findings()
 	}
 	d.checkHeader("apiVersion", APIVersion)
@@ -98,9 +98,9 @@ func (d *Document) checkHeader(key, want string) {
 	n, ok := d.Root().Get(key)
 	switch {
 	case !ok:
-		d.Fail("yaml.header", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
+		d.Fail("yaml.missing_key", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
-		n.Fail("yaml.header", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
+		n.Fail("yaml.value", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
 	}
 }
 
@@ -195,13 +195,13 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 	d.positions[path] = Position{at.Line, at.Column}
 	switch {
 	case depth > maxDepth:
-		d.Fail("yaml.depth", path, "", "nested deeper than %d levels", maxDepth)
+		d.Fail("yaml.syntax", path, "", "nested deeper than %d levels", maxDepth)
 		return
 	case n.Kind == yaml.AliasNode || n.Anchor != "":
-		d.Fail("yaml.alias", path, "repeat the value instead", "anchors and aliases are not supported")
+		d.Fail("yaml.syntax", path, "repeat the value instead", "anchors and aliases are not supported")
 		return
 	case n.Style&yaml.TaggedStyle != 0:
-		d.Fail("yaml.tag", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
+		d.Fail("yaml.syntax", path, "quote a value that starts with !", "YAML tags such as %s are not supported", clip(n.Tag))
 		return
 	}
 	if n.Kind == yaml.SequenceNode {
@@ -218,13 +218,13 @@ func (d *Document) walk(n, key *yaml.Node, path string, depth int) {
 		keyPath := Join(path, k.Value)
 		if k.Kind != yaml.ScalarNode || k.Anchor != "" || k.Style&yaml.TaggedStyle != 0 {
 			d.positions[path+"/?"] = Position{k.Line, k.Column}
-			d.Fail("yaml.key", path+"/?", "", "a key must be a string")
+			d.Fail("yaml.syntax", path+"/?", "", "a key must be a string")
 			continue
 		}
 		if line, duplicate := seen[k.Value]; duplicate {
 			first := d.positions[keyPath]
 			d.positions[keyPath] = Position{k.Line, k.Column}
-			d.Fail("yaml.duplicate_key", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
+			d.Fail("yaml.syntax", keyPath, "remove one of them", "the key %q is already defined on line %d", clip(k.Value), line)
 			d.positions[keyPath] = first
 			continue
 		}

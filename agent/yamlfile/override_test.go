@@ -38,7 +38,7 @@ func TestOverride(t *testing.T) {
 	}
 	doc.Override("/hub/count", "environment C", reflect.TypeFor[int](), "many")
 	findings = doc.Decode("Thing", &out)
-	if len(findings) != 1 || findings[0].Error() != "environment C: yaml.type: /hub/count: is text, want a whole number (write digits only)" {
+	if len(findings) != 1 || findings[0].Error() != "environment C: yaml.value: /hub/count: is text, want a whole number (write digits only)" {
 		t.Errorf("found %v", findings)
 	}
 }

@@ -62,33 +62,33 @@ nested: {url: z}
 func TestFindings(t *testing.T) {
 	deep := strings.Repeat("[", 40) + strings.Repeat("]", 40)
 	for _, c := range []struct{ src, want string }{
-		{"", `a.yaml:1:1: yaml.empty: the file is empty`},
-		{"# only a comment\n", `a.yaml:1:1: yaml.empty: the file is empty`},
+		{"", `a.yaml:1:1: yaml.missing_key: the file is empty`},
+		{"# only a comment\n", `a.yaml:1:1: yaml.missing_key: the file is empty`},
 		{"name: [", `a.yaml:1:7: yaml.syntax: [ is never closed (close it with ])`},
 		{"a: b: c", `a.yaml:1:4: yaml.syntax: a colon in an unquoted value starts another key (quote the value)`},
-		{"- a", `a.yaml:1:1: yaml.type: the file must be a mapping of keys to values`},
-		{"name: x", `a.yaml:1:1: yaml.header: apiVersion is missing (add apiVersion: entente/v1)`},
-		{"apiVersion: entente/v2\nkind: Agent\nname: x", `a.yaml:1:13: yaml.header: /apiVersion: apiVersion is "entente/v2" (write apiVersion: entente/v1)`},
-		{"apiVersion: entente/v1\nkind: Agnt\nname: x", `a.yaml:2:7: yaml.header: /kind: kind is "Agnt" (write kind: Agent)`},
+		{"- a", `a.yaml:1:1: yaml.value: the file must be a mapping of keys to values`},
+		{"name: x", `a.yaml:1:1: yaml.missing_key: apiVersion is missing (add apiVersion: entente/v1)`},
+		{"apiVersion: entente/v2\nkind: Agent\nname: x", `a.yaml:1:13: yaml.value: /apiVersion: apiVersion is "entente/v2" (write apiVersion: entente/v1)`},
+		{"apiVersion: entente/v1\nkind: Agnt\nname: x", `a.yaml:2:7: yaml.value: /kind: kind is "Agnt" (write kind: Agent)`},
 		{header + "name: x\nprot: 1", `a.yaml:4:1: yaml.unknown_key: /prot: unknown key "prot" (did you mean "port"?)`},
 		{header + "name: x\nsystems:\n  - ulr: y", `a.yaml:5:5: yaml.unknown_key: /systems/0/ulr: unknown key "ulr" (did you mean "url"?)`},
-		{header + "name: x\nname: y", `a.yaml:4:1: yaml.duplicate_key: /name: the key "name" is already defined on line 3 (remove one of them)`},
-		{header + "name: 12", `a.yaml:3:7: yaml.type: /name: is a number, want text (quote it)`},
-		{header + "name: [x]", `a.yaml:3:1: yaml.type: /name: is a list, want a single value`},
-		{header + "name:", `yaml.null: /name: has no value (add a value or remove the key)`},
+		{header + "name: x\nname: y", `a.yaml:4:1: yaml.syntax: /name: the key "name" is already defined on line 3 (remove one of them)`},
+		{header + "name: 12", `a.yaml:3:7: yaml.value: /name: is a number, want text (quote it)`},
+		{header + "name: [x]", `a.yaml:3:1: yaml.value: /name: is a list, want a single value`},
+		{header + "name:", `yaml.value: /name: has no value (add a value or remove the key)`},
 		{header + "port: 1", `a.yaml:1:1: yaml.missing_key: missing key "name"`},
-		{header + "name: x\nport: 70000", `a.yaml:4:7: yaml.range: /port: the number is out of range`},
-		{header + "name: x\nport: -1", `a.yaml:4:7: yaml.range: /port: the number is out of range`},
-		{header + "name: x\nport: 1.5", `a.yaml:4:7: yaml.type: /port: is a number, want a whole number`},
-		{header + "name: x\non: yes", `a.yaml:4:5: yaml.type: /on: is text, want a boolean (write true or false)`},
-		{header + "name: x\nevery: 30", `a.yaml:4:8: yaml.type: /every: is not a duration (write it with a unit: "30s", "5m", "1h")`},
-		{header + "name: x\nsystems: {url: y}", `a.yaml:4:1: yaml.type: /systems: is a mapping, want a list`},
-		{header + "name: &n x", `a.yaml:3:7: yaml.alias: /name: anchors and aliases are not supported (repeat the value instead)`},
-		{header + "name: !!str 12", `a.yaml:3:7: yaml.tag: /name: YAML tags such as !!str are not supported (quote a value that starts with !)`},
-		{header + "? [a]\n: b", `a.yaml:3:3: yaml.key: /?: a key must be a string`},
-		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.documents: the file has a second YAML document (move it to its own file)`},
-		{header + "name: x\nany: " + deep, `yaml.depth: /any/0`},
-		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.size: the file has 4194305 bytes, limit 4194304`},
+		{header + "name: x\nport: 70000", `a.yaml:4:7: yaml.value: /port: the number is out of range`},
+		{header + "name: x\nport: -1", `a.yaml:4:7: yaml.value: /port: the number is out of range`},
+		{header + "name: x\nport: 1.5", `a.yaml:4:7: yaml.value: /port: is a number, want a whole number`},
+		{header + "name: x\non: yes", `a.yaml:4:5: yaml.value: /on: is text, want a boolean (write true or false)`},
+		{header + "name: x\nevery: 30", `a.yaml:4:8: yaml.value: /every: is not a duration (write it with a unit: "30s", "5m", "1h")`},
+		{header + "name: x\nsystems: {url: y}", `a.yaml:4:1: yaml.value: /systems: is a mapping, want a list`},
+		{header + "name: &n x", `a.yaml:3:7: yaml.syntax: /name: anchors and aliases are not supported (repeat the value instead)`},
+		{header + "name: !!str 12", `a.yaml:3:7: yaml.syntax: /name: YAML tags such as !!str are not supported (quote a value that starts with !)`},
+		{header + "? [a]\n: b", `a.yaml:3:3: yaml.syntax: /?: a key must be a string`},
+		{header + "name: x\n---\nname: y", `a.yaml:4:1: yaml.syntax: the file has a second YAML document (move it to its own file)`},
+		{header + "name: x\nany: " + deep, `yaml.syntax: /any/0`},
+		{strings.Repeat("#", yamlfile.MaxBytes+1), `a.yaml:1:1: yaml.syntax: the file has 4194305 bytes, limit 4194304`},
 	} {
 		var out config
 		_, findings := yamlfile.Load("a.yaml", []byte(c.src), "Agent", &out)
@@ -106,7 +106,7 @@ func TestAliasBombIsRefusedAtOnce(t *testing.T) {
 		one := "*a" + string(i-1)
 		b.WriteString("a" + string(i) + ": &a" + string(i) + " [" + strings.Repeat(one+",", 8) + one + "]\n")
 	}
-	if _, findings := yamlfile.Parse("bomb.yaml", []byte(b.String())); len(findings) == 0 || findings[0].Code != "yaml.alias" {
+	if _, findings := yamlfile.Parse("bomb.yaml", []byte(b.String())); len(findings) == 0 || findings[0].Message != "anchors and aliases are not supported" {
 		t.Errorf("%v", findings)
 	}
 }

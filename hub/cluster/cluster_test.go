@@ -102,8 +102,8 @@ func TestAnonymousLimiter(t *testing.T) {
 func TestPendingRemovalBlocksChanges(t *testing.T) {
 	view := &replica.ClusterView{Leader: "n1", Members: []replica.Member{{Node: "n1", Voter: true}, {Node: "n2", Voter: true}}}
 	membership := &state.Membership{Nodes: []state.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}}
-	if err := checkNoPendingRemoval(view, membership); adminrpc.CodeOf(err) != "member.changing" {
-		t.Errorf("while n2 is being removed: %v, want member.changing", err)
+	if err := checkNoPendingRemoval(view, membership); adminrpc.CodeOf(err) != "admin.busy" {
+		t.Errorf("while n2 is being removed: %v, want admin.busy", err)
 	}
 	membership.Nodes[1].Removed = false
 	if err := checkNoPendingRemoval(view, membership); err != nil {

@@ -64,7 +64,7 @@ func replicaError(err error) error {
 	case errors.Is(err, replica.ErrInvalidCommand):
 		return adminrpc.Invalidf("%v", err)
 	case errors.Is(err, replica.ErrMembershipChanging):
-		code, hint = "member.changing", "retry in a moment"
+		code, hint = adminrpc.CodeBusy, "retry in a moment"
 	case errors.Is(err, replica.ErrNotLeader), errors.Is(err, replica.ErrOutcomeUnknown), errors.Is(err, replica.ErrBusy):
 		code, hint = codeLeaderLost, hintCheckOutcome
 	case errors.Is(err, replica.ErrUnsupportedCommand):

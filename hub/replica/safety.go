@@ -19,13 +19,12 @@ func (r *Refusal) Error() string { return r.Code + ": " + r.Message }
 
 // Refusal codes.
 const (
-	RefusedUnknown   = "member.unknown"   // the node is not a member
+	RefusedUnknown   = "admin.not_found"  // the node is not a member
 	RefusedLeader    = "member.leader"    // the node is the leader
 	RefusedQuorum    = "member.quorum"    // there is no quorum, or the change would lose it
 	RefusedTolerance = "member.tolerance" // the remaining nodes could not survive a failure
 	RefusedReplacing = "member.replacing" // the node that a new one would replace still responds
-	RefusedLearner   = "member.learner"   // the node is not a voter
-	RefusedBehind    = "member.behind"    // the node is unreachable or lagging
+	RefusedBehind    = "member.behind"    // the node is unreachable, lagging or not a voter yet
 )
 
 // ClusterView is the cluster state that a membership change is checked against. Its Check methods
@@ -108,7 +107,7 @@ func (v *ClusterView) CheckTransfer(node string) *Refusal {
 	case !ok:
 		return &Refusal{Code: RefusedUnknown, Message: fmt.Sprintf("%s is not a member; the members are %s", node, v.names())}
 	case !m.Voter:
-		return &Refusal{Code: RefusedLearner, Message: node + " is not a voter yet", Next: "wait until it has caught up: entente hub members"}
+		return &Refusal{Code: RefusedBehind, Message: node + " is not a voter yet", Next: "wait until it has caught up: entente hub members"}
 	case node != v.Leader && (!m.Alive || m.Lag > maxLagEntries):
 		return &Refusal{
 			Code: RefusedBehind, Message: fmt.Sprintf("%s is unreachable or lagging (%d entries behind)", node, m.Lag),

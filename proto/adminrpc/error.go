@@ -33,6 +33,13 @@ const (
 	CodeReadOnly      = "admin.read_only"      // the caller may not change anything
 )
 
+// Error codes that many services share. The message and the hint give the details.
+const (
+	CodeNotFound = "admin.not_found" // the request names something that does not exist
+	CodeBusy     = "admin.busy"      // another change is in progress, and the request can be repeated
+	CodeStale    = "admin.stale"     // what the caller has reviewed has changed since
+)
+
 // ErrNotRunning matches, with errors.Is, the error of a call to a socket on which
 // no process is listening.
 var ErrNotRunning = errors.New("not running")

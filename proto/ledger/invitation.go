@@ -18,7 +18,7 @@ import (
 // Errors about invitation codes. The text of each is its error code.
 var (
 	// ErrCode means that a text is not an invitation code.
-	ErrCode = errors.New("invite.malformed")
+	ErrCode = errors.New("token.malformed")
 	// ErrInviter means that an invitation was not signed by the key that its code names.
 	ErrInviter = errors.New("invite.wrong_key")
 )

@@ -152,7 +152,7 @@ func (c Compiler) compile(n yamlfile.Node, key string, it *cel.Type, want ...*ce
 		return nil
 	}
 	if steps, err := env.EstimateCost(ast, costEstimator{}); err == nil && steps.Max > maxCost {
-		n.Warn("binding.expensive", "use a table, or fewer loops", "%s: for typical values (texts of %d bytes, lists of %d elements) it may take %d steps, but the limit is %d: %s",
+		n.Warn("binding.expression", "use a table, or fewer loops", "%s: for typical values (texts of %d bytes, lists of %d elements) it may take %d steps, but the limit is %d: %s",
 			key, typicalTextBytes, typicalListLength, steps.Max, maxCost, p.costReason())
 	}
 	return p

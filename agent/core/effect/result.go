@@ -42,13 +42,13 @@ func RefuseUnknownSystem() CommandResult {
 
 // Codes of refusals to restore a conflict's value. A command may also be refused with a pact's reason.
 const (
-	RefusedNoConflict    = "conflict.unknown"
+	RefusedNoConflict    = "admin.not_found"
 	RefusedResolved      = "conflict.resolved"
 	RefusedChanged       = "conflict.changed"
-	RefusedOtherDecides  = "conflict.other_site"
+	RefusedOtherDecides  = "admin.other_site"
 	RefusedNotRestorable = "conflict.not_restorable"
-	RefusedBusy          = "conflict.busy"
-	RefusedDeleted       = "conflict.deleted"
+	RefusedBusy          = "admin.busy"
+	RefusedDeleted       = "record.deleted"
 	RefusedUnreadable    = "conflict.unreadable"
 	RefusedUnsubscribed  = "consent.unsubscribed"
 )
@@ -61,9 +61,9 @@ const (
 
 // Codes of refusals of job commands.
 const (
-	RefusedUnknownSystem = "job.system"
+	RefusedUnknownSystem = "admin.not_found"
 	RefusedJobRunning    = "job.running"
-	RefusedNoJob         = "job.unknown"
+	RefusedNoJob         = "admin.not_found"
 	RefusedJobEnded      = "job.ended"
 )
 
@@ -77,8 +77,8 @@ const (
 
 // Codes of refusals of an event.MergeCommand.
 const (
-	RefusedMergeDenied = "merge.denied"
-	RefusedSameRecord  = "merge.same"
+	RefusedMergeDenied = "admin.other_site"
+	RefusedSameRecord  = "admin.invalid"
 	RefusedMergeState  = "merge.wrong_target"
 )
 
@@ -91,10 +91,10 @@ const RefusedNoHandshake = "agent.hub_unreachable"
 
 // Codes of refusals of an event.LinkCommand.
 const (
-	RefusedNoRecord      = "link.unknown_record"
-	RefusedRecordDeleted = "link.deleted"
+	RefusedNoRecord      = "admin.not_found"
+	RefusedRecordDeleted = "record.deleted"
 	RefusedAlreadyLinked = "link.already_linked"
 	RefusedOtherAgent    = "link.other_agent"
-	RefusedWriteOpen     = "link.busy"
+	RefusedWriteOpen     = "admin.busy"
 	RefusedNotLinked     = "link.not_linked"
 )

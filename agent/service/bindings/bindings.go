@@ -99,7 +99,7 @@ func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) 
 		return nil, err
 	}
 	if req.Apply && req.Sample > 0 {
-		return nil, adminrpc.Errorf(adminrpc.Invalid, "plan.sampled", "the plan of a sample cannot be applied").WithHint("plan all records, then apply that plan")
+		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "the plan of a sample cannot be applied").WithHint("plan all records, then apply that plan")
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +159,7 @@ func (s *Service) loadCandidate(req *adminv1.StartPlanRequest, draft *bindingfil
 		return nil, nil, unknownSystem(candidate.System())
 	}
 	if part := candidate.Differs(&system.Binding().Header, system.Pact); part != "" {
-		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "plan.unplannable", "a change of the %s of a binding cannot be planned", part).
+		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "config.file_only", "a change of the %s of a binding cannot be planned", part).
 			WithHint("change the agent's own binding file, which the agent reloads")
 	}
 	var others []*binding.Binding
@@ -195,13 +195,13 @@ func (s *Service) candidateSource(req *adminv1.StartPlanRequest, draft *bindingf
 	}
 	v, err := service.Read(s.env, func(tx store.Tx) (*revision.Version, error) { return revision.Get(tx, req.System, uint64(req.Version)) })
 	if errors.Is(err, revision.ErrUnknown) {
-		err = adminrpc.Errorf(adminrpc.NotFound, "plan.version", "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
+		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
 	}
 	return v.GetFile(), v.GetSource(), err
 }
 
 func unknownSystem(name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, "plan.system", "the agent has no system %q", name).WithHint("use a name from: entente status")
+	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", name).WithHint("use a name from: entente status")
 }
 
 // GetPlan returns the current state of a plan.
@@ -247,7 +247,7 @@ func (s *Service) findRun(id string) (*run, error) {
 	if i := slices.IndexFunc(s.runs, func(r *run) bool { return r.plan.Id == id }); i >= 0 {
 		return s.runs[i], nil
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, "plan.unknown", "the agent has no plan %q; plans do not survive a restart or a reload", id).WithHint("entente binding plan ls")
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no plan %q; plans do not survive a restart or a reload", id).WithHint("entente binding plan ls")
 }
 
 // ListPlans returns the plans in memory, oldest first.

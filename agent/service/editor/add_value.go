@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
@@ -79,7 +78,7 @@ func (s *Service) AddValueMapping(ctx context.Context, req *adminv1.AddValueMapp
 		return nil, err
 	}
 	if d.fileDiffers() {
-		return nil, adminrpc.Errorf(adminrpc.Refused, bindingfile.CodeChanged, "the binding file of %s has changes that the agent has not loaded, so nothing was saved", req.System).
+		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the binding file of %s has changes that the agent has not loaded, so nothing was saved", req.System).
 			WithHint("review them in the mapping editor")
 	}
 	if t == nil {

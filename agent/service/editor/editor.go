@@ -150,7 +150,7 @@ func (s *Service) open(ctx context.Context, name string) (*draft, error) {
 	systems := s.agent.ConfiguredSystems()
 	i := slices.IndexFunc(systems, func(s System) bool { return s.Header.System() == name })
 	if i < 0 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "plan.system", "the agent has no system %q", name)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", name)
 	}
 	d := &draft{system: systems[i], pact: systems[i].view(), site: s.env.Site}
 	if d.pact == nil {
@@ -249,7 +249,7 @@ func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
 		return nil, findings
 	}
 	if part := b.Differs(h, d.system.Pact); part != "" {
-		return nil, []binding.Finding{b.Finding("plan.unplannable", "/system", "undo that change", fmt.Sprintf("the %s cannot be changed in the editor", part))}
+		return nil, []binding.Finding{b.Finding("config.file_only", "/system", "undo that change", fmt.Sprintf("the %s cannot be changed in the editor", part))}
 	}
 	findings = append(findings, b.Checks().CheckReaders(d.site)...)
 	if _, deferred := d.system.Object.(connectors.Deferred); !deferred {

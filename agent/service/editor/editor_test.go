@@ -239,7 +239,7 @@ func TestSaveDraft(t *testing.T) {
 	if err := save(changed); err != nil {
 		t.Fatal(err)
 	}
-	if err := save(document); adminrpc.CodeOf(err) != bindingfile.CodeChanged {
+	if err := save(document); adminrpc.CodeOf(err) != adminrpc.CodeStale {
 		t.Errorf("saving over a changed file: got %v", err)
 	}
 	f.wantFile("all.yaml", before+changed+after)
@@ -295,7 +295,7 @@ func TestAddValueMapping(t *testing.T) {
 
 	f.write("all.yaml", before+document+after)
 	_, err = f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: "Urgent", Target: "top"})
-	if adminrpc.CodeOf(err) != bindingfile.CodeChanged {
+	if adminrpc.CodeOf(err) != adminrpc.CodeStale {
 		t.Errorf("a file with changes that are not loaded: got %v", err)
 	}
 }
@@ -319,7 +319,7 @@ func TestReadOnlyIsReportedBeforeAnEdit(t *testing.T) {
 	}
 	want("the agent cannot write " + path)
 	_, err := f.AddValueMapping(t.Context(), &adminv1.AddValueMappingRequest{System: "desk", Field: "priority", Outgoing: true, Value: "Urgent", Target: "top"})
-	if adminrpc.CodeOf(err) != "binding.file_unwritable" {
+	if adminrpc.CodeOf(err) != "config.read_only" {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	f.wantFile("all.yaml", before+document+after)

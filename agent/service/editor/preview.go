@@ -60,9 +60,9 @@ func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftReq
 	records, err := s.readRecords(ctx, d.system, req.Record)
 	switch {
 	case errors.Is(err, lookup.ErrNotFound), errors.Is(err, lookup.ErrTooMany):
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "binding.preview", "%v", err)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "%v", err)
 	case err != nil:
-		return nil, adminrpc.Errorf(adminrpc.Refused, "binding.preview", "cannot read from %s: %v", req.System, err)
+		return nil, adminrpc.Errorf(adminrpc.Refused, "connection.failed", "cannot read from %s: %v", req.System, err)
 	}
 	resp := &adminv1.PreviewDraftResponse{}
 	var record *connectors.Record

@@ -200,7 +200,7 @@ func (s *Service) selectSystems(ctx context.Context, req *adminv1.StartJobReques
 	}
 	systems = slices.DeleteFunc(systems, func(system *service.System) bool { return keys[system.Name] == "" })
 	if len(systems) == 0 {
-		return nil, nil, adminrpc.Errorf(adminrpc.NotFound, "record.unlinked", "the record is not linked in %s", req.Name).
+		return nil, nil, adminrpc.Errorf(adminrpc.NotFound, "link.not_linked", "the record is not linked in %s", req.Name).
 			WithHint("entente holds show --record %s", record.Record)
 	}
 	return systems, keys, nil
@@ -225,7 +225,7 @@ func checkFilter(ctx context.Context, source string, systems []*service.System) 
 		}
 		schema, err := discoverer.Discover(ctx)
 		if err != nil {
-			return adminrpc.Errorf(adminrpc.Unavailable, "job.no_schema", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
+			return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot load the fields of system %s to check the filter: %s", system.Name, connectors.ClassOf(err)).
 				WithHint("check the system with entente doctor, then try again")
 		}
 		if err := filter.CheckSchema(system.Binding(), schema); err != nil {
@@ -325,5 +325,5 @@ func refusalError(r effect.Refusal, system string) error {
 }
 
 func notFound(kind, name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, "job.system", "the agent has no %s %q", kind, name).WithHint("use a name from: entente status")
+	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no %s %q", kind, name).WithHint("use a name from: entente status")
 }

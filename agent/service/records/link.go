@@ -268,6 +268,6 @@ func (s *Service) readLocal(ctx context.Context, system *service.System, name st
 }
 
 func readError(system string, err error) error {
-	return adminrpc.Errorf(adminrpc.Unavailable, "link.read_failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
+	return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
 		WithHint("check the system with entente doctor, then try again")
 }

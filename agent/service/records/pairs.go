@@ -96,10 +96,10 @@ func pairingError(system, field string, err error) error {
 		return adminrpc.Errorf(adminrpc.Refused, "link.no_numbers", "%v", err).
 			WithHint("the partner must set share_number: true in its binding and run its agent unpaused; check --partner if you gave it")
 	case errors.Is(err, pairing.ErrNoField):
-		return adminrpc.Errorf(adminrpc.Refused, "link.field", "no record of system %s has a value in field %q", system, field).
+		return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "no record of system %s has a value in field %q", system, field).
 			WithHint("use the name of the local field, as in a binding")
 	case errors.Is(err, published.ErrFeedBehind):
-		return adminrpc.Errorf(adminrpc.Unavailable, "link.busy", "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
+		return adminrpc.Errorf(adminrpc.Unavailable, adminrpc.CodeBusy, "%v", err).WithHint("try again in a moment, or check the hub connection with: entente status")
 	case fromSystem:
 		return readError(system, err)
 	}

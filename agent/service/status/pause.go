@@ -51,7 +51,7 @@ func (s *Service) ResumeSystems(ctx context.Context, req *adminv1.ResumeSystemsR
 func (s *Service) sendToSystems(ctx context.Context, name, action, reason string, build func(nowMillis int64, system string) event.Event) ([]*adminv1.Pause, error) {
 	systems := s.Env.SystemsNamed(name)
 	if len(systems) == 0 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "pause.unknown", "the agent has no system, binding or pact %q", name).WithHint("use a name from: entente status")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system, binding or pact %q", name).WithHint("use a name from: entente status")
 	}
 	systems = slices.DeleteFunc(slices.Clone(systems), func(system *service.System) bool { return system.AwaitStart })
 	if len(systems) == 0 {

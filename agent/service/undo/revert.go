@@ -34,7 +34,7 @@ const (
 	codeNoHistory   = "undo.history_expired" // the previous version is older than the hub's history
 )
 
-var errTooMany = adminrpc.Errorf(adminrpc.Refused, "undo.too_many", "more than %d fields are selected", undone.ItemsMax).
+var errTooMany = adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "more than %d fields are selected", undone.ItemsMax).
 	WithHint("select a shorter time span, one record or one field")
 
 // revert is the plan for reverting one version.

@@ -55,7 +55,7 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 	case req.Undo != 0:
 		u, err := service.Read(s.env, func(tx store.Tx) (undone.Undo, error) { return undone.Get(tx, uint64(req.Undo)) })
 		if errors.Is(err, undone.ErrUnknown) {
-			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
+			return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no undo with ID %d", req.Undo).WithHint("entente record undo ls")
 		}
 		if err != nil {
 			return nil, err
@@ -74,15 +74,15 @@ func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequ
 		}
 		sel.sinceMillis, sel.ops = 0, map[crdt.OpID]bool{op: true}
 	case req.Since == nil:
-		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_since", "an undo needs a start time").WithHint("add --since")
+		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "an undo needs a start time").WithHint("add --since")
 	case req.Site == "" && req.User == "" && req.Binding == "" && !req.AnyAuthor:
-		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_filter", "an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
+		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "an undo needs the source of the edits").WithHint("add --site, --user, --binding-revision or --id")
 	}
 	if pactName == "" && len(s.env.Pacts) == 1 {
 		pactName = s.env.Pacts[0].Name
 	}
 	if sel.pact = s.env.Pact(pactName); sel.pact == nil {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.pact", "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
 	}
 	if err := service.CheckFieldFilter(req.Field, sel.pact); err != nil {
 		return nil, err

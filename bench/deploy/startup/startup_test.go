@@ -53,7 +53,7 @@ var badHubStarts = []badStart{
 	{name: "read-only", readOnly: "data", exit: 3, want: "/dir" + unwritable},
 	{name: "read-only state", readOnly: "data/data/state", exit: 3, want: "/dir" + unwritable},
 	{name: "backup directory", text: "backup: {plain: true, every: 1h, to: ca/ca.crt/backups}", exit: 3, want: "/backup/to" + unwritable},
-	{name: "key", remove: "data/node.key", exit: 2, want: "hub.yaml.*config.cluster: /cluster: .*node.key: no such file.*dir must be writable"},
+	{name: "key", remove: "data/node.key", exit: 2, want: "hub.yaml.*config.invalid: /cluster: .*node.key: no such file.*dir must be writable"},
 	{name: "CA", remove: "ca/issuer.pem", exit: 2, want: "hub.yaml.*config.file: /cluster/ca: .*no such file.*create the files"},
 	{
 		name: "S3 secret", text: `backup: {plain: true, every: 1h, to: "s3://b", s3: {region: r, access_key: {file: a}, secret_key: {file: s}}}`,
@@ -75,7 +75,7 @@ var badAgentStarts = []badStart{
 	{name: "read-only", readOnly: "data", exit: 3, want: `agent.yaml:4:\d+: start.directory: /dir` + unwritable},
 	{name: "read-only store", readOnly: "data/store", exit: 3, want: "/dir" + unwritable},
 	{name: "secret", remove: "secret", exit: 2, want: "agent.yaml.*config.file: /connections/tracker/auth/secret_file" + unreadable},
-	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.secret: /connections/tracker/auth/secret_file: .*put the credential into"},
+	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.file: /connections/tracker/auth/secret_file: .*put the credential into"},
 	{name: "key", remove: "data/credentials/agent.key", exit: 2, want: "agent.credentials: /dir: .*agent.key.*restore the directory"},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "agent.yaml:1:.*/apiVersion"},
 	{name: "newer store", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 3, want: newer},

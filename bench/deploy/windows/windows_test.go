@@ -106,7 +106,7 @@ func TestWindowsService(t *testing.T) {
 
 	fresh := deploytest.Dir(t)
 	w.expect(fresh, 0, `next: entente agent run -f new\\agent.yaml`, "agent init "+hub.Token("initech")+" --dir new --connector redmine --url https://redmine.example")
-	w.expect(fresh, 2, `config.secret: .*new\\secrets\\redmine`, "agent service install -f new")
+	w.expect(fresh, 2, `config.file: .*new\\secrets\\redmine`, "agent service install -f new")
 	must(t, os.RemoveAll(filepath.Join(dir, "data")))
 	w.expect(dir, 0, "joined the hub as acme/main", "agent init --replace-keys "+hub.Token("acme"))
 

@@ -159,7 +159,7 @@ func TestRestoredAndRebuiltHubsAcceptLaterAgents(t *testing.T) {
 	c.Restart(n)
 	awaitReady(t, c)
 	check(t, errors.Join(handshake(t, n, later), later.Renew(t.Context(), at(n))))
-	wantCode(t, "an unknown name", revoke(t, n, &adminv1.RevokeAgentRequest{Site: "initech"}), "agent.unknown")
+	wantCode(t, "an unknown name", revoke(t, n, &adminv1.RevokeAgentRequest{Site: "initech"}), "admin.not_found")
 	check(t, revoke(t, n, &adminv1.RevokeAgentRequest{Site: "initech", Force: true}))
 	wantCode(t, "revoked without a record", handshake(t, n, banned), "agent.revoked")
 }

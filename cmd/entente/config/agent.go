@@ -193,16 +193,16 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	dialer := r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
 	r.address("/metrics", in.Metrics)
 	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
-		r.doc.Fail("config.range", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
+		r.doc.Fail("yaml.value", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
 	}
 	if in.MemberStoredBytes < 0 {
-		r.doc.Fail("config.range", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
+		r.doc.Fail("yaml.value", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
 	}
 	if in.JournalBytes != 0 && in.JournalBytes < minJournalBytes {
-		r.doc.Fail("config.range", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
+		r.doc.Fail("yaml.value", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
 	}
 	if in.SpoolBytes != 0 && in.SpoolBytes < minSpoolBytes {
-		r.doc.Fail("config.range", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
+		r.doc.Fail("yaml.value", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
 	creds := r.credentials(in, rt.credentials)
 	furtherHubs := r.furtherHubs(in, creds, rt.furtherHubs)
@@ -244,7 +244,7 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		})
 	}
 	if err := out.Config.Validate(); err != nil {
-		r.doc.Fail("config.agent", "", "", "%v", err)
+		r.doc.Fail("config.invalid", "", "", "%v", err)
 	}
 	return out, r.err()
 }
@@ -295,7 +295,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 	for _, system := range sortedKeys(bindings) {
 		b := bindings[system]
 		if _, ok := in.Connections[b.Connection()]; !ok {
-			r.findings = append(r.findings, b.Finding("config.no_system", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
+			r.findings = append(r.findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
 				fmt.Sprintf("the agent's file has no connection %q", b.Connection())))
 		}
 	}
@@ -308,7 +308,7 @@ func (r *reader) system(c *connection, b bindingRef) (agent.System, bool) {
 		return agent.System{}, false
 	}
 	if b.Connector() != "" && b.Connector() != c.spec.Name {
-		r.doc.Fail("config.connector", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
+		r.doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
 			c.spec.Name, b.Name(), b.Connector())
 		return agent.System{}, false
 	}

@@ -29,7 +29,7 @@ func (in systemFile) apply(r *reader, s *agent.System) {
 	}
 	var err error
 	if s.BackfillBefore, err = time.Parse(time.RFC3339, in.Before); err != nil {
-		r.doc.Fail("config.range", yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
+		r.doc.Fail("yaml.value", yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
 	}
 }
 

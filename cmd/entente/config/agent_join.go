@@ -70,7 +70,7 @@ func (r *reader) checkWithoutSecret(name string, in connectionFile, spec connect
 	if err == nil {
 		_ = conn.Close() // it was never used
 	} else if path, message := invalidSetting(err); path != "/auth" && path != "/auth/secret_file" {
-		r.doc.Fail("config.system", at+path, "", "%s", message)
+		r.doc.Fail("config.invalid", at+path, "", "%s", message)
 	}
 }
 

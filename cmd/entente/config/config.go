@@ -117,7 +117,7 @@ func (r *reader) address(at, address string) {
 		return
 	}
 	if _, port, err := net.SplitHostPort(address); err != nil || port == "" {
-		r.doc.Fail("config.address", at, "write HOST:PORT", "%q is not a valid address", address)
+		r.doc.Fail("yaml.value", at, "write HOST:PORT", "%q is not a valid address", address)
 	}
 }
 
@@ -156,11 +156,11 @@ type secretFile struct {
 func (s secretFile) load(r *reader, at string) connectors.Secret {
 	text, err := readSecret(r.path(s.File), nil)
 	if err != nil {
-		code, advice := "config.secret", "put the credential into "+r.path(s.File)
+		advice := "put the credential into " + r.path(s.File)
 		if errors.Is(err, errUnreadable) {
-			code, advice = "config.file", adviceFile
+			advice = adviceFile
 		}
-		r.doc.Fail(code, at+"/file", advice, "%v", err)
+		r.doc.Fail("config.file", at+"/file", advice, "%v", err)
 	}
 	return connectors.NewSecret(text)
 }

@@ -106,12 +106,12 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	at := yamlfile.Join("/connections", name)
 	before := len(r.doc.Findings())
 	if !connectionName.MatchString(name) {
-		r.doc.Fail("config.name", at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
+		r.doc.Fail("config.invalid", at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
 	}
 	in.checkRanges(r, at)
 	spec, ok := rt.Specs[in.Connector]
 	if !ok {
-		r.doc.Fail("config.connector", at+"/connector", yamlfile.DidYouMean(in.Connector, sortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
+		r.doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, sortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
 		return nil
 	}
 	c := &connection{file: in, spec: spec, env: connectors.Env{
@@ -125,7 +125,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	var err error
 	if c.conn, err = spec.Open(c.env); err != nil {
 		path, message := invalidSetting(err)
-		r.doc.Fail("config.system", at+path, "", "%s", message)
+		r.doc.Fail("config.invalid", at+path, "", "%s", message)
 		return nil
 	}
 	return c
@@ -156,28 +156,28 @@ func invalidSetting(err error) (path, message string) {
 // checkRanges reports numbers that are out of range. Zero selects a default.
 func (in *connectionFile) checkRanges(r *reader, at string) {
 	if in.Poll < 0 {
-		r.doc.Fail("config.negative", at+"/poll", "", "is %s, want more than 0", in.Poll)
+		r.doc.Fail("yaml.value", at+"/poll", "", "is %s, want more than 0", in.Poll)
 	}
 	if in.IdlePoll != 0 && in.IdlePoll < max(in.Poll, 0) || in.IdlePoll < 0 {
-		r.doc.Fail("config.range", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
+		r.doc.Fail("yaml.value", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
 	}
 	if in.Sweep != 0 && in.Sweep < time.Minute {
-		r.doc.Fail("config.range", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
+		r.doc.Fail("yaml.value", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
 	}
 	if in.Timeout < 0 {
-		r.doc.Fail("config.negative", at+"/timeout", "", "is %s, want more than 0", in.Timeout)
+		r.doc.Fail("yaml.value", at+"/timeout", "", "is %s, want more than 0", in.Timeout)
 	}
 	if in.AmbiguousWait < 0 {
-		r.doc.Fail("config.negative", at+"/ambiguous_wait", "", "is %s, want more than 0", in.AmbiguousWait)
+		r.doc.Fail("yaml.value", at+"/ambiguous_wait", "", "is %s, want more than 0", in.AmbiguousWait)
 	}
 	if in.Rate < 0 {
-		r.doc.Fail("config.negative", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
+		r.doc.Fail("yaml.value", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
 	}
 	if in.Concurrency < 0 || in.Concurrency > maxConcurrency {
-		r.doc.Fail("config.range", at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
+		r.doc.Fail("yaml.value", at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
 	}
 	if in.Before != "" && in.backfillBefore().IsZero() {
-		r.doc.Fail("config.range", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
+		r.doc.Fail("yaml.value", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
 	}
 }
 
@@ -200,7 +200,7 @@ func (r *reader) connectorOptions(at string, spec connectors.Spec) any {
 	v := reflect.New(reflect.TypeOf(spec.Options))
 	n.Decode(v.Interface())
 	for _, p := range options.CheckValues(v.Elem().Interface()) {
-		r.doc.Fail("config.option", yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
+		r.doc.Fail("yaml.value", yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
 	}
 	return v.Elem().Interface()
 }
@@ -215,7 +215,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	}
 	if in == nil {
 		if len(spec.Auth) > 0 && !slices.Contains(spec.Auth, connectors.AuthNone) {
-			r.doc.Fail("config.auth", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
+			r.doc.Fail("config.invalid", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
 				"connector %s needs credentials", spec.Name)
 		}
 		return connectors.Auth{}
@@ -231,7 +231,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 		out.Method = connectors.AuthMethod(methods[0])
 	}
 	if !slices.Contains(methods, string(out.Method)) {
-		r.doc.Fail("config.auth", at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
+		r.doc.Fail("config.invalid", at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
 			"connector %s does not support the method %q", spec.Name, out.Method)
 		return out
 	}
@@ -241,7 +241,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	}
 	for _, key := range requiredAuthKeys[out.Method] {
 		if given[key] == "" {
-			r.doc.Fail("config.auth", at, "", "the method %s needs the key %q", out.Method, key)
+			r.doc.Fail("config.invalid", at, "", "the method %s needs the key %q", out.Method, key)
 		}
 	}
 	if in.SecretFile != "" {
@@ -266,7 +266,7 @@ func (r *reader) secret(at, file string) connectors.Secret {
 	if pathError := (*fs.PathError)(nil); errors.As(err, &pathError) {
 		r.doc.Fail("config.file", at, adviceFile, "cannot be read: %v", pathError)
 	} else if err != nil && r.keyErr == nil {
-		r.doc.Fail("config.secret", at, "put the credential into "+r.path(file), "%v", err)
+		r.doc.Fail("config.file", at, "put the credential into "+r.path(file), "%v", err)
 	}
 	return secret
 }
@@ -277,7 +277,7 @@ func (in *connectionFile) network(r *reader, at string) connectors.Network {
 		proxy, err := url.Parse(in.Proxy)
 		if err != nil || proxy.Host == "" || !slices.Contains([]string{"http", "https", "socks5"}, proxy.Scheme) {
 			// The value is not quoted, because it may contain a password.
-			r.doc.Fail("config.address", at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
+			r.doc.Fail("yaml.value", at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
 		}
 		out.Proxy = proxy
 	}

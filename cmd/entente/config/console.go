@@ -42,18 +42,18 @@ func (in *consoleFile) load(r *reader) Console {
 	r.checkListen("/console/listen", in.Listen)
 	if host, _, err := net.SplitHostPort(in.Listen); err == nil && !access.IsLoopback(host) {
 		if in.TLS == nil && !in.BehindProxy {
-			r.doc.Fail("config.console", "/console/listen", "add tls, or behind_proxy: true if a proxy terminates TLS, or listen on 127.0.0.1",
+			r.doc.Fail("config.invalid", "/console/listen", "add tls, or behind_proxy: true if a proxy terminates TLS, or listen on 127.0.0.1",
 				"other machines could reach %s without encryption", in.Listen)
 		} else if in.URL == "" {
-			r.doc.Fail("config.console", "/console", "add url: https://HOST", "the console's address in a browser is not known")
+			r.doc.Fail("config.invalid", "/console", "add url: https://HOST", "the console's address in a browser is not known")
 		}
 	}
 	if in.URL != "" {
 		switch u, ok := parseSecureURL(in.URL); {
 		case !ok || strings.TrimPrefix(u.Path, "/") != "":
-			r.doc.Fail("config.address", "/console/url", "write https://HOST, without a path; http is only for loopback", "is not a secure base URL")
+			r.doc.Fail("yaml.value", "/console/url", "write https://HOST, without a path; http is only for loopback", "is not a secure base URL")
 		case in.TLS != nil && u.Scheme != "https":
-			r.doc.Fail("config.address", "/console/url", "write https://HOST", "uses http, but tls is set")
+			r.doc.Fail("yaml.value", "/console/url", "write https://HOST", "uses http, but tls is set")
 		}
 	}
 	return Console{Address: in.Listen, Config: access.Config{URL: in.URL, TLS: in.TLS.load(r, "/console/tls"), OIDC: in.OIDC.load(r)}}
@@ -65,13 +65,13 @@ func (in *oidcFile) load(r *reader) *access.OIDC {
 	}
 	const at = "/console/oidc"
 	if _, ok := parseSecureURL(in.Issuer); !ok {
-		r.doc.Fail("config.address", at+"/issuer", "write https://HOST/PATH; http is only for loopback", "is not a secure URL")
+		r.doc.Fail("yaml.value", at+"/issuer", "write https://HOST/PATH; http is only for loopback", "is not a secure URL")
 	}
 	if in.ClientID == "" {
-		r.doc.Fail("config.console", at+"/client_id", "copy it from the identity provider", "is empty")
+		r.doc.Fail("config.invalid", at+"/client_id", "copy it from the identity provider", "is empty")
 	}
 	if len(in.Admins)+len(in.Viewers) == 0 {
-		r.doc.Fail("config.console", at, "add admins or viewers", "no user could sign in")
+		r.doc.Fail("config.invalid", at, "add admins or viewers", "no user could sign in")
 	}
 	r.checkUsers(at+"/admins", in.Admins)
 	r.checkUsers(at+"/viewers", in.Viewers)
@@ -89,7 +89,7 @@ func (r *reader) checkUsers(at string, entries []string) {
 		group, isGroup := strings.CutPrefix(entry, access.GroupPrefix)
 		local, domain, _ := strings.Cut(entry, "@")
 		if isGroup && group == "" || !isGroup && (local == "" || local == "*" || domain == "") {
-			r.doc.Fail("config.console", fmt.Sprintf("%s/%d", at, i), "write NAME@DOMAIN or group:NAME", "%q is neither an e-mail address nor a group", entry)
+			r.doc.Fail("config.invalid", fmt.Sprintf("%s/%d", at, i), "write NAME@DOMAIN or group:NAME", "%q is neither an e-mail address nor a group", entry)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func LoadContexts(path string) (*Contexts, error) {
 		return nil, invalid(findings)
 	}
 	if _, ok := out.Contexts[out.Selected]; out.Selected != "" && !ok {
-		doc.Fail("config.context", "/selected", yamlfile.DidYouMean(out.Selected, sortedKeys(out.Contexts)), "there is no context %q", out.Selected)
+		doc.Fail("config.invalid", "/selected", yamlfile.DidYouMean(out.Selected, sortedKeys(out.Contexts)), "there is no context %q", out.Selected)
 	}
 	if findings := doc.Findings(); len(findings) > 0 {
 		return nil, invalid(findings)

@@ -69,7 +69,7 @@ func (r *reader) applyEnv(at string, t reflect.Type) {
 		}
 		r.doc.Override(path, "environment "+name, t, text)
 		if taken && other != path {
-			r.doc.Fail("config.env_ambiguous", path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
+			r.doc.Fail("config.invalid", path, "set the key in the file, or rename one of the entries", "the variable also stands for %s", other)
 		}
 	})
 }

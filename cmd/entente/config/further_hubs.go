@@ -40,7 +40,7 @@ func CheckHubName(name string) error {
 func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 	at := yamlfile.Join("/hubs", name)
 	if err := CheckHubName(name); err != nil {
-		r.doc.Fail("config.agent", at, "", "%v", err)
+		r.doc.Fail("config.invalid", at, "", "%v", err)
 	}
 	return credentials.Hub{Addresses: in.Addresses, Dialer: r.hubDialer(at, in.Addresses, in.Proxy, in.WebSocketCA)}
 }

@@ -34,14 +34,14 @@ func (f *clusterFile) load(r *reader, hasNodePort bool, cfg *hub.Config) enroll.
 	}
 	self, listed := f.Nodes[s.Name]
 	if !listed {
-		r.doc.Fail("config.cluster", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(sortedKeys(f.Nodes), ", "),
+		r.doc.Fail("config.invalid", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(sortedKeys(f.Nodes), ", "),
 			"has no entry for this node, %q", s.Name)
 	}
 	cfg.Peers = f.loadPeers(r, hasNodePort)
 	s.Hosts = enroll.Hosts(self.Nodes, self.Agents)
 	for i, address := range f.Public {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.doc.Fail("config.address", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
+			r.doc.Fail("yaml.value", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
 		} else if !strings.Contains(address, "://") {
 			s.Hosts = append(s.Hosts, enroll.Hosts(address)...)
 		}
@@ -70,18 +70,18 @@ func (f *clusterFile) loadPeers(r *reader, hasNodePort bool) (peers []cluster.Pe
 	for _, name := range sortedKeys(f.Nodes) {
 		p, at := f.Nodes[name], "/cluster/nodes/"+name
 		if err := enroll.CheckBaseName(name); err != nil {
-			r.doc.Fail("config.cluster", at, "", "%v", err)
+			r.doc.Fail("config.invalid", at, "", "%v", err)
 		}
 		r.address(at+"/agents", p.Agents)
 		r.address(at+"/nodes", p.Nodes)
 		if hasNodePort && p.Nodes == "" {
-			r.doc.Fail("config.cluster", at, "add nodes: HOST:PORT", "has no address for other nodes")
+			r.doc.Fail("config.invalid", at, "add nodes: HOST:PORT", "has no address for other nodes")
 		}
 		needsNodePort = needsNodePort || p.Nodes != ""
 		peers = append(peers, cluster.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
 	}
 	if needsNodePort && !hasNodePort {
-		r.doc.Fail("config.listen", "/listen", "", "needs nodes, the address on which other nodes connect")
+		r.doc.Fail("config.invalid", "/listen", "", "needs nodes, the address on which other nodes connect")
 	}
 	return peers
 }
@@ -89,7 +89,7 @@ func (f *clusterFile) loadPeers(r *reader, hasNodePort bool) (peers []cluster.Pe
 // selfIssue creates or renews the node's certificate, and loads it.
 func selfIssue(r *reader, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, error) {
 	if err := s.Ensure(); err != nil {
-		r.doc.Fail("config.cluster", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
+		r.doc.Fail("config.invalid", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
 			"cannot prepare the node's certificate: %v", err)
 		return nil, r.err()
 	}

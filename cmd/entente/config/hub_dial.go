@@ -27,16 +27,16 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 	}
 	u, err := url.Parse(in.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		r.doc.Fail("config.address", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
+		r.doc.Fail("yaml.value", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
 	}
 	p := &hubdial.Proxy{URL: u, Username: in.Username}
 	if (in.Username == "") != (in.PasswordFile == "") {
-		r.doc.Fail("config.auth", at+"/proxy", "set both, or neither", "username and password_file belong together")
+		r.doc.Fail("config.invalid", at+"/proxy", "set both, or neither", "username and password_file belong together")
 	} else if path := r.path(in.PasswordFile); path != "" {
 		key := r.key()
 		p.Password = func() (string, error) { return readSecret(path, key) }
 		if _, err := p.Password(); err != nil {
-			r.doc.Fail("config.secret", at+"/proxy/password_file", "", "%v", err)
+			r.doc.Fail("config.file", at+"/proxy/password_file", "", "%v", err)
 		}
 	}
 	return p
@@ -47,7 +47,7 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 func (r *reader) hubDialer(at string, addresses []string, proxy *proxyFile, caFile string) *hubdial.Dialer {
 	for i, address := range addresses {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.doc.Fail("config.address", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
+			r.doc.Fail("yaml.value", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
 		}
 	}
 	d := &hubdial.Dialer{Proxy: proxy.load(r, at)}

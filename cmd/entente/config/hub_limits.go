@@ -35,7 +35,7 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		{"/limits/site_stored_bytes", f.SiteStoredBytes, mib, pact.StoredBytesMax},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("config.range", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
+			r.doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
 		}
 	}
 	return hub.Limits{

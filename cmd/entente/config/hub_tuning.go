@@ -49,7 +49,7 @@ func (f *timingFile) load(r *reader) hub.Timing {
 		{"/timing/agent_certificate_lifetime", f.AgentCertificateLifetime, 3 * time.Second, 30 * 24 * time.Hour},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("config.range", s.at, "", "is %s, want %s to %s", s.got, s.min, s.max)
+			r.doc.Fail("yaml.value", s.at, "", "is %s, want %s to %s", s.got, s.min, s.max)
 		}
 	}
 	return hub.Timing{
@@ -78,7 +78,7 @@ func (f *storageFile) load(r *reader) hub.Sizes {
 		{"/storage/ballast_bytes", ballast, mib, 64 * gib},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("config.range", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
+			r.doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
 		}
 	}
 	if f.BallastBytes != nil && ballast == 0 {

@@ -20,7 +20,7 @@ func LoadConnection(path, name string, rt Runtime) (connectors.Spec, connectors.
 	}
 	file, ok := in.Connections[name]
 	if !ok {
-		r.doc.Fail("config.name", "/connections", yamlfile.DidYouMean(name, sortedKeys(in.Connections)), "there is no connection %q", name)
+		r.doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, sortedKeys(in.Connections)), "there is no connection %q", name)
 		return connectors.Spec{}, connectors.Env{}, r.err()
 	}
 	c := r.openConnection(name, file, in.Dir, rt)

@@ -100,7 +100,7 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 		r.doc.Fail("yaml.missing_key", "/metadata", "", "missing key %q", "site")
 	} else if site.Decode(&out.Site) {
 		if _, err := crdt.ParseSite(string(out.Site)); err != nil {
-			site.Fail("config.agent", "", "%v", err)
+			site.Fail("config.invalid", "", "%v", err)
 		}
 	}
 	out.agentFile, out.Bindings = path, r.pathsAt("/bindings")
@@ -148,7 +148,7 @@ func (r *reader) openPart(out *System, c *connection, part Part) error {
 	keys := options.Describe(c.spec.Scope)
 	if part.Name != "" {
 		if len(keys) == 0 {
-			r.doc.Fail("config.system", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.spec.Name, part.Name)
+			r.doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.spec.Name, part.Name)
 			return nil
 		}
 		out.Scope = map[string]string{}
@@ -173,7 +173,7 @@ func parseAgent(path string) (*reader, error) {
 		return nil, err
 	}
 	if kind := r.doc.Kind(); kind != KindAgent {
-		r.doc.Fail("yaml.header", "/kind", "use an agent's configuration file", "kind is %q", kind)
+		r.doc.Fail("yaml.value", "/kind", "use an agent's configuration file", "kind is %q", kind)
 		return nil, r.err()
 	}
 	return r, nil
@@ -189,7 +189,7 @@ func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
 		for _, e := range all.Entries() {
 			known = append(known, e.Key)
 		}
-		r.doc.Fail("config.no_system", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
+		r.doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
 		return nil
 	}
 	var in connectionFile

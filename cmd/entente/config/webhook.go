@@ -65,7 +65,7 @@ func (in *webhookRelayFile) load(r *reader) (string, *hub.WebhookRelay) {
 // checkListen reports a required address that is empty or malformed.
 func (r *reader) checkListen(at, address string) {
 	if address == "" {
-		r.doc.Fail("config.address", at, "write HOST:PORT", "is empty")
+		r.doc.Fail("yaml.value", at, "write HOST:PORT", "is empty")
 	}
 	r.address(at, address)
 }
@@ -74,7 +74,7 @@ func (r *reader) checkListen(at, address string) {
 func (r *reader) checkPublicURL(at, text string) {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		r.doc.Fail("config.address", at, "write https://HOST, without credentials or a query", "is not a base URL")
+		r.doc.Fail("yaml.value", at, "write https://HOST, without credentials or a query", "is not a base URL")
 	}
 }
 
@@ -135,22 +135,22 @@ func (r *reader) webhookSettings(c *connection, server *webhooksFile, systems []
 	_, parses := c.conn.(connectors.WebhookParser)
 	switch {
 	case !parses:
-		r.doc.Fail("config.webhook", at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.spec.Name)
+		r.doc.Fail("config.invalid", at, "remove this key; the agent polls the system", "connector %s does not support webhooks", c.spec.Name)
 	case !in.Relay && server == nil:
-		r.doc.Fail("config.webhook", at, "add webhooks: {listen: HOST:PORT} at the top level, or set relay: true", "the agent has no webhook listener")
+		r.doc.Fail("config.invalid", at, "add webhooks: {listen: HOST:PORT} at the top level, or set relay: true", "the agent has no webhook listener")
 	case in.SecretFile == "" && (in.Register || !in.Relay):
-		r.doc.Fail("config.webhook", at, "create one with: openssl rand -hex 32", "needs the key \"secret_file\"")
+		r.doc.Fail("config.invalid", at, "create one with: openssl rand -hex 32", "needs the key \"secret_file\"")
 	case in.Register && cannotRegister:
-		r.doc.Fail("config.webhook", at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.spec.Name)
+		r.doc.Fail("config.invalid", at+"/register", "create the webhook by hand", "connector %s cannot register webhooks", c.spec.Name)
 	case in.Relay && !in.AllowContent && !connectors.CanOmitWebhookContent(c.conn, !in.Register):
 		advice := "use the agent's listener or polling"
 		if connectors.CanOmitWebhookContent(c.conn, false) {
 			advice = "set register: true, so that the agent creates them without content"
 		}
-		r.doc.Fail("config.webhook", at+"/relay", advice+", or accept that with allow_content: true",
+		r.doc.Fail("config.invalid", at+"/relay", advice+", or accept that with allow_content: true",
 			"the hub's operator could read the records in these %s webhooks, including unshared ones", c.spec.Name)
 	case in.Register && !in.Relay && server.PublicURL == "":
-		r.doc.Fail("config.webhook", at+"/register", "set webhooks.public_url", "the agent's public URL is not known")
+		r.doc.Fail("config.invalid", at+"/register", "set webhooks.public_url", "the agent's public URL is not known")
 	}
 	out := &webhook.Settings{Register: in.Register, Relay: in.Relay, AllowContent: in.AllowContent}
 	if in.SecretFile != "" {

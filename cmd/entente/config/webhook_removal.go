@@ -33,7 +33,7 @@ func (r *reader) encodeWebhookOwner(c *connection, b bindingRef) string {
 	}
 	text, err := json.Marshal(owner)
 	if err != nil {
-		r.doc.Fail("config.webhook", yamlfile.Join("/connections", c.env.Name), "", "the settings cannot be stored: %v", err)
+		r.doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name), "", "the settings cannot be stored: %v", err)
 	}
 	return string(text)
 }

@@ -31,8 +31,9 @@ func (d *Source) addChoices(b *scaffold.Binding, p *pact.Pact) error {
 		return nil
 	}
 	_, findings := binding.LoadAll("", b.Text, p)
+	optionAt := map[string]string{"/on_initial_sync": "on-initial-sync", "/on_existing": "existing", "/link_by": "existing"}
 	for _, f := range yamlfile.Errors(findings) {
-		if option, ok := map[string]string{"binding.on_initial_sync": "on-initial-sync", "binding.on_existing": "existing"}[f.Code]; ok {
+		if option, ok := optionAt[f.Path]; ok {
 			return optionErrorf(option, "%s; %s", f.Message, f.Suggestion)
 		}
 	}

@@ -186,7 +186,7 @@ func (d *Source) readyBinding(ctx context.Context, s *config.System, subject *sc
 	out := scaffold.Binding{Text: text, Findings: findings}
 	for i, b := range bindings {
 		if failures[i] != nil {
-			out.Findings = append(out.Findings, b.Finding("binding.system", "/system", "remove this binding if you do not need its records", failures[i].Error()))
+			out.Findings = append(out.Findings, b.Finding("binding.invalid", "/system", "remove this binding if you do not need its records", failures[i].Error()))
 		} else if len(schemas[i].Fields) > 0 {
 			out.Findings = append(out.Findings, b.Checks().CheckSchema(schemas[i])...)
 		}

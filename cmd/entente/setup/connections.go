@@ -54,7 +54,7 @@ func (s *Service) describeConnection(files *config.AgentFiles, name string) (*ad
 	connector, _ := lookup(files.Document, name, "connector")
 	spec, ok := s.config.Runtime.Specs[connector]
 	if !ok || !config.IsConnectionName(name) {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "the agent has no connection %q", name)
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no connection %q", name)
 	}
 	c := s.describeConnector(spec)
 	info := &adminv1.ConnectionInfo{Name: name, Connector: c.Name, Title: c.Title, FileOnly: c.FileOnly, Settings: map[string]string{keyMethod: methodNone}}

@@ -68,7 +68,7 @@ func (s *Service) terms(name crdt.Pact) (*pact.Pact, error) {
 	if p, _ := s.config.Pacts.Terms(name); p != nil && p.Name == name {
 		return p, nil
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "pact %q has ended, or its invitation has expired", name).
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "pact %q has ended, or its invitation has expired", name).
 		WithHint("invite the partner again, or discard this setup")
 }
 

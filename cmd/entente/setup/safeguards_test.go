@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
 	"github.com/entente-sync/entente/connectors/sqlite"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -101,7 +102,7 @@ func TestStartNeedsACurrentPreview(t *testing.T) {
 			f.create("db", map[string]string{"table": "t"})
 			stale := f.preview("db").Revision
 			change(f)
-			wantCode(t, codeChanged)(f.start("db", stale, true))
+			wantCode(t, adminrpc.CodeStale)(f.start("db", stale, true))
 			wantCode(t, "")(f.start("db", f.preview("db").Revision, true))
 		})
 	}

@@ -37,15 +37,13 @@ const systemTimeout = 30 * time.Second
 
 // Codes of the service's errors.
 const (
-	codeChanged  = "setup.changed"
-	codeFileOnly = "setup.file_only"
+	codeFileOnly = "config.file_only"
 	codeInUse    = "setup.in_use"
-	codeInvalid  = "setup.invalid"
+	codeInvalid  = "config.invalid"
 	codeLogin    = "setup.login"
-	codeReadOnly = "setup.read_only"
-	codeStandby  = "setup.standby"
-	codeSystem   = "setup.system"
-	codeUnknown  = "setup.unknown"
+	codeReadOnly = "config.read_only"
+	codeStandby  = "failover.apply"
+	codeSystem   = "connection.failed"
 	codeUntimed  = "setup.untimed"
 )
 
@@ -126,7 +124,7 @@ func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.
 func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
 
 func errChanged(file string) error {
-	return adminrpc.Errorf(adminrpc.Refused, codeChanged, "%s has changed in the meantime, so nothing was saved", filepath.Base(file)).
+	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s has changed in the meantime, so nothing was saved", filepath.Base(file)).
 		WithHint("open the page again, and repeat your change")
 }
 

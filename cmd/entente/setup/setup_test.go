@@ -176,7 +176,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 		t.Errorf("the secret is visible, or the audit log is wrong: %v", events)
 	}
 
-	wantCode(t, codeChanged)(f.RemoveConnection(t.Context(), &adminv1.RemoveConnectionRequest{Name: "jira", Revision: revisionOf([]byte(before))}))
+	wantCode(t, adminrpc.CodeStale)(f.RemoveConnection(t.Context(), &adminv1.RemoveConnectionRequest{Name: "jira", Revision: revisionOf([]byte(before))}))
 	must(f.RemoveConnection(t.Context(), &adminv1.RemoveConnectionRequest{Name: "jira", Revision: f.list().Revision}))
 	if f.text() != before || len(f.secrets()) > 0 {
 		t.Errorf("after the removal, the secrets are %v and the file is\n%s", f.secrets(), f.text())
@@ -188,7 +188,7 @@ func TestFileIsKeptIfTheChangeCannotBeMade(t *testing.T) {
 	before := f.text()
 	_, req := f.simulate(jirasim.Cloud())
 	req.Revision = "stale"
-	wantCode(t, codeChanged)(f.SaveConnection(t.Context(), req))
+	wantCode(t, adminrpc.CodeStale)(f.SaveConnection(t.Context(), req))
 	f.reject = true
 	wantCode(t, codeInvalid)(f.save(req))
 	must(0, os.Chmod(f.config.File, 0o400))
@@ -362,13 +362,13 @@ func TestSetupWaitsUntilItIsStarted(t *testing.T) {
 		t.Errorf("a viewer's preview: %v", p)
 	}
 	wantCode(t, adminrpc.CodeReadOnly)(f.ListScopes(viewer, &adminv1.ListScopesRequest{Connection: "jira"}))
-	wantCode(t, codeChanged)(f.StartSetup(ctx, &adminv1.StartSetupRequest{System: "jira", Revision: "stale"}))
+	wantCode(t, adminrpc.CodeStale)(f.StartSetup(ctx, &adminv1.StartSetupRequest{System: "jira", Revision: "stale"}))
 	must(f.StartSetup(ctx, &adminv1.StartSetupRequest{System: "jira", Revision: preview.Revision}))
 	if got := f.loaded[len(f.loaded)-1]; len(got) != 1 || got[0].AwaitStart || got[0].BackfillBefore.IsZero() {
 		t.Errorf("after the start, the file is\n%s", f.text())
 	}
 	wantProblem(t, create(jirasim.Project).Problems, "", "already syncs")
-	wantCode(t, codeUnknown)(f.DiscardSetup(ctx, &adminv1.DiscardSetupRequest{System: "jira"}))
+	wantCode(t, adminrpc.CodeNotFound)(f.DiscardSetup(ctx, &adminv1.DiscardSetupRequest{System: "jira"}))
 }
 
 func TestSetupWithSeveralRecordTypes(t *testing.T) {

@@ -94,7 +94,7 @@ func (s *Service) findSetup(files *config.AgentFiles, system string) (*pendingSe
 			return p, nil
 		}
 	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no system named %q waits to be started", system).
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "no system named %q waits to be started", system).
 		WithHint("its setup may be finished already; see the overview")
 }
 
@@ -162,7 +162,7 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 		return nil, err
 	}
 	if req.Revision != pending.revision(files, p) {
-		return nil, adminrpc.Errorf(adminrpc.Refused, codeChanged, "the connection, the pact or the mapping has changed since the preview, so nothing was started").
+		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "the connection, the pact or the mapping has changed since the preview, so nothing was started").
 			WithHint("go back to the preview, and check it again")
 	}
 	var changes []keyChange

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
@@ -104,33 +104,25 @@ func TestDocsMatchSchemas(t *testing.T) {
 // The schemas reject the key, type and enum errors that lint finds, so that editors show them.
 func TestSchemasRejectWhatLintRejects(t *testing.T) {
 	const dir = "../cli/testdata/broken"
-	codes := []string{
-		"yaml.unknown_key", "yaml.missing_key", "yaml.type", "yaml.null", "yaml.header", "binding.brake", "binding.connector", "binding.direction",
-		"binding.format", "binding.max", "binding.on_delete", "binding.on_out_of_scope", "binding.on_initial_sync", "binding.unsupported",
-	}
-	w, err := Open([]string{dir}, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
 	sources, _, err := walk([]string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, refused := compileSchemas(t), map[string]bool{}
-	for _, f := range w.Findings() {
-		at := slices.IndexFunc(sources, func(s source) bool { return s.file == f.File })
-		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "format does not apply") || strings.Contains(f.Message, "is not a member") {
-			continue // not a source, or the error depends on the pact
+	all := compileSchemas(t)
+	for _, name := range []string{ // the errors of the other files depend on a pact, or on several keys
+		"attachments-max", "brake-misspelled", "brake-zero", "colon-without-space", "comments-format", "connector-misspelled",
+		"delete-key", "delete-word", "direction-misspelled", "except-text", "fields-list", "format-misspelled", "initial-sync-word",
+		"key-misspelled", "out-of-scope-delete", "pact-enum-of-numbers", "pact-required-word", "pact-type-missing",
+		"pact-version-missing", "pact-version-text", "scope-number", "system-missing", "transform", "value-missing",
+		"version-of-the-future",
+	} {
+		at := slices.IndexFunc(sources, func(s source) bool { return filepath.Base(s.file) == name+".yaml" })
+		if at < 0 {
+			t.Fatalf("there is no broken file %s", name)
 		}
-		doc, _ := yamlfile.Parse(f.File, sources[at].src)
+		doc, _ := yamlfile.Parse(name, sources[at].src)
 		if all[sources[at].kind].Validate(untyped(doc.Root())) == nil {
-			t.Errorf("the schema accepts a file with the error %s", f.Error())
-		}
-		refused[f.Code] = true
-	}
-	for _, code := range codes {
-		if !refused[code] {
-			t.Errorf("no broken file has %s", code)
+			t.Errorf("the schema accepts %s", name)
 		}
 	}
 }

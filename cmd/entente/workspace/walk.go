@@ -159,7 +159,7 @@ func (w *walker) addDocument(s source, explicit bool) {
 				suggestion = "check it with entente doctor -f FILE"
 			}
 		}
-		findings = []yamlfile.Finding{doc.Finding("lint.kind", "/kind", suggestion, "a file of kind %q is not linted", s.kind)}
+		findings = []yamlfile.Finding{doc.Finding("yaml.value", "/kind", suggestion, "a file of kind %q is not linted", s.kind)}
 	}
 	w.findings = append(w.findings, findings...)
 }

@@ -218,7 +218,7 @@ func (w *Workspace) readTests(s source) {
 	}
 	doc, findings := yamlfile.Parse(s.file, s.src)
 	if doc != nil {
-		findings = []yamlfile.Finding{doc.Finding("lint.binding", "/binding", yamlfile.DidYouMean(subject, known),
+		findings = []yamlfile.Finding{doc.Finding("binding.test", "/binding", yamlfile.DidYouMean(subject, known),
 			"the given files contain no valid binding %q", subject)}
 	}
 	w.findings = append(w.findings, findings...)

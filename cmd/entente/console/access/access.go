@@ -140,7 +140,7 @@ func (s *Server) open() (_ string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopped {
-		return "", adminrpc.Errorf(adminrpc.Unavailable, "console.listen", "the console has stopped").WithHint("check the log")
+		return "", adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "the console has stopped").WithHint("check the log")
 	}
 	if s.listener != nil {
 		return s.url.String(), nil
@@ -152,7 +152,7 @@ func (s *Server) open() (_ string, err error) {
 	}
 	if s.listener = s.config.Listener; s.listener == nil {
 		if s.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
-			return "", adminrpc.Errorf(adminrpc.Unavailable, "console.listen", "cannot start the console: %v", err).WithHint("set console.listen")
+			return "", adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "cannot start the console: %v", err).WithHint("set console.listen")
 		}
 	}
 	if s.url == nil {

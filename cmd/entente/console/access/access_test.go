@@ -226,7 +226,7 @@ func TestOffUntilTheFirstLink(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := s.CreateLoginLink(t.Context(), &adminv1.CreateLoginLinkRequest{Role: admin})
-	if adminrpc.CodeOf(err) != "console.listen" || s.listener != nil {
+	if adminrpc.CodeOf(err) != "start.listen" || s.listener != nil {
 		t.Errorf("got error %v and listener %v", err, s.listener)
 	}
 }

@@ -90,7 +90,7 @@ func (p *pages) showConflict(r *http.Request) (web.Response, error) {
 	}
 	i := slices.IndexFunc(all, func(c *adminv1.Conflict) bool { return c.Loser.GetOp() == r.FormValue("op") })
 	if i < 0 {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "conflict.unknown", "the record has no such conflict")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the record has no such conflict")
 	}
 	c := all[i]
 	data := conflictData{Conflict: c, Back: conflictsURL(c.Pact, c.Field), Open: c.State == adminv1.Conflict_STATE_OPEN, CanKeep: admin.CanKeep(c)}

@@ -77,7 +77,7 @@ func (f *fake) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*adm
 
 func (*fake) PreviewDraft(_ context.Context, req *adminv1.PreviewDraftRequest) (*adminv1.PreviewDraftResponse, error) {
 	if req.Record == "gone" {
-		return nil, adminrpc.Errorf(adminrpc.NotFound, "binding.preview", "no such record")
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "admin.not_found", "no such record")
 	}
 	if sharing, ok := adminv1.PreviewDraftResponse_Sharing_value[req.Record]; ok {
 		return &adminv1.PreviewDraftResponse{Record: "T-1", Matches: true, Sharing: adminv1.PreviewDraftResponse_Sharing(sharing)}, nil
