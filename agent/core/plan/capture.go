@@ -61,7 +61,7 @@ func matchesShadow(p *planner, f crdt.Field, locals []string) bool {
 // beginCapture returns the local values of a field that may have changed. It reports false if the system did not
 // return them, or if they are an automation's change that is not shared, which it then handles.
 func beginCapture(p *planner, f crdt.Field) (observed model.Tuple, ok bool) {
-	facts := FactRegister | FactDelivered | FactHold | FactPass | FactAllowedOut | FactFeed | emitFacts
+	facts := FactRegister | FactDelivered | FactHold | FactPass | FactAllowedOut | emitFacts
 	if p.Shadow.Fields.Get(f).WroteMillis != 0 {
 		facts |= FactLoop
 	}
