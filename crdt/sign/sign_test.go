@@ -93,7 +93,7 @@ func TestFormat(t *testing.T) {
 	}
 	leaves := [][]byte{sum([]byte{0xff}, digests[0], digests[1]), sum([]byte{0xff}, digests[2], digests[3]), sum([]byte{0xff}, digests[4])}
 	root := sum([]byte{0}, sum([]byte{0}, leaves[0], leaves[1]), leaves[2])
-	signature := ed25519.Sign(private, slices.Concat([]byte("entente changes 1\x00"), pactID[:], root))
+	signature := ed25519.Sign(private, slices.Concat([]byte("entente ops 1\x00"), pactID[:], root))
 	op := signedOps(t, 5, nil)[3]
 	want := slices.Concat(
 		[]byte("\x01\x01\x07tickets\x06ticket\x04acme\x04main\x01\x01\x00"), op.Key.Record[:], []byte{1},

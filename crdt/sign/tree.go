@@ -37,7 +37,7 @@ func (t *tree) size() int { return 300 + len(t.nodes)*(sha256.Size+1) }
 
 // message returns the bytes that are signed.
 func (t *tree) message() []byte {
-	return slices.Concat([]byte("entente changes 1\x00"), t.pactID[:], t.nodes[1].hash[:])
+	return slices.Concat([]byte("entente ops 1\x00"), t.pactID[:], t.nodes[1].hash[:])
 }
 
 // build computes node n, whose leaves are the changes with the given proofs, and sets their Leaf.
