@@ -4,7 +4,7 @@
 // runs it, the drivers that perform the core's effects on the systems and the hub, and
 // the services of the admin API. Call [Open], [Agent.Run] and [Agent.Close], or use a
 // [Supervisor], which also reloads the configuration, follows changes of the pacts and survives a
-// full disk. Package cmd/entente/config builds a
+// full disk. Package agent/config builds a
 // [Config] from YAML files.
 package agent
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Diff returns the sorted names of the sections in which two bindings differ, such as "match" or

@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/binding/expr"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Header is the part of a binding that can be read without its pact. [Load] compiles its

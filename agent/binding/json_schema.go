@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // SchemaOptions restricts the JSON Schema of a binding file. A nil field imposes no restriction.

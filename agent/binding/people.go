@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // KindPeople is the kind of a file with a people table.

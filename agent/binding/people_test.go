@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 const peopleText = `apiVersion: entente/v1

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // The pseudo-fields for a record's number and URL. A binding reads them like local fields, although

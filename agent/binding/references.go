@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // LoadAll is like Load for a file that may hold several bindings as YAML documents. It returns the

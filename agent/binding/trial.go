@@ -5,9 +5,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Trial is the result of mapping one field of a record in both directions.

@@ -16,9 +16,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // File is the content of a binding file, with the changes that have not been written yet. It is not

@@ -15,10 +15,10 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/notes"
 	"github.com/entente-sync/entente/agent/spec"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Timeout limits the duration of [All].

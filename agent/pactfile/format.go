@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // setting is one key of a pact file, with its value on one line.

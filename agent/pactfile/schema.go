@@ -1,8 +1,8 @@
 package pactfile
 
 import (
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Schema returns the JSON Schema of a pact file.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // quotedValue extracts the offending value from the message of a pact.Problem.

@@ -1,5 +1,5 @@
 // Package spec defines the configuration of an agent, with its defaults and its validation. Package
-// cmd/entente/config builds a [Config] from YAML files.
+// agent/config builds a [Config] from YAML files.
 package spec
 
 import (

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Validate returns all problems of c in one error.

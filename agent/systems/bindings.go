@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/revision"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Codes of the reasons why a system is stopped.

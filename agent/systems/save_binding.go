@@ -14,8 +14,8 @@ import (
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // ConfiguredSystems implements editor.Agent.

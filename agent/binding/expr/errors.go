@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // compileError is an error of the CEL compiler, reworded for the author of a binding.

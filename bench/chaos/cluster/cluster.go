@@ -13,7 +13,6 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
@@ -23,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Heartbeat is the nodes' election timeout. It is short so that a round of faults takes seconds.

@@ -44,6 +44,7 @@ func Layers() [][]string {
 			"agent/service/holds", "agent/service/conflicts", "agent/service/history", "agent/service/erasures", "agent/service/undo", "agent/service/jobs",
 			"agent/bindingfile", "agent/service/editor", "agent/service/bindings", "agent/service/people", "agent/service/records", "agent/service/status", "agent/monitor",
 			"agent/spec", "agent/datadir", "agent/check", "agent/failover", "agent/systems", "agent/supervisor", "agent/pacts", "agent",
+			"agent/config", "agent/draft", "agent/service/setup",
 		},
 		{
 			"agent/core/redaction", "agent/core/model", "agent/core/history", "agent/core/notifiers", "agent/core/effect", "agent/core/event", "agent/core/checkpoint", "agent/core/plan", "agent/core/txn", "agent/core/queue",
@@ -83,7 +84,7 @@ func Restrictions() []Restriction {
 		{"filippo.io/age", []string{"hub/backup", "agent/atrest"}},
 		{"github.com/aws/aws-sdk-go-v2", []string{"hub/backup"}},
 		{"cel.dev/cel-go", []string{"agent/binding/expr", "connectors/rest/internal/template"}},
-		{"go.yaml.in/yaml/v3", []string{"agent/yamlfile"}},
+		{"go.yaml.in/yaml/v3", []string{"proto/platform/yamlfile"}},
 		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/github/githubsim"}},
 		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify"}},
 		{"github.com/pkg/sftp", []string{"connectors/csv"}},

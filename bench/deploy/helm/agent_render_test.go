@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
 )
 

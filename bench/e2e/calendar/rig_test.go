@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/bench/e2e/rig"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )

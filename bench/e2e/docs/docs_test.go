@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/cmd/entente/cli"
 	"github.com/entente-sync/entente/crdt"
 )

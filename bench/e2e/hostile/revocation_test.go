@@ -13,8 +13,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"

@@ -19,8 +19,8 @@ import (
 
 	"google.golang.org/grpc/connectivity"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/adminrpc"

@@ -19,13 +19,13 @@ import (
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/process"
 	"github.com/entente-sync/entente/bench/testbin"
 	"github.com/entente-sync/entente/connectors/realtest"
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/porttest"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Names of the processes.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/bench/e2e/rig"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"

@@ -15,8 +15,8 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/bench/e2e/rig"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"

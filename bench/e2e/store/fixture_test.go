@@ -19,10 +19,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 const tutorial = "docs/tutorials/store-and-warehouse.md"

@@ -16,11 +16,10 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
@@ -33,6 +32,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

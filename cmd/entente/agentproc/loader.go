@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/notify"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 

@@ -1,7 +1,7 @@
 package agentproc
 
 import (
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/entente-sync/entente/cmd/entente/setup"
+	"github.com/entente-sync/entente/agent/service/setup"
 )
 
 // mountServices adds the admin services that outlive a reload, such as those that edit the agent's

@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/proto/adminrpc"

@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 )
 

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 )
 
 func TestRedactLog(t *testing.T) {

@@ -13,42 +13,42 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
-	"github.com/entente-sync/entente/cmd/entente/dev"
+	"github.com/entente-sync/entente/cmd/entente/demo"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
 
 // devFlags holds the flags of "entente dev".
 type devFlags struct {
-	config  dev.Config
+	config  demo.Config
 	check   bool
 	systems []string
 }
 
-// demo is a dev.SandboxDemo, a dev.Pair, a dev.RecordPair or a dev.OneWay.
-type demo interface {
+// runnableDemo is a demo.SandboxDemo, a demo.Pair, a demo.RecordPair or a demo.OneWay.
+type runnableDemo interface {
 	Run(context.Context) error
 	WaitForAgents(context.Context) bool
 	Describe(io.Writer) error
-	Check(context.Context) dev.Report
+	Check(context.Context) demo.Report
 	Close() error
 }
 
-func (f *devFlags) open(c *cobra.Command, sockets string) (demo, error) {
+func (f *devFlags) open(c *cobra.Command, sockets string) (runnableDemo, error) {
 	f.config.Sockets = sockets
 	switch {
 	case f.config.OldTickets < 0 || f.config.OldTickets > 0 && len(f.systems) == 0:
 		return nil, render.Usagef("--old-tickets needs a positive number, and --systems")
 	case !c.Flags().Changed("systems"):
-		return dev.Open(c.Context(), f.config)
-	case len(f.systems) == 2 && slices.ContainsFunc(f.systems, dev.IsSink):
-		return dev.OpenOneWay(c.Context(), f.config, [2]string(f.systems))
-	case len(f.systems) == 2 && dev.IsRecordPair([2]string(f.systems)):
-		return dev.OpenRecordPair(c.Context(), f.config, [2]string(f.systems))
+		return demo.Open(c.Context(), f.config)
+	case len(f.systems) == 2 && slices.ContainsFunc(f.systems, demo.IsSink):
+		return demo.OpenOneWay(c.Context(), f.config, [2]string(f.systems))
+	case len(f.systems) == 2 && demo.IsRecordPair([2]string(f.systems)):
+		return demo.OpenRecordPair(c.Context(), f.config, [2]string(f.systems))
 	case len(f.systems) == 2:
-		return dev.OpenPair(c.Context(), f.config, [2]string(f.systems))
+		return demo.OpenPair(c.Context(), f.config, [2]string(f.systems))
 	}
 	return nil, render.UsageError(errors.New("--systems needs two simulators, such as jira,servicenow; choose from " + strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")))
 }
@@ -130,7 +130,7 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 	if err != nil {
 		return devError(err)
 	}
-	var report dev.Report
+	var report demo.Report
 	ctx, stop := context.WithCancel(c.Context())
 	defer stop()
 	group, ctx := errgroup.WithContext(ctx)
@@ -152,14 +152,14 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 	return nil
 }
 
-// devError gives the errors of package dev their exit codes.
+// devError gives the errors of package demo their exit codes.
 func devError(err error) error {
 	switch {
-	case errors.Is(err, dev.ErrNotEmpty):
+	case errors.Is(err, demo.ErrNotEmpty):
 		return render.Usagef("--dir: %w", err)
-	case errors.Is(err, dev.ErrSystem):
+	case errors.Is(err, demo.ErrSystem):
 		return render.Usagef("--systems: %w", err)
-	case errors.Is(err, dev.ErrRunning):
+	case errors.Is(err, demo.ErrRunning):
 		return render.EnvironmentError(err)
 	}
 	return err

@@ -9,7 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/dev"
+	"github.com/entente-sync/entente/cmd/entente/demo"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
@@ -18,7 +18,7 @@ func newDevSystem() *cobra.Command {
 	var tokenFile, simulator, company string
 	var noLimits bool
 	var oldTickets int
-	var o dev.SystemOptions
+	var o demo.SystemOptions
 	c := &cobra.Command{
 		Use:   "system --connector NAME | acme|globex --token-file FILE",
 		Short: "Run one simulated system, for an agent in another process",
@@ -57,7 +57,7 @@ func newDevSystem() *cobra.Command {
 }
 
 func runSimulator(c *cobra.Command, name, company, address string, noLimits bool, oldTickets int) error {
-	s, err := dev.OpenSimulator(name, company, address, noLimits, oldTickets)
+	s, err := demo.OpenSimulator(name, company, address, noLimits, oldTickets)
 	if err != nil {
 		return devSystemError(err)
 	}
@@ -67,7 +67,7 @@ func runSimulator(c *cobra.Command, name, company, address string, noLimits bool
 	return s.Run(c.Context())
 }
 
-func runSandbox(c *cobra.Command, site, tokenFile string, o dev.SystemOptions) error {
+func runSandbox(c *cobra.Command, site, tokenFile string, o demo.SystemOptions) error {
 	text, err := cmdutil.ReadSecret(c, tokenFile)
 	if err != nil {
 		return err
@@ -77,7 +77,7 @@ func runSandbox(c *cobra.Command, site, tokenFile string, o dev.SystemOptions) e
 		return render.Usagef("--token-file: the file is empty")
 	}
 	o.Token = connectors.NewSecret(token)
-	s, err := dev.OpenSystem(site, o)
+	s, err := demo.OpenSystem(site, o)
 	if err != nil {
 		return devSystemError(err)
 	}
@@ -86,7 +86,7 @@ func runSandbox(c *cobra.Command, site, tokenFile string, o dev.SystemOptions) e
 }
 
 func devSystemError(err error) error {
-	if errors.Is(err, dev.ErrSystem) || errors.Is(err, dev.ErrNotLoopback) {
+	if errors.Is(err, demo.ErrSystem) || errors.Is(err, demo.ErrNotLoopback) {
 		return render.UsageError(err)
 	}
 	return render.EnvironmentError(err)

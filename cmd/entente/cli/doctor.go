@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 func newDoctor() *cobra.Command {

@@ -49,7 +49,7 @@ connections:
 func TestFromFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	shared, err := filepath.Abs("../dev/files")
+	shared, err := filepath.Abs("../demo/files")
 	if err != nil {
 		t.Fatal(err)
 	}

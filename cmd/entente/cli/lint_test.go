@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/workspace"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // validFiles are the pact and binding in testdata/broken that have no error.

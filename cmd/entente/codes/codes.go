@@ -10,8 +10,8 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

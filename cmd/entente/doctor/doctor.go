@@ -13,10 +13,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Checks are the checks that can be selected. The configuration is always checked.

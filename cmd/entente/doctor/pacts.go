@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/check"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // schemaLine matches the comment that points an editor to a file's JSON Schema.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // compileSchemas returns the compiled JSON Schema of each kind of file.

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // ErrPath is wrapped by errors about the given paths.

@@ -91,7 +91,7 @@ func startPair(t *testing.T, p *page.Page) pair {
 		site, address := p.Terminal(s.site), freeAddress(t)
 		urls = append(urls, "http://"+address)
 		for from, to := range map[string]string{"pact.yaml": "pact.yaml", s.site + ".yaml": "bindings/" + s.site + ".yaml"} {
-			text, err := os.ReadFile(filepath.Join(p.Root, "cmd/entente/dev/files", from))
+			text, err := os.ReadFile(filepath.Join(p.Root, "cmd/entente/demo/files", from))
 			must(t, err)
 			site.Write(to, string(text))
 		}

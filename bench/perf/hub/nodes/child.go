@@ -15,10 +15,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub/command"
 )
 

@@ -19,7 +19,6 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/enroll"
@@ -30,6 +29,7 @@ import (
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/porttest"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/hubspot"
 	"github.com/entente-sync/entente/connectors/kit/auth/authtest"

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/notify"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
 func newTestNotifications() *cobra.Command {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )

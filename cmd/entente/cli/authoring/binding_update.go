@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/draft"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
-	"github.com/entente-sync/entente/cmd/entente/draft"
 )
 
 // updateFlags holds the flags of "binding update".

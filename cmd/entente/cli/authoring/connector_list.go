@@ -8,15 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // connectorInfo is one entry of entente connector ls. No list is nil.

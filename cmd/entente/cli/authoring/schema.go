@@ -11,12 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // schemaOf maps each KIND argument to the function that builds its schema.

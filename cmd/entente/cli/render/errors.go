@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/wire"

@@ -20,7 +20,7 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // formats are the values of --output that every command accepts.

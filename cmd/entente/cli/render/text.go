@@ -9,7 +9,7 @@ import (
 	"text/tabwriter"
 	"unicode"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Table aligns rows in columns. Text without tabs that is written to it passes

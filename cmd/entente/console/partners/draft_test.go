@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/web/webtest"
 	"github.com/entente-sync/entente/crdt"

@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/partners"
 	"github.com/entente-sync/entente/cmd/entente/console/web/webtest"
 	"github.com/entente-sync/entente/crdt"

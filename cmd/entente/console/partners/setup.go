@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"

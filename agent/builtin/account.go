@@ -1,0 +1,337 @@
+package builtin
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/category"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// row is one row of a rule's map. A cell has one value for each local field.
+type row struct {
+	name  string
+	cells [][]string
+	// writeOnly means that the only cell is read by another row.
+	writeOnly bool
+}
+
+// rowCategories has the categories that each value of the ticket pact reads, the best to write first.
+var rowCategories = map[string][]connectors.Category{
+	"open":        {connectors.CategoryOpen},
+	"in_progress": {connectors.CategoryInProgress, connectors.CategoryWaiting},
+	"done":        {connectors.CategoryDone, connectors.CategoryClosed, connectors.CategoryCanceled},
+	"low":         {connectors.CategoryLow},
+	"normal":      {connectors.CategoryNormal},
+	"high":        {connectors.CategoryHigh},
+	"urgent":      {connectors.CategoryUrgent},
+}
+
+var (
+	statusRows   = []string{"open", "in_progress", "done"}
+	priorityRows = []string{"low", "normal", "high", "urgent"}
+)
+
+// mapComment matches an emptied map with the comments that its rows have left behind.
+var mapComment = regexp.MustCompile(`(?m)^(    map: \{\}).*(\n     +#.*)*`)
+
+// fitter changes the body of a ready ticket binding from the product's defaults to one account.
+type fitter struct {
+	body    string
+	account connectors.Schema
+	err     error // of the first edit that failed
+}
+
+// fitToAccount returns body with the account's fields, statuses and priorities.
+func fitToAccount(body string, account connectors.Schema) (string, error) {
+	doc, findings := yamlfile.Parse("", []byte(body))
+	if doc == nil {
+		return "", yamlfile.Err(findings)
+	}
+	f := fitter{body: body, account: account}
+	rules, _ := doc.Get("/fields")
+	for _, e := range rules.Entries() {
+		if !slices.Contains([]string{"title", "comments", "attachments"}, e.Key) {
+			f.fitRule(e.Key, e.Value)
+		}
+	}
+	return f.body, f.err
+}
+
+func (f *fitter) set(value string, path ...string) {
+	if f.err == nil {
+		f.body, f.err = yamlfile.Set(f.body, value, append([]string{"fields"}, path...)...)
+	}
+}
+
+// replace is like set for a change that the binding's test cases may depend on, and removes them.
+func (f *fitter) replace(value string, path ...string) {
+	f.set(value, path...)
+	f.remove("tests")
+}
+
+func (f *fitter) remove(path ...string) {
+	if f.err == nil {
+		f.body, f.err = yamlfile.Remove(f.body, path...)
+	}
+}
+
+func (f *fitter) fitRule(name string, rule yamlfile.Node) {
+	locals := texts(rule)
+	for _, key := range []string{"field", "fields"} {
+		if n, ok := rule.Get(key); ok {
+			locals = texts(n)
+		}
+	}
+	if i := slices.IndexFunc(f.account.Fields, func(s connectors.FieldSchema) bool { return slices.Equal([]string{s.Replaces}, locals) }); i >= 0 {
+		path := []string{name}
+		if rule.Shape() == yamlfile.Mapping {
+			path = append(path, "field")
+		}
+		f.replace(yamlfile.FormatText(f.account.Fields[i].Name), path...)
+		return
+	}
+	fields := make([]connectors.FieldSchema, len(locals))
+	for i, local := range locals {
+		var ok bool
+		if fields[i], ok = f.account.Field(local); !ok || fields[i].ReadOnly {
+			f.body = replaceRule(f.body, crdt.Field(name), func(string) string { return "" })
+			return
+		}
+	}
+	if table, ok := rule.Get("map"); ok && (name == "status" || name == "priority") {
+		f.fitTable(name, parseRows(table, len(fields)), fields)
+	}
+	with, _ := rule.Get("with")
+	for _, e := range with.Entries() {
+		f.fitConstants(name, e)
+	}
+}
+
+func (f *fitter) fitTable(name string, stock []row, fields []connectors.FieldSchema) {
+	if slices.ContainsFunc(fields, func(s connectors.FieldSchema) bool { return len(s.Categories) == 0 }) {
+		return
+	}
+	var rows []row
+	switch {
+	case name == "status":
+		if rows = categoryRows(statusRows, &fields[0]); rows != nil && repeatsValues(stock) {
+			shareWaitingStatuses(&rows[0], &rows[1], &fields[0])
+		}
+		if sameRows(rows, stock) {
+			rows = nil
+		}
+	case hasStockValues(stock, fields): // the connector knows best what the product's own priorities mean
+	case len(fields) == 1:
+		rows = categoryRows(priorityRows, &fields[0])
+	default:
+		rows = matrixRows(&fields[0], &fields[1])
+	}
+	if rows != nil {
+		// The comments of the old rows would be wrong.
+		f.replace("{}", name, "map")
+		f.body = mapComment.ReplaceAllString(f.body, "$1")
+		f.set(formatRows(rows, fields), name, "map")
+	}
+	if len(fields) == 1 {
+		f.set("category", name, "unmapped")
+	}
+}
+
+// fitConstants fits the fields that are written together with one value of a rule, such as a resolution.
+func (f *fitter) fitConstants(name string, with yamlfile.Entry) {
+	for _, e := range with.Value.Entries() {
+		field, exists := f.account.Field(e.Key)
+		text, _ := e.Value.Text()
+		switch done := field.Categories[connectors.CategoryDone]; {
+		case exists && (len(field.Values) == 0 || slices.Contains(field.Values, text)):
+		case len(done) > 0:
+			f.replace(yamlfile.FormatText(done[0]), name, "with", with.Key, e.Key)
+		default:
+			f.remove("fields", name, "with", with.Key, e.Key)
+			f.remove("tests")
+		}
+	}
+}
+
+// categoryRows returns the rows with the given names. A row for which the account has no value writes
+// that of its neighbor. The result is nil if a status field has nothing to write for done.
+func categoryRows(names []string, f *connectors.FieldSchema) []row {
+	rows := make([]row, len(names))
+	for i, name := range names {
+		rows[i].name = name
+		for _, c := range rowCategories[name] {
+			at := i
+			if c == connectors.CategoryWaiting && len(rows[i].cells) == 0 && len(rows[0].cells) > 0 {
+				at = 0 // starting work must not put a ticket on hold
+			}
+			if c == connectors.CategoryCanceled && len(rows[i].cells) == 0 {
+				return nil
+			}
+			for _, v := range f.Categories[c] {
+				rows[at].cells = append(rows[at].cells, []string{v})
+			}
+		}
+	}
+	return fillEmptyRows(rows)
+}
+
+// repeatsValues reports whether a table lists a local value in several rows.
+func repeatsValues(rows []row) bool {
+	var all []string
+	for _, r := range rows {
+		if !r.writeOnly {
+			all = append(all, slices.Concat(r.cells...)...)
+		}
+	}
+	slices.Sort(all)
+	return len(slices.Compact(slices.Clone(all))) < len(all)
+}
+
+// shareWaitingStatuses lists the waiting statuses in both rows. It is for a service desk in which each
+// reply switches between Waiting for support and Waiting for customer, which neither starts nor stops the work.
+func shareWaitingStatuses(open, inProgress *row, f *connectors.FieldSchema) {
+	if open.writeOnly || inProgress.writeOnly || len(f.Categories[connectors.CategoryInProgress]) == 0 {
+		return // all of them stand for both values already
+	}
+	for _, v := range f.Categories[connectors.CategoryOpen] {
+		if category.Waits(v) {
+			inProgress.cells = append(inProgress.cells, []string{v})
+		}
+	}
+	for _, v := range f.Categories[connectors.CategoryWaiting] {
+		open.cells = append(open.cells, []string{v})
+	}
+}
+
+// fillEmptyRows makes each empty row write the value of the nearest row before it, or else after it.
+func fillEmptyRows(rows []row) []row {
+	for i := range rows {
+		if len(rows[i].cells) > 0 {
+			continue
+		}
+		neighbor := i - 1
+		if i == 0 {
+			neighbor = slices.IndexFunc(rows, func(r row) bool { return len(r.cells) > 0 })
+		}
+		rows[i].cells, rows[i].writeOnly = rows[neighbor].cells[:1], true
+	}
+	return rows
+}
+
+// matrixRows returns the rows of a priority that follows from two fields, such as impact and urgency.
+// It takes two high values to make it urgent.
+func matrixRows(a, b *connectors.FieldSchema) []row {
+	type cell struct {
+		values []string
+		spread int
+	}
+	cells := make([][]cell, len(priorityRows))
+	for i, first := range priorityRows {
+		for j, second := range priorityRows {
+			at := min(max(i+j-1, 0), len(priorityRows)-1)
+			for _, x := range a.Categories[connectors.Category(first)] {
+				for _, y := range b.Categories[connectors.Category(second)] {
+					cells[at] = append(cells[at], cell{[]string{x, y}, max(i-j, j-i) + 2*max(1-i-j, 0)})
+				}
+			}
+		}
+	}
+	rows := make([]row, len(priorityRows))
+	for i, name := range priorityRows {
+		rows[i].name = name
+		slices.SortStableFunc(cells[i], func(x, y cell) int { return cmp.Compare(x.spread, y.spread) })
+		for _, c := range cells[i] {
+			rows[i].cells = append(rows[i].cells, c.values)
+		}
+	}
+	return fillEmptyRows(rows)
+}
+
+// hasStockValues reports whether each field has exactly the values in its column, or lists none.
+func hasStockValues(stock []row, fields []connectors.FieldSchema) bool {
+	for i := range fields {
+		used := map[string]bool{}
+		for _, r := range stock {
+			for _, cell := range r.cells {
+				used[cell[i]] = true
+			}
+		}
+		if values := fields[i].Values; len(values) > 0 && !slices.Equal(slices.Sorted(maps.Keys(used)), slices.Sorted(slices.Values(values))) {
+			return false
+		}
+	}
+	return true
+}
+
+// sameRows reports whether two tables read and write the same.
+func sameRows(a, b []row) bool {
+	return slices.EqualFunc(a, b, func(x, y row) bool {
+		return x.name == y.name && x.writeOnly == y.writeOnly && slices.Equal(x.cells[0], y.cells[0]) &&
+			slices.Equal(slices.Sorted(slices.Values(slices.Concat(x.cells...))), slices.Sorted(slices.Values(slices.Concat(y.cells...))))
+	})
+}
+
+// texts returns the text of a scalar, or those of a list.
+func texts(n yamlfile.Node) (all []string) {
+	if text, ok := n.Text(); ok {
+		return []string{text}
+	}
+	if n.Shape() == yamlfile.Scalar {
+		return []string{n.Raw()}
+	}
+	for _, item := range n.Items() {
+		all = append(all, texts(item)...)
+	}
+	return all
+}
+
+func parseRows(table yamlfile.Node, width int) (rows []row) {
+	for _, e := range table.Entries() {
+		n, writeOnly := e.Value.Get("write")
+		if !writeOnly {
+			n = e.Value
+		}
+		rows = append(rows, row{e.Key, slices.Collect(slices.Chunk(texts(n), width)), writeOnly})
+	}
+	return rows
+}
+
+// formatRows returns a block for yamlfile.Set. Codes get their labels as a comment.
+func formatRows(rows []row, fields []connectors.FieldSchema) string {
+	var out strings.Builder
+	for _, r := range rows {
+		var cells, labels []string
+		for _, cell := range r.cells {
+			quoted := make([]string, len(cell))
+			for i, v := range cell {
+				quoted[i] = yamlfile.FormatText(v)
+			}
+			if len(cell) > 1 {
+				cells = append(cells, "["+strings.Join(quoted, ", ")+"]")
+				continue
+			}
+			cells = append(cells, quoted[0])
+			if label := fields[0].ValueLabels[cell[0]]; label != "" && !strings.EqualFold(label, cell[0]) {
+				labels = append(labels, strings.Join(strings.Fields(label), " "))
+			}
+		}
+		text := strings.Join(cells, ", ")
+		switch {
+		case r.writeOnly:
+			text = "{write: " + text + "}"
+		case len(cells) > 1 || len(fields) > 1:
+			text = "[" + text + "]"
+		}
+		if len(labels) > 0 {
+			text += "  # " + strings.Join(labels, ", ")
+		}
+		out.WriteString("\n" + r.name + ": " + text)
+	}
+	return out.String()
+}

@@ -1,0 +1,78 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// furtherHubFile is an entry of the key hubs in an agent's file.
+type furtherHubFile struct {
+	Addresses   []string   `yaml:"addresses,required" doc:"as hub.addresses"`
+	Proxy       *proxyFile `yaml:"proxy" doc:"as hub.proxy"`
+	WebSocketCA string     `yaml:"websocket_ca" doc:"as hub.websocket_ca"`
+	Credentials string     `yaml:"credentials" doc:"as the top-level key credentials, with the files that entente agent join wrote to dir/hubs/NAME/credentials"`
+}
+
+// FurtherHub is a hub that an agent has joined besides its first.
+type FurtherHub struct {
+	Name string
+	credentials.Hub
+	Credentials *credentials.Credentials
+
+	provided string // the value of the key credentials
+}
+
+// CheckHubName returns an error unless a further hub may have the name.
+func CheckHubName(name string) error {
+	if _, err := crdt.ParseAgentName(name); err != nil || name == admin.FirstHub {
+		return fmt.Errorf("a hub's name has lower-case letters, digits and inner hyphens, and %q stands for the first hub", admin.FirstHub)
+	}
+	return nil
+}
+
+func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
+	at := yamlfile.Join("/hubs", name)
+	if err := CheckHubName(name); err != nil {
+		r.doc.Fail("config.invalid", at, "", "%v", err)
+	}
+	return credentials.Hub{Addresses: in.Addresses, Dialer: r.hubDialer(at, in.Addresses, in.Proxy, in.WebSocketCA)}
+}
+
+// furtherHubs loads the key hubs. first is nil if the credentials for the first hub are invalid. Like
+// reader.credentials, it reuses the credentials in known.
+func (r *reader) furtherHubs(in *agentFile, first *credentials.Credentials, known []FurtherHub) (all []FurtherHub) {
+	for _, name := range sortedKeys(in.Hubs) {
+		entry, at, dir := in.Hubs[name], yamlfile.Join("/hubs", name), credentials.HubDir(r.path(in.Dir), name)
+		h := FurtherHub{Name: name, Hub: entry.load(r, name), provided: entry.Credentials}
+		var err error
+		if i := slices.IndexFunc(known, func(k FurtherHub) bool { return k.Name == name }); i >= 0 {
+			if h.Credentials = known[i].Credentials; h.provided != known[i].provided {
+				r.failNeedsRestart(yamlfile.Join(at, "credentials"))
+			}
+		} else if entry.Credentials != "" {
+			h.Credentials, err = credentials.LoadProvided(dir, r.path(entry.Credentials), r.key())
+		} else {
+			h.Credentials, err = credentials.Load(dir, r.key())
+		}
+		join := "ask that hub's operator for a token, and run entente agent join TOKEN --name " + name
+		switch {
+		case errors.Is(err, credentials.ErrMissing):
+			r.doc.Fail(credentials.ErrMissing.Error(), at, join, "the agent has no certificate for this hub")
+		case err != nil:
+			code, message, _ := strings.Cut(err.Error(), ": ")
+			r.doc.Fail(code, at, "", "%s", message)
+		case first != nil && (h.Credentials.Agent != first.Agent || h.Credentials.Recovery != first.Recovery):
+			r.doc.Fail("config.tls", at, join+" --replace-keys", "the certificate for this hub belongs to another agent or to earlier keys")
+		default:
+			all = append(all, h)
+		}
+	}
+	return all
+}

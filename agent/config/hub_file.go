@@ -1,0 +1,125 @@
+package config
+
+import (
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"strings"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// KindHub is the kind of a hub node's config file.
+const KindHub = "Hub"
+
+type hubFile struct {
+	Dir    string `yaml:"dir,required" doc:"directory for the node's data, key and certificate"`
+	Listen struct {
+		Agents string `yaml:"agents,required" doc:"HOST:PORT on which agents connect"`
+		Nodes  string `yaml:"nodes" doc:"HOST:PORT on which other nodes connect; required for more than one node"`
+
+		WebSocket string `yaml:"websocket" doc:"HOST:PORT on which a load balancer passes on the WebSockets of agents; plain HTTP unless websocket_tls is set; see docs/operate/firewalls.md"`
+	} `yaml:"listen,required" doc:"addresses to listen on"`
+	Cluster clusterFile `yaml:"cluster,required" doc:"the hub's CA and its nodes, from which the hub forms by itself"`
+	Admin   string      `yaml:"admin" doc:"path of the admin socket; default admin.sock in dir"`
+	Metrics string      `yaml:"metrics" doc:"HOST:PORT for /metrics, /healthz and /readyz; default none"`
+	Limits  limitsFile  `yaml:"limits" doc:"rate, queue and storage limits; entente config show prints the defaults"`
+	Timing  timingFile  `yaml:"timing" doc:"timeouts and intervals; the defaults suit ordinary disks and networks"`
+	Storage storageFile `yaml:"storage" doc:"sizes on disk and in memory; entente config show prints the defaults"`
+	Backup  backupFile  `yaml:"backup" doc:"backup encryption and schedule; see docs/operate/backup.md"`
+
+	WebSocketTLS *serverTLSFile    `yaml:"websocket_tls" doc:"public certificate for WebSockets on listen.websocket and listen.agents"`
+	WebhookRelay *webhookRelayFile `yaml:"webhook_relay" doc:"receive webhooks on behalf of agents; see docs/guides/webhooks.md"`
+
+	Console *consoleFile `yaml:"console" doc:"the read-only web console, in which admins are viewers too; default: off until entente hub console starts it on loopback; see docs/console/access.md"`
+}
+
+type peerFile struct {
+	Agents string `yaml:"agents,required" doc:"HOST:PORT at which agents reach the node"`
+	Nodes  string `yaml:"nodes" doc:"HOST:PORT at which other nodes reach the node; required with listen.nodes"`
+}
+
+// HubSchema returns the JSON Schema of a hub node's config file.
+func HubSchema() *yamlfile.Schema {
+	return yamlfile.Shapes{}.Describe(KindHub, "the configuration of a hub node, usually hub.yaml", hubFile{})
+}
+
+// Hub is the loaded config file of a hub node.
+type Hub struct {
+	Config hub.Config
+	// Metrics is the address for /metrics, /healthz and /readyz, or "" to disable them.
+	Metrics string
+	// Agents and Nodes are the addresses to listen on; Nodes may be "".
+	Agents, Nodes string
+	// WebSocket is the address for WebSockets, or "" if only the agent port serves them.
+	WebSocket string
+	// WebhookRelay is the address for webhooks, or "" if the relay is disabled.
+	WebhookRelay string
+	// MetricsListener is set by Listen, unless Metrics is "".
+	MetricsListener net.Listener
+	Console         Console
+
+	doc       *yamlfile.Document
+	backupDir string // "" unless backups go to a directory
+
+	issue func() (*tls.Config, error)
+}
+
+// LoadHub reads a hub node's config file and the files that it names. It writes nothing. To
+// run the node, call Listen and IssueCertificate.
+func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub, error) {
+	var in hubFile
+	r, err := open(path, KindHub, &in)
+	if err != nil {
+		return nil, err
+	}
+	r.address("/listen/agents", in.Listen.Agents)
+	r.address("/listen/nodes", in.Listen.Nodes)
+	r.address("/listen/websocket", in.Listen.WebSocket)
+	r.address("/metrics", in.Metrics)
+	out := &Hub{Metrics: in.Metrics, Agents: in.Listen.Agents, Nodes: in.Listen.Nodes, Config: hub.Config{
+		Dir: r.path(in.Dir), AdminSocket: in.socket(r),
+		Log: log, Metrics: metrics, ClusterFile: path + ".cluster",
+		Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r), Backup: in.Backup.load(r),
+	}}
+	out.WebhookRelay, out.Config.WebhookRelay = in.WebhookRelay.load(r)
+	out.WebSocket, out.Config.WebSocketTLS = in.Listen.WebSocket, in.WebSocketTLS.load(r, "/websocket_tls")
+	out.Console = in.Console.load(r)
+	out.doc = r.doc
+	if !strings.HasPrefix(in.Backup.To, schemeS3) {
+		out.backupDir = r.path(in.Backup.To)
+	}
+	issuer := in.Cluster.load(r, in.Listen.Nodes != "", &out.Config)
+	if err := r.err(); err != nil {
+		return nil, err
+	}
+	out.issue = func() (*tls.Config, error) { return selfIssue(r, issuer, log) }
+	return out, nil
+}
+
+// IssueCertificate completes h.Config with the node's key and certificate, which it creates in the
+// node's directory if necessary.
+func (h *Hub) IssueCertificate() (err error) {
+	h.Config.TLS, err = h.issue()
+	return err
+}
+
+// HubSocket returns the admin socket path of a hub config file. It reads no other file.
+func HubSocket(path string) (string, error) {
+	var in hubFile
+	r, err := open(path, KindHub, &in)
+	if err != nil {
+		return "", err
+	}
+	return in.socket(r), nil
+}
+
+func (in *hubFile) socket(r *reader) string {
+	if in.Admin == "" {
+		return AdminSocket(r.path(in.Dir))
+	}
+	return r.path(in.Admin)
+}

@@ -1,0 +1,160 @@
+package config
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+
+	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/recovery"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// Listen checks that the node knows the format of its data, can write to its directories and can create
+// its admin socket, and opens its ports. It changes no data.
+//
+// The hub closes the listeners in h.Config, the console its own, and the caller
+// h.MetricsListener. After an error, which lists every problem with its setting, none is open.
+func (h *Hub) Listen() error {
+	s := startup{doc: h.doc}
+	c := &h.Config
+	if err := recovery.CheckFormat(c.Dir); err != nil {
+		return err
+	}
+	if s.checkDir("/dir", filepath.Dir(c.KeyFile)) && s.checkDir("/dir", c.Dir, disk.LogDir, disk.StateDir, disk.SnapshotsDir) {
+		s.checkSocket(c.AdminSocket, "hub node")
+	}
+	if h.backupDir != "" {
+		s.checkDir("/backup/to", h.backupDir)
+	}
+	c.AgentListener = s.listen("/listen/agents", h.Agents)
+	c.NodeListener = s.listen("/listen/nodes", h.Nodes)
+	c.WebSocketListener = s.listen("/listen/websocket", h.WebSocket)
+	if h.WebhookRelay != "" {
+		c.WebhookRelay.Listener = s.listen("/webhook_relay/listen", h.WebhookRelay)
+	}
+	h.Console.Config.Listener = s.listen("/console/listen", h.Console.Address)
+	h.MetricsListener = s.listen("/metrics", h.Metrics)
+	return s.finish()
+}
+
+// Listen is like [Hub.Listen] for an agent. It keeps a webhook listener that the caller has set.
+func (a *Agent) Listen() error {
+	s := startup{doc: a.doc}
+	c := &a.Config
+	// The agent recovers from the other errors of these two calls.
+	if _, err := store.FormatOf(filepath.Join(c.Dir, "store")); errors.Is(err, store.ErrNewer) {
+		s.fail(codeNewer, "/dir", adviceNewer, "%s: %v", c.Dir, err)
+	} else if _, err := pacts.ReadActive(c.Dir, a.Credentials.Identity(), c.AtRest); errors.Is(err, crdt.ErrNewer) {
+		s.fail(codeNewer, "/dir", adviceNewer, "%v", err)
+	} else if s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
+		s.checkSocket(c.AdminSocket, "agent")
+	}
+	a.Console.Config.Listener = s.listen("/console/listen", a.Console.Address)
+	if c.Webhooks.Listener == nil {
+		c.Webhooks.Listener = s.listen("/webhooks/listen", c.Webhooks.Listen)
+	}
+	a.MetricsListener = s.listen("/metrics", a.Metrics)
+	return s.finish()
+}
+
+const (
+	codeNewer   = "data.newer"
+	adviceNewer = "nothing was changed; run the newer version, or restore a backup from before the upgrade"
+	adviceFile  = "create the file or correct the path, and let the process's user read it"
+
+	// AdviceDir is the remedy for an error of CheckWritable.
+	AdviceDir = "give the process's user write access to it, or choose another directory"
+)
+
+// startup collects the listeners of a starting process, and the problems that keep it from starting.
+type startup struct {
+	doc      *yamlfile.Document
+	opened   []net.Listener
+	findings []yamlfile.Finding
+}
+
+func (s *startup) fail(code, at, advice, format string, args ...any) {
+	s.findings = append(s.findings, s.doc.Finding(code, at, advice, format, args...))
+}
+
+// listen opens a TCP port. It returns nil if address is empty or cannot be used.
+func (s *startup) listen(at, address string) net.Listener {
+	if address == "" {
+		return nil
+	}
+	l, err := net.Listen("tcp", address)
+	if err == nil {
+		s.opened = append(s.opened, l)
+		return l
+	}
+	advice := "use an address of this machine, or :PORT for all of them"
+	if errors.Is(err, errAddressInUse) {
+		advice = "stop the process that uses the port, or choose another one"
+	} else if errors.Is(err, fs.ErrPermission) {
+		advice = "choose a port above 1023, or allow this user to open it"
+	}
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		err = op.Err // without the address
+	}
+	s.fail("start.listen", at, advice, "cannot listen on %s: %v", address, err)
+	return nil
+}
+
+// checkDir reports whether dir and the given subdirectories can be written or created. Their owners
+// differ after another user has run a command there.
+func (s *startup) checkDir(at, dir string, subdirs ...string) bool {
+	for _, sub := range append([]string{""}, subdirs...) {
+		if err := CheckWritable(filepath.Join(dir, sub)); err != nil {
+			s.fail("start.directory", at, AdviceDir, "%v", err)
+			return false
+		}
+	}
+	return true
+}
+
+func (s *startup) checkSocket(path, process string) {
+	if !s.checkDir("/admin", filepath.Dir(path)) {
+		return
+	}
+	if err := adminrpc.CheckFree(path, process); err != nil {
+		s.fail("start.listen", "/admin", "", "%v", err)
+	}
+}
+
+// finish returns the problems. If there are any, it closes the listeners.
+func (s *startup) finish() error {
+	if len(s.findings) > 0 {
+		for _, l := range s.opened {
+			_ = l.Close() // it has accepted nothing
+		}
+	}
+	return yamlfile.Err(s.findings)
+}
+
+// CheckWritable returns an error unless this process can create files in dir, or create dir. It
+// leaves no file behind. A full disk passes, because servers handle that themselves.
+func CheckWritable(dir string) error {
+	at := filepath.Clean(dir)
+	for at != filepath.Dir(at) {
+		if _, err := os.Lstat(at); !errors.Is(err, fs.ErrNotExist) {
+			break
+		}
+		at = filepath.Dir(at)
+	}
+	probe, err := os.CreateTemp(at, ".probe-*")
+	switch {
+	case atomicfile.IsNoSpace(err):
+		return nil
+	case err != nil:
+		return &fs.PathError{Op: "cannot write to", Path: dir, Err: errors.Unwrap(err)}
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}

@@ -1,0 +1,98 @@
+package draft_test
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/draft"
+	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/connectors/azuredevops/azuredevopssim"
+	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
+	"github.com/entente-sync/entente/connectors/jira/jirasim"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// generate returns the ticket binding for a part of a simulator.
+func generate(t *testing.T, d simkit.Definition, name string, scope map[string]string) draft.Result {
+	t.Helper()
+	sim := simkit.New(d, simkit.Config{Quota: -1})
+	t.Cleanup(sim.Close)
+	server := httptest.NewServer(sim)
+	t.Cleanup(server.Close)
+	dir, auth := t.TempDir(), map[string]string{"method": string(d.SyncAuth.Method), "secret_file": "secret"}
+	if d.SyncAuth.Username != "" {
+		auth["username"] = d.SyncAuth.Username
+	}
+	file := filepath.Join(dir, "agent.yaml")
+	must(t, os.WriteFile(filepath.Join(dir, "secret"), []byte(d.SyncAuth.Secret.Reveal()), 0o600))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, `apiVersion: entente/v1
+kind: Agent
+metadata: {site: acme, name: main}
+dir: store
+connections:
+  main: {connector: %s, url: %q, rate: 1000, auth: %s}
+`, d.Connector, server.URL, yamlfile.FormatMapping(auth)), 0o600))
+	specs, err := all.Specs()
+	must(t, err)
+	source, err := draft.Open(t.Context(), draft.Options{
+		AgentFile: file, Runtime: config.Runtime{Specs: specs}, Part: config.Part{Connection: "main", Name: name, Scope: scope},
+	})
+	must(t, err)
+	defer source.Close()
+	_, p, err := builtin.Pact(builtin.Ticket, "support", "acme", "globex")
+	must(t, err)
+	result, err := source.Generate(t.Context(), p, nil)
+	must(t, err)
+	return result
+}
+
+func TestTicketBindingNeedsNoEdit(t *testing.T) {
+	for _, c := range []struct {
+		system  simkit.Definition
+		name    string
+		scope   map[string]string
+		lines   []string
+		warning string
+	}{
+		{system: jirasim.Cloud(), name: jirasim.StrictProject, lines: []string{"done: [Resolved, Closed]"}},
+		{system: jirasim.TeamManaged(), name: jirasim.TeamManaged().Scope["project"], warning: `"priority" is not on the create and edit screens`},
+		{
+			system: azuredevopssim.Services(), name: azuredevopssim.AgileProject, scope: map[string]string{"type": "Bug"},
+			lines: []string{"description: Microsoft.VSTS.TCM.ReproSteps", "open: New", "in_progress: Active", "done: [Resolved, Closed]"},
+		},
+		{system: hubspotsim.Definition(), name: "76001", lines: []string{`scope: {pipeline: "76001"}`, `done: "76003"  # Settled`}},
+		{system: salesforcesim.Definition(), lines: []string{"in_progress: [Working, Escalated, On Hold]"}},
+		{system: servicenowsim.Definition(), name: "problem", lines: []string{`open: "101"`, `done: ["106", "107"]`}},
+		{system: servicenowsim.Definition(), name: "sc_req_item", lines: []string{`in_progress: ["2", "-5"]`, `done: ["3", "4", "7"]`}},
+		{system: servicenowsim.Definition(), name: "change_request", lines: []string{`open: "-5"`, `done: ["3", "4"]`, "close_code: successful"}},
+	} {
+		t.Run(c.system.Name+" "+c.name, func(t *testing.T) {
+			result := generate(t, c.system, c.name, c.scope)
+			if c.warning == "" && len(result.Findings) > 0 ||
+				c.warning != "" && (len(result.Findings) != 1 || !result.Findings[0].Warning || !strings.Contains(result.Findings[0].Message, c.warning)) {
+				t.Errorf("the findings are %v, want only the warning %q", result.Findings, c.warning)
+			}
+			for _, line := range c.lines {
+				if !strings.Contains(string(result.Text), line) {
+					t.Errorf("the binding lacks %s:\n%s", line, result.Text)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,75 @@
+package setup
+
+import (
+	"context"
+	"maps"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// keySameSystem is the key of the problem that asks for SaveConnectionRequest.same_system.
+const keySameSystem = "same_system"
+
+// target has the settings that select the server and the account of a connection, by key.
+type target map[string]string
+
+// targetOf returns the part of a connection's settings that is its target.
+func targetOf(spec connectors.Spec, settings map[string]string) target {
+	keys := []string{"url", keyMethod, "auth.username", "auth.client_id", "auth.auth_url", "auth.token_url", "auth.audience"}
+	for _, o := range options.Describe(spec.Options) {
+		if o.Target {
+			keys = append(keys, optionPrefix+o.Name)
+		}
+	}
+	t := target{}
+	for _, key := range keys {
+		if settings[key] != "" {
+			t[key] = settings[key]
+		}
+	}
+	return t
+}
+
+// details returns keys and values for the audit log. It omits the user names, and the parts of an
+// address that may be credentials.
+func (t target) details(prefix string) (all []any) {
+	for _, key := range slices.Sorted(maps.Keys(t)) {
+		text := t[key]
+		if key == "auth.username" {
+			continue
+		}
+		if strings.HasSuffix(key, "url") {
+			if u, err := url.Parse(text); err == nil && u.Opaque == "" {
+				text = (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
+			} else {
+				text = "(not a valid address)"
+			}
+		}
+		all = append(all, prefix+key, text)
+	}
+	return all
+}
+
+// requireSameSystem adds a problem if a change gives started systems another target. Their links would
+// pair the partner's records with whichever records have the same keys there.
+func (c *connectionChange) requireSameSystem(files *config.AgentFiles, systems []string) {
+	started := slices.DeleteFunc(slices.Clone(systems), func(system string) bool { return files.AwaitStart[system] })
+	if len(started) == 0 || maps.Equal(c.from, c.to) {
+		return
+	}
+	c.problems.add(keySameSystem, "the records of %s are already synced through this connection. If the new address or account leads to "+
+		"other records, such as those of a test copy, they overwrite the records on the other side at once. Confirm that it is the same "+
+		"system, or else add a new connection", strings.Join(started, ", "))
+}
+
+// recordTest writes the audit log, because a test calls an address that the caller has chosen.
+func (s *Service) recordTest(ctx context.Context, name string, to target, test *adminv1.ConnectionTest) {
+	result := strings.ToLower(strings.TrimPrefix(test.Result.String(), "RESULT_"))
+	s.config.Audit.RecordCaller(ctx, "connection tested", "", append([]any{"connection", name, "result", result}, to.details("")...)...)
+}

@@ -1,0 +1,10 @@
+//go:build integration
+
+package demo
+
+import "testing"
+
+func TestUnsubscribeBeatsLaterSubscribe(t *testing.T) {
+	t.Parallel()
+	testConsentRace(t, "salesforce", "mailchimp", unsubscriberDown)
+}

@@ -1,0 +1,98 @@
+//go:build integration
+
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// startWithHubSpot syncs HubSpot, as side 0, with another simulator until the test ends.
+func startWithHubSpot(t *testing.T, other string) *RecordPair {
+	p, err := OpenRecordPair(t.Context(), Config{Sockets: socketDir(t)}, [2]string{"hubspot", other})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- p.Run(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		if err := errors.Join(<-done, p.Close()); err != nil {
+			t.Error(err)
+		}
+	})
+	return p
+}
+
+// A lead and its contact are one record in HubSpot, and two in Salesforce.
+func TestHubSpotLeadBecomesContact(t *testing.T) {
+	t.Parallel()
+	for origin := range 2 {
+		for converter := range 2 {
+			t.Run(fmt.Sprintf("created on side %d, converted on side %d", origin, converter), func(t *testing.T) {
+				t.Parallel()
+				const email = "kay@example.com"
+				p := startWithHubSpot(t, "salesforce")
+				lead := fieldMap{"email": email, "last_name": "McNulty", "company_name": "ENIAC", "status": "new"}
+				if err := p.convergeAfter(t.Context(), p.create(origin, typeLead, lead)); err != nil {
+					t.Fatal(err)
+				}
+				var edits [2]fieldMap
+				edits[converter] = fieldMap{"status": "converted"}
+				if err := p.editBoth(p.lookup(typeLead, email), edits); err != nil {
+					t.Fatal(err)
+				}
+				contact := &expectedRecord{typ: typeContact, fields: fieldMap{"email": email, "last_name": "McNulty"}}
+				converge := func() error {
+					return await(t.Context(), func() (err error) {
+						for side, s := range p.sides {
+							typ, _ := p.recordType(side, typeContact)
+							s.server.Edit(func(e simkit.Editor) {
+								err = errors.Join(err, compareRecord(contact, typ, p.find(e, typeContact, email)))
+							})
+						}
+						return errors.Join(err, p.checkNoHolds(t.Context()), p.checkIdle(t.Context()))
+					})
+				}
+				if err := converge(); err != nil {
+					t.Fatal(err)
+				}
+				if err := errors.Join(p.editBoth(contact, [2]fieldMap{{"first_name": "Kay"}, {"job_title": "Programmer"}}), converge()); err != nil {
+					t.Fatal(err)
+				}
+			})
+		}
+	}
+}
+
+// HubSpot remembers the unsubscribe of an address that has no contact.
+func TestHubSpotUnsubscribeOutlivesContact(t *testing.T) {
+	t.Parallel()
+	const email = "kay@example.com"
+	p := startWithHubSpot(t, "mailchimp")
+	p.sides[0].server.Edit(func(e simkit.Editor) { e.(*hubspotsim.Account).UnsubscribeFromAll(email) })
+	if err := p.create(1, typeContact, fieldMap{"email": email, "last_name": "McNulty", "consent": "subscribed"}); err != nil {
+		t.Fatal(err)
+	}
+	p.lookup(typeContact, email).fields["consent"] = "unsubscribed"
+	if err := p.converge(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// HubSpot keeps consent by address, so a user's change of the address drops the unsubscribe there.
+func TestHubSpotUnsubscribeSurvivesNewAddress(t *testing.T) {
+	t.Parallel()
+	p := startWithHubSpot(t, "salesforce")
+	for _, edit := range []fieldMap{nil, {"consent": "unsubscribed"}, {"email": "countess@example.com"}} {
+		if err := p.convergeAfter(t.Context(), p.editBoth(p.lookup(typeContact, "ada@example.com"), [2]fieldMap{edit})); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

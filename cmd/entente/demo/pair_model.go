@@ -1,0 +1,156 @@
+package demo
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// expectedTicket is what both systems must show of one ticket once it is synced.
+type expectedTicket struct {
+	// keys has an empty key for a side until the ticket's copy was found there.
+	keys [2]connectors.Key
+	// fields use the pact's names and values.
+	fields fieldMap
+	// comments are the users' comments, by side.
+	comments [2][]string
+}
+
+// translate returns the local values that a user on this side enters to set fields, and their
+// meaning in the pact. It omits unbound fields. A status that the system cannot distinguish from
+// open means open.
+func (s *pairSide) translate(fields fieldMap) (local, shared fieldMap) {
+	local, shared = fieldMap{}, fieldMap{}
+	for name, text := range fields {
+		if s.binds(name) {
+			local[name], shared[name] = s.terms.Local(name, text), text
+		}
+	}
+	if local["status"] == s.terms.Local("status", "open") {
+		shared["status"] = "open"
+	}
+	if local["priority"] == s.terms.Local("priority", "high") { // some systems have no urgent
+		shared["priority"] = "high"
+	}
+	return local, shared
+}
+
+// create adds a ticket as a user on one side.
+func (p *Pair) create(side int, fields fieldMap) (*expectedTicket, error) {
+	local, shared := p.sides[side].translate(fields)
+	t := &expectedTicket{fields: fieldMap{"description": "", "status": "open", "labels": ""}}
+	maps.Copy(t.fields, shared)
+	var err error
+	p.sides[side].server.Use(func(tracker simkit.Tracker) { t.keys[side], err = tracker.Create(local) })
+	return t, err
+}
+
+// edit changes a ticket as a user on each side. It holds both simulators' locks, so that no agent
+// sees one edit before the other is made.
+func (p *Pair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
+	p.sides[0].server.Use(func(first simkit.Tracker) {
+		p.sides[1].server.Use(func(second simkit.Tracker) {
+			for side, tracker := range []simkit.Tracker{first, second} {
+				local, shared := p.sides[side].translate(edits[side])
+				for _, name := range p.sides[side].server.Definition.Immutable {
+					delete(local, name)
+					delete(shared, name)
+				}
+				if len(local) > 0 && err == nil {
+					maps.Copy(t.fields, shared)
+					err = tracker.Edit(t.keys[side], local)
+				}
+			}
+		})
+	})
+	return err
+}
+
+// comment adds a comment as a user on one side. It is expected on the other side unless the system
+// has only internal comments.
+func (p *Pair) comment(side int, t *expectedTicket, text string) (err error) {
+	isNote := func(c simkit.Comment) bool { return c.Internal && c.Text == text }
+	p.sides[side].server.Use(func(tracker simkit.Tracker) {
+		err = tracker.Comment(t.keys[side], text)
+		if !slices.ContainsFunc(tracker.Tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) }) {
+			t.comments[side] = append(t.comments[side], text)
+		}
+	})
+	return err
+}
+
+// compare returns the first difference between the systems and the expected
+// tickets, whose titles are unique. It fills in their missing keys.
+func (p *Pair) compare(expected []*expectedTicket) error {
+	for side, s := range p.sides {
+		var shown []simkit.Ticket
+		s.server.Use(func(tracker simkit.Tracker) { shown = tracker.Tickets() })
+		if len(shown) != len(expected) {
+			return fmt.Errorf("%s has %d tickets, want %d", s, len(shown), len(expected))
+		}
+		for _, want := range expected {
+			title := want.fields["title"]
+			i := slices.IndexFunc(shown, func(t simkit.Ticket) bool {
+				return t.Key == want.keys[side] || want.keys[side] == "" && t.Fields["title"] == title
+			})
+			if i < 0 {
+				return fmt.Errorf("%s has no ticket %q", s, title)
+			}
+			want.keys[side] = shown[i].Key
+			if err := s.compareFields(shown[i], want.fields); err != nil {
+				return fmt.Errorf("%s, ticket %s: %w", s, shown[i].Number, err)
+			}
+			if err := compareComments(shown[i].Comments, want.comments[side], want.comments[1-side], string(sites[1-side])); err != nil {
+				return fmt.Errorf("%s, ticket %s: %w", s, shown[i].Number, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (s *pairSide) compareFields(shown simkit.Ticket, expected fieldMap) error {
+	for _, name := range slices.Sorted(maps.Keys(expected)) {
+		got, want := shown.Fields[name], s.terms.Local(name, expected[name])
+		if name == "labels" {
+			got, want = sortLabels(got), sortLabels(want)
+		}
+		// An edit of an immutable field is shown in an internal comment instead.
+		noted := slices.Contains(s.server.Definition.Immutable, name) &&
+			slices.ContainsFunc(shown.Comments, func(c simkit.Comment) bool { return c.Internal && strings.HasSuffix(c.Text, want) })
+		if s.binds(name) && got != want && !noted {
+			return fmt.Errorf("%s is %q, want %q", name, got, want)
+		}
+	}
+	return nil
+}
+
+func sortLabels(labels string) string {
+	return strings.Join(slices.Sorted(strings.SplitSeq(labels, ",")), ",")
+}
+
+// compareComments checks that each public comment is shown once: a local one
+// unchanged, and a copied one below a byline that names its site.
+func compareComments(shown []simkit.Comment, local, copied []string, otherSite string) error {
+	shown = slices.DeleteFunc(slices.Clone(shown), func(c simkit.Comment) bool { return c.Internal })
+	if want := len(local) + len(copied); len(shown) != want {
+		return fmt.Errorf("%d comments, want %d", len(shown), want)
+	}
+	for _, text := range local {
+		if !slices.ContainsFunc(shown, func(c simkit.Comment) bool { return c.Text == text }) {
+			return fmt.Errorf("comment %q is missing or changed", text)
+		}
+	}
+	for _, text := range copied {
+		if !slices.ContainsFunc(shown, func(c simkit.Comment) bool {
+			byline, ok := strings.CutSuffix(c.Text, text)
+			return ok && strings.Contains(byline, otherSite)
+		}) {
+			return fmt.Errorf("no copy of comment %q with a byline in %+v", text, shown)
+		}
+	}
+	return nil
+}
