@@ -21,11 +21,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
-
-// KindAgent is the kind of an agent's configuration file.
-const KindAgent = "Agent"
 
 // maxJournalDays is the upper limit of journal_days.
 const maxJournalDays = 3650
@@ -74,13 +72,13 @@ type agentFile struct {
 
 	Notifications *notificationsFile `yaml:"notifications" doc:"where to notify administrators of holds, brakes, alarms and paused connections; see docs/guides/notifications.md"`
 
-	Console *consoleFile `yaml:"console" doc:"the web console; default: off until entente agent console starts it on loopback; see docs/console/access.md"`
+	Console *configfile.ConsoleSection `yaml:"console" doc:"the web console; default: off until entente agent console starts it on loopback; see docs/console/access.md"`
 }
 
 // AgentSchema returns the JSON Schema of an agent's file, including the options of
 // each connector.
 func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
-	s := connectionShapes(specs).Describe(KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
+	s := connectionShapes(specs).Describe(configfile.KindAgent, "the configuration of an agent, usually agent.yaml", agentFile{})
 	connection := s.Properties.Get("connections").AdditionalProperties
 	for _, name := range sortedKeys(specs) {
 		connection.AllOf = append(connection.AllOf, &yamlfile.Schema{
@@ -114,11 +112,12 @@ type Agent struct {
 	ManualReload bool
 	// ChainWarnings holds the result of ChainWarnings for each system, by name.
 	ChainWarnings map[string][]string
-	// MetricsListener is set by Listen, unless Metrics is "".
+	// MetricsListener is nil until the caller listens on Metrics.
 	MetricsListener net.Listener
-	Console         Console
+	Console         configfile.Console
 
-	doc *yamlfile.Document
+	// Document is the parsed file, for findings about its keys.
+	Document *yamlfile.Document
 }
 
 // Runtime holds the dependencies that the process provides to an agent.
@@ -137,7 +136,7 @@ type Runtime struct {
 // of the pacts that are active; the systems of the others have only a Header.
 func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	var in agentFile
-	r, err := open(path, KindAgent, &in)
+	r, err := open(path, &in)
 	if err != nil {
 		return nil, err
 	}
@@ -157,12 +156,12 @@ func ActivePacts(path string) ([]*pact.Pact, error) {
 	}
 	var in agentFile
 	for at, value := range map[string]any{"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials} {
-		if n, ok := r.doc.Get(at); ok {
+		if n, ok := r.Doc.Get(at); ok {
 			n.Decode(value)
 		}
 	}
 	active := r.activePacts(&in)
-	return active, r.err()
+	return active, r.Err()
 }
 
 // activePacts returns the pacts in the agent's data directory. An agent without usable credentials
@@ -172,11 +171,11 @@ func (r *reader) activePacts(in *agentFile) []*pact.Pact {
 	if err != nil {
 		return nil
 	}
-	active, err := pacts.ReadActive(r.path(in.Dir), creds.Identity(), r.key())
+	active, err := pacts.ReadActive(r.Path(in.Dir), creds.Identity(), r.key())
 	if errors.Is(err, crdt.ErrNewer) {
-		r.doc.Fail(codeNewer, "/dir", adviceNewer, "%v", err)
+		r.Doc.Fail(codeNewer, "/dir", adviceNewer, "%v", err)
 	} else if err != nil {
-		r.doc.Fail("pact.file_damaged", "/dir", "", "%v", err)
+		r.Doc.Fail("pact.file_damaged", "/dir", "", "%v", err)
 	}
 	return active
 }
@@ -188,28 +187,28 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		return nil, err
 	}
 	if r.key(); r.keyErr != nil {
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	dialer := r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
-	r.address("/metrics", in.Metrics)
+	r.CheckAddress("/metrics", in.Metrics)
 	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
-		r.doc.Fail("yaml.value", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
+		r.Doc.Fail("yaml.value", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
 	}
 	if in.MemberStoredBytes < 0 {
-		r.doc.Fail("yaml.value", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
+		r.Doc.Fail("yaml.value", "/member_stored_bytes", "", "is %d, want a positive number", in.MemberStoredBytes)
 	}
 	if in.JournalBytes != 0 && in.JournalBytes < minJournalBytes {
-		r.doc.Fail("yaml.value", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
+		r.Doc.Fail("yaml.value", "/journal_bytes", "", "is %d, want %d or more", in.JournalBytes, minJournalBytes)
 	}
 	if in.SpoolBytes != 0 && in.SpoolBytes < minSpoolBytes {
-		r.doc.Fail("yaml.value", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
+		r.Doc.Fail("yaml.value", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
 	creds := r.credentials(in, rt.credentials)
 	furtherHubs := r.furtherHubs(in, creds, rt.furtherHubs)
 	bindings := r.bindings(in, pacts)
 	webhooks := in.Webhooks.load(r)
 	notifications := in.notifications(r)
-	console := in.Console.load(r)
+	console := in.Console.Load(r.File, r.key().ReadFile)
 	failoverConfig := in.Failover.load(r)
 	r.checkDuplicates(in, bindings, pacts, rt)
 	systems, connections, opened := r.systems(in, bindings, rt)
@@ -224,17 +223,17 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 			}
 		}
 	}()
-	if err := r.err(); err != nil {
+	if err := r.Err(); err != nil {
 		return nil, err
 	}
 	out := &Agent{Metrics: in.Metrics, Envs: envs, Credentials: creds, Dialer: dialer, Notifications: notifications, ManualReload: in.ManualReload, Config: agent.Config{
-		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.path(in.Dir),
+		Site: in.Metadata.Site, Name: in.Metadata.Name, Dir: r.Path(in.Dir),
 		Hub: in.Hub.Addresses, Dial: agentDialer(dialer, creds), Pacts: pacts, Systems: systems, Connections: connections,
 		AdminSocket: in.socket(r), JournalRetention: time.Duration(in.JournalDays) * 24 * time.Hour, JournalBytes: in.JournalBytes,
 		SpoolBytes: in.SpoolBytes, Software: rt.Software, Log: rt.Log, Metrics: rt.Metrics,
 		Recovery: creds.Recovery, CertificateExpiry: creds.Expiry, Webhooks: webhooks, File: file, MemberStoredBytes: in.MemberStoredBytes, Alone: in.Failover.Alone,
 	}}
-	out.doc, out.Failover, out.ChainWarnings = r.doc, failoverConfig, setNeighbors(in, out.Config.Systems, rt)
+	out.Document, out.Failover, out.ChainWarnings = r.Doc, failoverConfig, setNeighbors(in, out.Config.Systems, rt)
 	out.Config.UnregisterWebhook = (&webhookRemover{*r, in.Dir, rt, opened}).unregister
 	out.Secrets, out.Config.AtRest = r.secrets(), r.key()
 	out.Console, out.FurtherHubs = console, furtherHubs
@@ -244,16 +243,16 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 		})
 	}
 	if err := out.Config.Validate(); err != nil {
-		r.doc.Fail("config.invalid", "", "", "%v", err)
+		r.Doc.Fail("config.invalid", "", "", "%v", err)
 	}
-	return out, r.err()
+	return out, r.Err()
 }
 
 // AgentSocket returns the admin socket path from an agent's configuration, without reading any
 // other file.
 func AgentSocket(path string) (string, error) {
 	var in agentFile
-	r, err := open(path, KindAgent, &in)
+	r, err := open(path, &in)
 	if err != nil {
 		return "", err
 	}
@@ -262,13 +261,10 @@ func AgentSocket(path string) (string, error) {
 
 func (in *agentFile) socket(r *reader) string {
 	if in.Admin == "" {
-		return AdminSocket(r.path(in.Dir))
+		return configfile.AdminSocket(r.Path(in.Dir))
 	}
-	return r.path(in.Admin)
+	return r.Path(in.Admin)
 }
-
-// AdminSocket returns the default admin socket path for a data directory.
-func AdminSocket(dir string) string { return dir + string(filepath.Separator) + "admin.sock" }
 
 // systems opens each connection, and an object of it for each of its bindings.
 func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection, opened map[string]*connection) {
@@ -295,7 +291,7 @@ func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runti
 	for _, system := range sortedKeys(bindings) {
 		b := bindings[system]
 		if _, ok := in.Connections[b.Connection()]; !ok {
-			r.findings = append(r.findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
+			r.Findings = append(r.Findings, b.Finding("config.invalid", "/system/connection", yamlfile.DidYouMean(b.Connection(), sortedKeys(in.Connections)),
 				fmt.Sprintf("the agent's file has no connection %q", b.Connection())))
 		}
 	}
@@ -308,12 +304,12 @@ func (r *reader) system(c *connection, b bindingRef) (agent.System, bool) {
 		return agent.System{}, false
 	}
 	if b.Connector() != "" && b.Connector() != c.spec.Name {
-		r.doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
+		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name)+"/connector", "", "is %s, but binding %s is for %s",
 			c.spec.Name, b.Name(), b.Connector())
 		return agent.System{}, false
 	}
 	object, errs := c.object(b.System(), b.Object(), b.Scope())
-	r.findings = append(r.findings, ScopeFindings(b.Header, errs)...)
+	r.Findings = append(r.Findings, ScopeFindings(b.Header, errs)...)
 	return agent.System{
 		Name: b.System(), Connection: c.env.Name, Object: object, Binding: b.binding, Header: b.Header, Concurrency: c.file.Concurrency,
 		Poll: c.file.Poll, IdlePoll: c.file.IdlePoll, Sweep: c.file.Sweep, BackfillBefore: c.file.backfillBefore(),

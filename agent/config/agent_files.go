@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -29,7 +29,7 @@ func (in systemFile) apply(r *reader, s *agent.System) {
 	}
 	var err error
 	if s.BackfillBefore, err = time.Parse(time.RFC3339, in.Before); err != nil {
-		r.doc.Fail("yaml.value", yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
+		r.Doc.Fail("yaml.value", yamlfile.Join("/systems", s.Name)+"/backfill_before", "", "is %q, want a time such as 2026-01-31T09:00:00Z", in.Before)
 	}
 }
 
@@ -56,16 +56,16 @@ type AgentFiles struct {
 func ReadAgentFiles(path string) (*AgentFiles, error) {
 	src, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
 	}
-	r, err := parseText(path, src, reflect.TypeFor[agentFile]())
+	r, err := parseText(path, src)
 	if err != nil {
 		return nil, err
 	}
 	in := r.decodeKeys()
-	out := &AgentFiles{Source: src, Document: r.doc, Site: in.Metadata.Site, Agent: in.Metadata.Name, Dir: r.path(in.Dir), AwaitStart: map[string]bool{}}
+	out := &AgentFiles{Source: src, Document: r.Doc, Site: in.Metadata.Site, Agent: in.Metadata.Name, Dir: r.Path(in.Dir), AwaitStart: map[string]bool{}}
 	if out.AtRest = r.key(); r.keyErr != nil {
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	bindings := r.bindings(in, nil)
 	for _, system := range sortedKeys(bindings) {
@@ -83,7 +83,7 @@ func (r *reader) decodeKeys() *agentFile {
 	for at, value := range map[string]any{
 		"/metadata": &in.Metadata, "/dir": &in.Dir, "/credentials": &in.Credentials, "/bindings": &in.Bindings, "/systems": &in.Systems,
 	} {
-		if n, ok := r.doc.Get(at); ok {
+		if n, ok := r.Doc.Get(at); ok {
 			n.Decode(value)
 		}
 	}
@@ -94,12 +94,12 @@ func (r *reader) decodeKeys() *agentFile {
 // would. The connections of the result are closed.
 func CheckAgent(path string, src []byte, rt Runtime) (*Agent, error) {
 	var in agentFile
-	r, err := parseText(path, src, reflect.TypeOf(in))
+	r, err := parseText(path, src)
 	if err != nil {
 		return nil, err
 	}
-	if findings := r.doc.Decode(KindAgent, &in); len(findings) > 0 {
-		return nil, invalid(findings)
+	if findings := r.Doc.Decode(configfile.KindAgent, &in); len(findings) > 0 {
+		return nil, configfile.Invalid(findings)
 	}
 	loaded, err := r.agent(path, &in, nil, rt)
 	if err != nil {
@@ -114,7 +114,7 @@ func CheckAgent(path string, src []byte, rt Runtime) (*Agent, error) {
 // HasEnvOverride reports whether an environment variable may override a key below the path at, such
 // as "/connections/jira".
 func HasEnvOverride(at string) bool {
-	return slices.ContainsFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, envName(at)+"_") })
+	return slices.ContainsFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, configfile.EnvName(at)+"_") })
 }
 
 // RequiresAuthKey reports whether an authentication method needs a key of auth, such as "username".

@@ -2,16 +2,17 @@ package config
 
 import (
 	"cmp"
-	"reflect"
 	"strings"
+
+	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
-	"google.golang.org/grpc"
 )
 
 // JoinSettings are the parts of an agent's file that joining a hub needs.
@@ -28,15 +29,15 @@ type JoinSettings struct {
 
 // ParseJoinSettings parses src, which is or will be the agent's file at path. It also validates the
 // connections of the connectors in specs, as far as that is possible without their secrets. Errors
-// wrap ErrInvalid.
+// wrap configfile.ErrInvalid.
 func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec) (*JoinSettings, error) {
 	var in agentFile
-	r, err := parseText(path, src, reflect.TypeOf(in))
+	r, err := parseText(path, src)
 	if err != nil {
 		return nil, err
 	}
-	if findings := r.doc.Decode(KindAgent, &in); len(findings) > 0 {
-		return nil, invalid(findings)
+	if findings := r.Doc.Decode(configfile.KindAgent, &in); len(findings) > 0 {
+		return nil, configfile.Invalid(findings)
 	}
 	for _, name := range sortedKeys(in.Connections) {
 		if spec, ok := specs[in.Connections[name].Connector]; ok {
@@ -48,29 +49,29 @@ func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec
 		further[name] = in.Hubs[name].load(r, name)
 	}
 	return &JoinSettings{
-		Agent: identity.Agent{Site: in.Metadata.Site, Name: in.Metadata.Name}, Dir: r.path(in.Dir), AdminSocket: in.socket(r),
+		Agent: identity.Agent{Site: in.Metadata.Site, Name: in.Metadata.Name}, Dir: r.Path(in.Dir), AdminSocket: in.socket(r),
 		HasConnections: len(in.Connections) > 0, FurtherHubs: further, Secrets: r.secrets(),
 		Hub: credentials.Hub{Addresses: in.Hub.Addresses, Dialer: r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)},
-	}, r.err()
+	}, r.Err()
 }
 
 // checkWithoutSecret opens a connection with a placeholder for its secret, and reports the errors
 // that are not about the secret.
 func (r *reader) checkWithoutSecret(name string, in connectionFile, spec connectors.Spec) {
-	at, before := yamlfile.Join("/connections", name), len(r.doc.Findings())
+	at, before := yamlfile.Join("/connections", name), len(r.Doc.Findings())
 	env := connectors.Env{Name: name, URL: in.URL, Options: r.connectorOptions(at, spec), Network: in.network(r, at)}
 	if a := in.Auth; a != nil {
 		env.Auth = connectors.Auth{Method: a.Method, Username: a.Username, ClientID: a.ClientID, Secret: connectors.NewSecret("placeholder"), OAuth: spec.OAuth}
 		env.Auth.OAuth.AuthURL, env.Auth.OAuth.TokenURL = cmp.Or(a.AuthURL, spec.OAuth.AuthURL), cmp.Or(a.TokenURL, spec.OAuth.TokenURL)
 	}
-	if len(r.doc.Findings()) > before {
+	if len(r.Doc.Findings()) > before {
 		return
 	}
 	conn, err := spec.Open(env)
 	if err == nil {
 		_ = conn.Close() // it was never used
 	} else if path, message := invalidSetting(err); path != "/auth" && path != "/auth/secret_file" {
-		r.doc.Fail("config.invalid", at+path, "", "%s", message)
+		r.Doc.Fail("config.invalid", at+path, "", "%s", message)
 	}
 }
 
@@ -87,20 +88,20 @@ func (r *reader) credentials(in *agentFile, known *credentials.Credentials) *cre
 		if in.Credentials != "" {
 			at = "/credentials"
 		}
-		r.doc.Fail(code, at, "", "%s", message)
+		r.Doc.Fail(code, at, "", "%s", message)
 		return nil
 	}
 	if self := (identity.Agent{Site: in.Metadata.Site, Name: in.Metadata.Name}); creds.Agent != self {
-		r.doc.Fail("config.tls", "/metadata", "", "names %s, but the certificate in %s is for %s", self, r.path(cmp.Or(in.Credentials, credentials.Dir(in.Dir))), creds.Agent)
+		r.Doc.Fail("config.tls", "/metadata", "", "names %s, but the certificate in %s is for %s", self, r.Path(cmp.Or(in.Credentials, credentials.Dir(in.Dir))), creds.Agent)
 	}
 	return creds
 }
 
 func (in *agentFile) loadCredentials(r *reader) (*credentials.Credentials, error) {
 	if in.Credentials != "" {
-		return credentials.LoadProvided(r.path(in.Dir), r.path(in.Credentials), r.key())
+		return credentials.LoadProvided(r.Path(in.Dir), r.Path(in.Credentials), r.key())
 	}
-	return credentials.Load(r.path(in.Dir), r.key())
+	return credentials.Load(r.Path(in.Dir), r.key())
 }
 
 // agentDialer returns a dialer for hub nodes that explains an expired certificate. The hub could only

@@ -20,7 +20,7 @@ func (s *System) AuditRead(via, system, record string) error {
 	if err != nil {
 		return err
 	}
-	dir, by := r.path(r.decodeKeys().Dir), "operator"
+	dir, by := r.Path(r.decodeKeys().Dir), "operator"
 	if _, err := os.Stat(filepath.Join(dir, audit.FileName)); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

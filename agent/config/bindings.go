@@ -34,19 +34,19 @@ func IsBindingDir(path string) bool {
 func (r *reader) bindings(in *agentFile, pacts []*pact.Pact) map[string]bindingRef {
 	out := map[string]bindingRef{}
 	for i, entry := range in.Bindings {
-		at, path := fmt.Sprintf("/bindings/%d", i), r.path(entry)
+		at, path := fmt.Sprintf("/bindings/%d", i), r.Path(entry)
 		r.stamps.add(path)
 		files, isDir := []string{path}, IsBindingDir(path)
 		if isDir {
 			var err error
 			if files, err = yamlFiles(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				r.doc.Fail("config.file", at, "", "cannot be read: %v", err)
+				r.Doc.Fail("config.file", at, "", "cannot be read: %v", err)
 			}
 		}
 		for _, file := range files {
 			src, err := r.readWatched(file)
 			if err != nil {
-				r.doc.Fail("config.file", at, "", "cannot be read: %v", err)
+				r.Doc.Fail("config.file", at, "", "cannot be read: %v", err)
 				continue
 			}
 			if isDir && belongsNextToBindings(file, src) {
@@ -58,7 +58,7 @@ func (r *reader) bindings(in *agentFile, pacts []*pact.Pact) map[string]bindingR
 					continue
 				}
 				if other, duplicate := out[b.System()]; duplicate {
-					r.doc.Fail("config.duplicate", at, "give each binding its own system.name, and share a connection with system.connection",
+					r.Doc.Fail("config.duplicate", at, "give each binding its own system.name, and share a connection with system.connection",
 						"system %s has two bindings: %s and %s", b.System(), other.File(), b.File())
 				}
 				out[b.System()] = b
@@ -84,7 +84,7 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 	var in agentFile
 	var site crdt.Site
 	for at, into := range map[string]any{"/bindings": &in.Bindings, "/metadata/site": &site} {
-		if n, ok := r.doc.Get(at); ok {
+		if n, ok := r.Doc.Get(at); ok {
 			n.Decode(into)
 		}
 	}
@@ -102,7 +102,7 @@ func FindMisfits(path string, p *pact.Pact) (misfits []Misfit, err error) {
 			misfits = append(misfits, Misfit{system, findings})
 		}
 	}
-	return misfits, r.err()
+	return misfits, r.Err()
 }
 
 // readWatched reads a file whose change causes a reload.
@@ -123,11 +123,11 @@ func (r *reader) binding(file string, src []byte, pacts []*pact.Pact) bindingRef
 		return r.readWatched(filepath.Join(filepath.Dir(file), path))
 	}}
 	if h, findings := binding.LoadHeader(file, src, from); h == nil || !h.HasPact(pacts) {
-		r.findings = append(r.findings, findings...)
+		r.Findings = append(r.Findings, findings...)
 		return bindingRef{Header: h}
 	}
 	b, findings := binding.LoadFrom(file, src, from)
-	r.findings = append(r.findings, yamlfile.Errors(findings)...)
+	r.Findings = append(r.Findings, yamlfile.Errors(findings)...)
 	if b == nil {
 		return bindingRef{}
 	}

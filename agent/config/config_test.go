@@ -1,7 +1,6 @@
 package config_test
 
 import (
-	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -26,10 +24,9 @@ import (
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 var update = flag.Bool("update", false, "rewrite the findings in testdata")
@@ -86,13 +83,7 @@ func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	issuer, err := enroll.EncodeIssuer(ca)
-	if err != nil {
-		t.Fatal(err)
-	}
 	put("certs/ca.crt", ca.CertPEM())
-	put("certs/"+enroll.IssuerFile, issuer)
-	put("certs/hub.id", []byte(strings.Repeat("a", 32)))
 	for name, id := range map[string]identity.Identity{
 		"agent": identity.Agent{Site: "acme", Name: "main"},
 		"node":  identity.Node{Hub: strings.Repeat("a", 32), Name: "n1"},
@@ -166,16 +157,11 @@ func TestFindings(t *testing.T) {
 // load loads the configuration in the working directory and returns the error text.
 func load(t *testing.T) string {
 	t.Helper()
-	var err error
-	if _, statErr := os.Stat("agent.yaml"); statErr == nil {
-		_, err = config.LoadAgent("agent.yaml", runtime())
-	} else {
-		_, err = config.LoadHub("hub.yaml", slog.New(slog.DiscardHandler), prometheus.NewRegistry())
-	}
+	_, err := config.LoadAgent("agent.yaml", runtime())
 	if err == nil {
 		return ""
 	}
-	if !errors.Is(err, config.ErrInvalid) {
+	if !errors.Is(err, configfile.ErrInvalid) {
 		t.Errorf("error does not wrap ErrInvalid: %v", err)
 	}
 	return err.Error() + "\n"
@@ -229,83 +215,15 @@ func TestLoadAgent(t *testing.T) {
 	conn.Close()
 }
 
-func TestLoadHub(t *testing.T) {
-	unpackExample(t, "hub-good")
-	h, err := config.LoadHub("hub.yaml", slog.New(slog.DiscardHandler), prometheus.NewRegistry())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.IssueCertificate(); err != nil {
-		t.Fatal(err)
-	}
-	c := h.Config
-	if c.Dir != filepath.Join("store", "data") || len(c.Peers) != 2 || c.Peers[1].Name != "n2" || c.Peers[1].NodeAddress != "b:2" || c.Limits.OpsPerSecond != 100 || c.TLS == nil {
-		t.Errorf("loaded %+v", c)
-	}
-	if c.Timing.HeartbeatTimeout != time.Second || c.Timing.RPCTimeout != 5*time.Second || c.Timing.AuditInterval != 30*time.Second || c.Timing.ScrubInterval != 6*time.Hour ||
-		c.Timing.CheckpointInterval != 10*time.Second || c.Timing.FeedHeartbeat != 5*time.Second || c.Timing.DrainTimeout != 2*time.Second ||
-		c.Sizes.Checkpoint != 1<<20 || c.Sizes.TrailingLog != 2<<20 || c.Sizes.Segment != 4<<20 || c.Sizes.MemTable != 8<<20 {
-		t.Errorf("loaded %+v, %+v", c.Timing, c.Sizes)
-	}
-	if want := (hub.Limits{
-		OpsPerSecond: 100, BytesPerSecond: 1 << 20, PactOpsPerSecond: 300, PactBytesPerSecond: 2 << 20, QueueBytes: 4 << 20, PactQueueBytes: 3 << 20,
-	}); c.Limits != want {
-		t.Errorf("loaded %+v", c.Limits)
-	}
-	if err := h.Listen(); err != nil {
-		t.Fatal(err)
-	}
-	sameAddress := *h
-	sameAddress.Agents = h.Config.AgentListener.Addr().String()
-	if err := sameAddress.Listen(); err == nil || !strings.Contains(err.Error(), "/listen/agents") {
-		t.Errorf("Listen on an address in use: %v", err)
-	}
-	sameAddress.Agents, sameAddress.Nodes = "127.0.0.1:0", h.Config.NodeListener.Addr().String()
-	if err := sameAddress.Listen(); err == nil || !strings.Contains(err.Error(), "/listen/nodes") {
-		t.Errorf("Listen on an address in use: %v", err)
-	}
-	if err := errors.Join(h.Config.AgentListener.Close(), h.Config.NodeListener.Close()); err != nil {
-		t.Error(err)
-	}
-}
-
-func TestCertificatesAreReloaded(t *testing.T) {
-	checkReload := func(t *testing.T, settings *tls.Config, ca *authority.Authority, file string) {
-		old := settings.Certificates[0].Leaf
-		who, err := identity.FromCertificate(old)
-		if err != nil {
-			t.Fatal(err)
-		}
-		pair, err := ca.Issue(who, "localhost")
-		if err := errors.Join(err, os.WriteFile(file+".crt", pair.CertPEM, 0o600), os.WriteFile(file+".key", pair.KeyPEM, 0o600)); err != nil {
-			t.Fatal(err)
-		}
-		if presented, err := settings.GetClientCertificate(nil); err != nil || presented.Leaf.Equal(old) {
-			t.Errorf("%s was not reloaded: %v", file, err)
-		}
-	}
-	synctest.Test(t, func(t *testing.T) { // file reads take no fake time
-		ca := unpackExample(t, "hub-good")
-		h, err := config.LoadHub("hub.yaml", nil, nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := h.IssueCertificate(); err != nil {
-			t.Fatal(err)
-		}
-		checkReload(t, h.Config.TLS, ca, "store/node")
-	})
-}
-
 func TestMissingFile(t *testing.T) {
 	t.Chdir(t.TempDir())
-	if _, err := config.LoadAgent("agent.yaml", runtime()); !errors.Is(err, config.ErrInvalid) || !errors.Is(err, os.ErrNotExist) {
+	if _, err := config.LoadAgent("agent.yaml", runtime()); !errors.Is(err, configfile.ErrInvalid) || !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("got %v", err)
 	}
 	if err := os.Mkdir("agent.yaml", 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := config.LoadAgent("agent.yaml", runtime()); !errors.Is(err, config.ErrInvalid) {
+	if _, err := config.LoadAgent("agent.yaml", runtime()); !errors.Is(err, configfile.ErrInvalid) {
 		t.Errorf("a directory: %v", err)
 	}
 }

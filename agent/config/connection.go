@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -104,28 +105,28 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 		return nil
 	}
 	at := yamlfile.Join("/connections", name)
-	before := len(r.doc.Findings())
+	before := len(r.Doc.Findings())
 	if !connectionName.MatchString(name) {
-		r.doc.Fail("config.invalid", at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
+		r.Doc.Fail("config.invalid", at, "use letters, digits, '.', '_' and '-'", "%q is not a valid connection name", name)
 	}
 	in.checkRanges(r, at)
 	spec, ok := rt.Specs[in.Connector]
 	if !ok {
-		r.doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, sortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
+		r.Doc.Fail("config.invalid", at+"/connector", yamlfile.DidYouMean(in.Connector, sortedKeys(rt.Specs)), "unknown connector %q", in.Connector)
 		return nil
 	}
 	c := &connection{file: in, spec: spec, env: connectors.Env{
-		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
-		Network: in.network(r, at), State: ConnectionState(r.path(dir), name, r.key()),
+		Name: name, Agent: r.agentName(), URL: in.URL, Dir: r.Dir, Options: r.connectorOptions(at, spec), Auth: in.Auth.load(r, at+"/auth", spec),
+		Network: in.network(r, at), State: ConnectionState(r.Path(dir), name, r.key()),
 		RatePerSecond: in.Rate, Timeout: in.Timeout, Log: rt.Log, Metrics: rt.Metrics,
 	}}
-	if len(r.doc.Findings()) > before {
+	if len(r.Doc.Findings()) > before {
 		return nil
 	}
 	var err error
 	if c.conn, err = spec.Open(c.env); err != nil {
 		path, message := invalidSetting(err)
-		r.doc.Fail("config.invalid", at+path, "", "%s", message)
+		r.Doc.Fail("config.invalid", at+path, "", "%s", message)
 		return nil
 	}
 	return c
@@ -133,8 +134,8 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 
 // agentName returns connectors.Env.Agent.
 func (r *reader) agentName() string {
-	siteNode, _ := r.doc.Get("/metadata/site")
-	nameNode, _ := r.doc.Get("/metadata/name")
+	siteNode, _ := r.Doc.Get("/metadata/site")
+	nameNode, _ := r.Doc.Get("/metadata/name")
 	site, _ := siteNode.Text()
 	name, _ := nameNode.Text()
 	if site == "" {
@@ -156,28 +157,28 @@ func invalidSetting(err error) (path, message string) {
 // checkRanges reports numbers that are out of range. Zero selects a default.
 func (in *connectionFile) checkRanges(r *reader, at string) {
 	if in.Poll < 0 {
-		r.doc.Fail("yaml.value", at+"/poll", "", "is %s, want more than 0", in.Poll)
+		r.Doc.Fail("yaml.value", at+"/poll", "", "is %s, want more than 0", in.Poll)
 	}
 	if in.IdlePoll != 0 && in.IdlePoll < max(in.Poll, 0) || in.IdlePoll < 0 {
-		r.doc.Fail("yaml.value", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
+		r.Doc.Fail("yaml.value", at+"/idle_poll", "", "is %s, want at least the value of poll", in.IdlePoll)
 	}
 	if in.Sweep != 0 && in.Sweep < time.Minute {
-		r.doc.Fail("yaml.value", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
+		r.Doc.Fail("yaml.value", at+"/sweep", "", "is %s, want 1m or more", in.Sweep)
 	}
 	if in.Timeout < 0 {
-		r.doc.Fail("yaml.value", at+"/timeout", "", "is %s, want more than 0", in.Timeout)
+		r.Doc.Fail("yaml.value", at+"/timeout", "", "is %s, want more than 0", in.Timeout)
 	}
 	if in.AmbiguousWait < 0 {
-		r.doc.Fail("yaml.value", at+"/ambiguous_wait", "", "is %s, want more than 0", in.AmbiguousWait)
+		r.Doc.Fail("yaml.value", at+"/ambiguous_wait", "", "is %s, want more than 0", in.AmbiguousWait)
 	}
 	if in.Rate < 0 {
-		r.doc.Fail("yaml.value", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
+		r.Doc.Fail("yaml.value", at+"/rate", "", "is %v calls a second, want more than 0", in.Rate)
 	}
 	if in.Concurrency < 0 || in.Concurrency > maxConcurrency {
-		r.doc.Fail("yaml.value", at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
+		r.Doc.Fail("yaml.value", at+"/concurrency", "", "is %d, want 1 to %d", in.Concurrency, maxConcurrency)
 	}
 	if in.Before != "" && in.backfillBefore().IsZero() {
-		r.doc.Fail("yaml.value", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
+		r.Doc.Fail("yaml.value", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", in.Before)
 	}
 }
 
@@ -200,7 +201,7 @@ func (r *reader) connectorOptions(at string, spec connectors.Spec) any {
 	v := reflect.New(reflect.TypeOf(spec.Options))
 	n.Decode(v.Interface())
 	for _, p := range options.CheckValues(v.Elem().Interface()) {
-		r.doc.Fail("yaml.value", yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
+		r.Doc.Fail("yaml.value", yamlfile.Join(n.Path, p.Key), yamlfile.DidYouMean(p.Got, p.Known), "%s", p.Message)
 	}
 	return v.Elem().Interface()
 }
@@ -215,7 +216,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	}
 	if in == nil {
 		if len(spec.Auth) > 0 && !slices.Contains(spec.Auth, connectors.AuthNone) {
-			r.doc.Fail("config.invalid", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
+			r.Doc.Fail("config.invalid", at, "add auth: {method: ..., secret_file: ...}; the methods are "+strings.Join(methods, ", "),
 				"connector %s needs credentials", spec.Name)
 		}
 		return connectors.Auth{}
@@ -231,7 +232,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 		out.Method = connectors.AuthMethod(methods[0])
 	}
 	if !slices.Contains(methods, string(out.Method)) {
-		r.doc.Fail("config.invalid", at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
+		r.Doc.Fail("config.invalid", at+"/method", yamlfile.DidYouMean(string(out.Method), methods),
 			"connector %s does not support the method %q", spec.Name, out.Method)
 		return out
 	}
@@ -241,7 +242,7 @@ func (in *authFile) load(r *reader, at string, spec connectors.Spec) connectors.
 	}
 	for _, key := range requiredAuthKeys[out.Method] {
 		if given[key] == "" {
-			r.doc.Fail("config.invalid", at, "", "the method %s needs the key %q", out.Method, key)
+			r.Doc.Fail("config.invalid", at, "", "the method %s needs the key %q", out.Method, key)
 		}
 	}
 	if in.SecretFile != "" {
@@ -262,11 +263,11 @@ var requiredAuthKeys = map[connectors.AuthMethod][]string{
 // secret returns a secret that follows changes to the file named at a path of the
 // configuration.
 func (r *reader) secret(at, file string) connectors.Secret {
-	secret, err := auth.FileSecret(r.path(file), r.key().Decrypt)
+	secret, err := auth.FileSecret(r.Path(file), r.key().Decrypt)
 	if pathError := (*fs.PathError)(nil); errors.As(err, &pathError) {
-		r.doc.Fail("config.file", at, adviceFile, "cannot be read: %v", pathError)
+		r.Doc.Fail("config.file", at, configfile.AdviceFile, "cannot be read: %v", pathError)
 	} else if err != nil && r.keyErr == nil {
-		r.doc.Fail("config.file", at, "put the credential into "+r.path(file), "%v", err)
+		r.Doc.Fail("config.file", at, "put the credential into "+r.Path(file), "%v", err)
 	}
 	return secret
 }
@@ -277,7 +278,7 @@ func (in *connectionFile) network(r *reader, at string) connectors.Network {
 		proxy, err := url.Parse(in.Proxy)
 		if err != nil || proxy.Host == "" || !slices.Contains([]string{"http", "https", "socks5"}, proxy.Scheme) {
 			// The value is not quoted, because it may contain a password.
-			r.doc.Fail("yaml.value", at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
+			r.Doc.Fail("yaml.value", at+"/proxy", "write http://HOST:PORT", "is not the URL of a proxy")
 		}
 		out.Proxy = proxy
 	}
@@ -289,14 +290,14 @@ func (in *connectionFile) network(r *reader, at string) connectors.Network {
 		out.TLS.RootCAs = r.rootsWith(at+"/ca", in.CA)
 	}
 	if in.ClientCert != "" || in.ClientKey != "" {
-		certFile, keyFile, atRest := r.path(in.ClientCert), r.path(in.ClientKey), r.key()
+		certFile, keyFile, atRest := r.Path(in.ClientCert), r.Path(in.ClientKey), r.key()
 		// Loaded for every handshake, so that a renewed certificate needs no restart.
 		out.TLS.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			cert, err := loadKeyPair(certFile, keyFile, atRest)
+			cert, err := configfile.LoadKeyPair(certFile, keyFile, atRest.ReadFile)
 			return &cert, err
 		}
 		if _, err := out.TLS.GetClientCertificate(nil); err != nil {
-			r.doc.Fail("config.tls", at+"/client_cert", "set client_cert and client_key to a matching pair of PEM files", "%v", err)
+			r.Doc.Fail("config.tls", at+"/client_cert", "set client_cert and client_key to a matching pair of PEM files", "%v", err)
 		}
 	}
 	return out
@@ -308,8 +309,8 @@ func (r *reader) rootsWith(at, file string) *x509.CertPool {
 	if err != nil {
 		roots = x509.NewCertPool()
 	}
-	if pem, ok := r.read(at, file); ok && !roots.AppendCertsFromPEM(pem) {
-		r.doc.Fail("config.tls", at, "", "%s contains no PEM certificate", file)
+	if pem, ok := r.Read(at, file); ok && !roots.AppendCertsFromPEM(pem) {
+		r.Doc.Fail("config.tls", at, "", "%s contains no PEM certificate", file)
 	}
 	return roots
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -21,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -31,7 +31,7 @@ const (
 
 // text returns the string at a path of the file, or "".
 func (r *reader) text(at string) (text string) {
-	if n, ok := r.doc.Get(at); ok {
+	if n, ok := r.Doc.Get(at); ok {
 		n.Decode(&text)
 	}
 	return text
@@ -40,7 +40,7 @@ func (r *reader) text(at string) (text string) {
 // key returns the agent's encryption key, or nil if it has none. If the key is missing or does not fit
 // the data directory, the first call records a finding and sets r.keyErr.
 func (r *reader) key() *atrest.Key {
-	if r.keyLoaded || r.doc.Kind() != KindAgent {
+	if r.keyLoaded || r.Doc.Kind() != configfile.KindAgent {
 		return r.loadedKey
 	}
 	r.keyLoaded = true
@@ -48,7 +48,7 @@ func (r *reader) key() *atrest.Key {
 		r.keyErr = r.checkKey(r.loadedKey)
 	}
 	if r.keyErr != nil {
-		r.doc.Fail(codeEncryption, atKeySource, "provide the key, or name its source for this command with "+envName(atKeySource),
+		r.Doc.Fail(codeEncryption, atKeySource, "provide the key, or name its source for this command with "+configfile.EnvName(atKeySource),
 			"%v; nothing was changed", r.keyErr)
 	}
 	return r.loadedKey
@@ -56,9 +56,9 @@ func (r *reader) key() *atrest.Key {
 
 // checkKey returns an error if the agent's credentials need another key.
 func (r *reader) checkKey(key *atrest.Key) error {
-	err := credentials.CheckKey(credentials.Dir(r.path(r.text("/dir"))), key)
+	err := credentials.CheckKey(credentials.Dir(r.Path(r.text("/dir"))), key)
 	if provided := r.text("/credentials"); provided != "" {
-		return cmp.Or(err, credentials.CheckKey(r.path(provided), key))
+		return cmp.Or(err, credentials.CheckKey(r.Path(provided), key))
 	}
 	return err
 }
@@ -78,7 +78,7 @@ func (r *reader) readKey(source string) (*atrest.Key, error) {
 	case kind == "systemd":
 		return r.readKeyFile(filepath.Join(os.Getenv("CREDENTIALS_DIRECTORY"), name))
 	case kind == "file":
-		return r.readKeyFile(r.path(name))
+		return r.readKeyFile(r.Path(name))
 	}
 	return nil, errors.New("want file:PATH, env:NAME or systemd:NAME")
 }
@@ -96,7 +96,7 @@ func (r *reader) readKeyFile(file string) (*atrest.Key, error) {
 
 // isInside reports whether a file is in the directory of the agent's file, or in its data directory.
 func (r *reader) isInside(file string) bool {
-	return isBelow(file, r.dir, r.path(r.text("/dir")))
+	return isBelow(file, r.Dir, r.Path(r.text("/dir")))
 }
 
 func isBelow(file string, dirs ...string) bool {
@@ -122,7 +122,7 @@ func realPath(file string) string {
 // encryption key. If that is a missing file and nothing is encrypted yet, it creates a key in that file.
 // A relative path in source starts at the working directory. ParseJoinSettings validates the result.
 func SetKeySource(file string, src []byte, source string) ([]byte, error) {
-	r, err := parseText(file, src, reflect.TypeFor[agentFile]())
+	r, err := parseText(file, src)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func SetKeySource(file string, src []byte, source string) ([]byte, error) {
 		source = "file:" + keyFile
 		if _, err := r.readKey(source); errors.Is(err, fs.ErrNotExist) && r.checkKey(nil) == nil {
 			if err := createKey(keyFile); err != nil {
-				return nil, fmt.Errorf("%w: cannot create the encryption key: %w", ErrInvalid, err)
+				return nil, fmt.Errorf("%w: cannot create the encryption key: %w", configfile.ErrInvalid, err)
 			}
 		}
 	}
@@ -195,15 +195,15 @@ func (s Secrets) RecoveryKeys() (files []string) {
 var secretKey = regexp.MustCompile(`^(\w+_file|client_key|key)$`)
 
 func (r *reader) secrets() Secrets {
-	s := Secrets{Key: r.key(), dir: r.dir, dataDir: r.path(r.text("/dir"))}
-	if dir := r.path(r.text("/credentials")); dir != "" && r.isInside(dir) {
+	s := Secrets{Key: r.key(), dir: r.Dir, dataDir: r.Path(r.text("/dir"))}
+	if dir := r.Path(r.text("/credentials")); dir != "" && r.isInside(dir) {
 		s.Named = matches(dir, "*.key")
 	}
-	walkLeaves(r.doc, reflect.TypeFor[agentFile](), "", func(at string, t reflect.Type) {
+	configfile.WalkLeaves(r.Doc, reflect.TypeFor[agentFile](), "", func(at string, t reflect.Type) {
 		if t.Kind() != reflect.String || !secretKey.MatchString(path.Base(at)) || r.text(at) == "" {
 			return
 		}
-		if file := r.path(r.text(at)); r.isInside(file) {
+		if file := r.Path(r.text(at)); r.isInside(file) {
 			s.Named = append(s.Named, file)
 		} else {
 			s.Outside = append(s.Outside, file)
@@ -275,14 +275,4 @@ func (s encryptedState) Set(name string, value []byte) (err error) {
 		}
 	}
 	return s.files.Set(name, value)
-}
-
-// loadKeyPair is like tls.LoadX509KeyPair for files that may be encrypted.
-func loadKeyPair(certFile, keyFile string, key *atrest.Key) (tls.Certificate, error) {
-	certPEM, certErr := key.ReadFile(certFile) // it may be the same file
-	keyPEM, keyErr := key.ReadFile(keyFile)
-	if err := cmp.Or(certErr, keyErr); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(certPEM, keyPEM)
 }

@@ -40,7 +40,7 @@ func CheckHubName(name string) error {
 func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 	at := yamlfile.Join("/hubs", name)
 	if err := CheckHubName(name); err != nil {
-		r.doc.Fail("config.invalid", at, "", "%v", err)
+		r.Doc.Fail("config.invalid", at, "", "%v", err)
 	}
 	return credentials.Hub{Addresses: in.Addresses, Dialer: r.hubDialer(at, in.Addresses, in.Proxy, in.WebSocketCA)}
 }
@@ -49,7 +49,7 @@ func (in furtherHubFile) load(r *reader, name string) credentials.Hub {
 // reader.credentials, it reuses the credentials in known.
 func (r *reader) furtherHubs(in *agentFile, first *credentials.Credentials, known []FurtherHub) (all []FurtherHub) {
 	for _, name := range sortedKeys(in.Hubs) {
-		entry, at, dir := in.Hubs[name], yamlfile.Join("/hubs", name), credentials.HubDir(r.path(in.Dir), name)
+		entry, at, dir := in.Hubs[name], yamlfile.Join("/hubs", name), credentials.HubDir(r.Path(in.Dir), name)
 		h := FurtherHub{Name: name, Hub: entry.load(r, name), provided: entry.Credentials}
 		var err error
 		if i := slices.IndexFunc(known, func(k FurtherHub) bool { return k.Name == name }); i >= 0 {
@@ -57,19 +57,19 @@ func (r *reader) furtherHubs(in *agentFile, first *credentials.Credentials, know
 				r.failNeedsRestart(yamlfile.Join(at, "credentials"))
 			}
 		} else if entry.Credentials != "" {
-			h.Credentials, err = credentials.LoadProvided(dir, r.path(entry.Credentials), r.key())
+			h.Credentials, err = credentials.LoadProvided(dir, r.Path(entry.Credentials), r.key())
 		} else {
 			h.Credentials, err = credentials.Load(dir, r.key())
 		}
 		join := "ask that hub's operator for a token, and run entente agent join TOKEN --name " + name
 		switch {
 		case errors.Is(err, credentials.ErrMissing):
-			r.doc.Fail(credentials.ErrMissing.Error(), at, join, "the agent has no certificate for this hub")
+			r.Doc.Fail(credentials.ErrMissing.Error(), at, join, "the agent has no certificate for this hub")
 		case err != nil:
 			code, message, _ := strings.Cut(err.Error(), ": ")
-			r.doc.Fail(code, at, "", "%s", message)
+			r.Doc.Fail(code, at, "", "%s", message)
 		case first != nil && (h.Credentials.Agent != first.Agent || h.Credentials.Recovery != first.Recovery):
-			r.doc.Fail("config.tls", at, join+" --replace-keys", "the certificate for this hub belongs to another agent or to earlier keys")
+			r.Doc.Fail("config.tls", at, join+" --replace-keys", "the certificate for this hub belongs to another agent or to earlier keys")
 		default:
 			all = append(all, h)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -27,16 +28,16 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 	}
 	u, err := url.Parse(in.URL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || u.User != nil {
-		r.doc.Fail("yaml.value", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
+		r.Doc.Fail("yaml.value", at+"/proxy/url", "write http://HOST:PORT, and put credentials into username and password_file", "is not the URL of a proxy")
 	}
 	p := &hubdial.Proxy{URL: u, Username: in.Username}
 	if (in.Username == "") != (in.PasswordFile == "") {
-		r.doc.Fail("config.invalid", at+"/proxy", "set both, or neither", "username and password_file belong together")
-	} else if path := r.path(in.PasswordFile); path != "" {
+		r.Doc.Fail("config.invalid", at+"/proxy", "set both, or neither", "username and password_file belong together")
+	} else if path := r.Path(in.PasswordFile); path != "" {
 		key := r.key()
-		p.Password = func() (string, error) { return readSecret(path, key) }
+		p.Password = func() (string, error) { return configfile.ReadSecret(path, key.ReadFile) }
 		if _, err := p.Password(); err != nil {
-			r.doc.Fail("config.file", at+"/proxy/password_file", "", "%v", err)
+			r.Doc.Fail("config.file", at+"/proxy/password_file", "", "%v", err)
 		}
 	}
 	return p
@@ -47,20 +48,20 @@ func (in *proxyFile) load(r *reader, at string) *hubdial.Proxy {
 func (r *reader) hubDialer(at string, addresses []string, proxy *proxyFile, caFile string) *hubdial.Dialer {
 	for i, address := range addresses {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.doc.Fail("yaml.value", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
+			r.Doc.Fail("yaml.value", fmt.Sprintf("%s/addresses/%d", at, i), "write HOST:PORT or wss://HOST/entente", "%v", err)
 		}
 	}
 	d := &hubdial.Dialer{Proxy: proxy.load(r, at)}
 	if caFile == "" {
 		return d
 	}
-	pem, ok := r.read(at+"/websocket_ca", caFile)
+	pem, ok := r.Read(at+"/websocket_ca", caFile)
 	var err error
 	if d.Roots, err = x509.SystemCertPool(); err != nil {
 		d.Roots = x509.NewCertPool()
 	}
 	if ok && !d.Roots.AppendCertsFromPEM(pem) {
-		r.doc.Fail("config.tls", at+"/websocket_ca", "", "contains no PEM certificate")
+		r.Doc.Fail("config.tls", at+"/websocket_ca", "", "contains no PEM certificate")
 	}
 	return d
 }

@@ -14,18 +14,18 @@ import (
 // only the files that this connection names, and works while the agent is running.
 func LoadConnection(path, name string, rt Runtime) (connectors.Spec, connectors.Env, error) {
 	var in agentFile
-	r, err := open(path, KindAgent, &in)
+	r, err := open(path, &in)
 	if err != nil {
 		return connectors.Spec{}, connectors.Env{}, err
 	}
 	file, ok := in.Connections[name]
 	if !ok {
-		r.doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, sortedKeys(in.Connections)), "there is no connection %q", name)
-		return connectors.Spec{}, connectors.Env{}, r.err()
+		r.Doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, sortedKeys(in.Connections)), "there is no connection %q", name)
+		return connectors.Spec{}, connectors.Env{}, r.Err()
 	}
 	c := r.openConnection(name, file, in.Dir, rt)
 	if c == nil {
-		return connectors.Spec{}, connectors.Env{}, r.err()
+		return connectors.Spec{}, connectors.Env{}, r.Err()
 	}
 	return c.spec, c.env, c.conn.Close()
 }

@@ -51,12 +51,12 @@ func openPacts(path string) (*pacts.Service, error) {
 	in := r.decodeKeys()
 	creds, err := in.loadCredentials(r)
 	if r.keyErr != nil {
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	if err != nil {
 		return nil, nil //nolint:nilerr // bindings can be written before the agent has joined a hub
 	}
-	return pacts.Open(pacts.Config{Dir: r.path(in.Dir), Identity: creds.Identity(), AtRest: r.key()})
+	return pacts.Open(pacts.Config{Dir: r.Path(in.Dir), Identity: creds.Identity(), AtRest: r.key()})
 }
 
 // ChainWarnings returns a warning for each binding that syncs the same local records as h with another
@@ -130,7 +130,7 @@ func (r *reader) checkDuplicates(in *agentFile, bindings map[string]bindingRef, 
 			p = active[i]
 		}
 		if same := FindDuplicate(rt.Specs[in.Connections[h.Connection()].Connector], h, earlier, p); same != nil {
-			r.findings = append(r.findings, h.Finding("config.duplicate", "/system", DuplicateAdvice,
+			r.Findings = append(r.Findings, h.Finding("config.duplicate", "/system", DuplicateAdvice,
 				fmt.Sprintf("%s already syncs the same records with pact %s, so each record would be copied into the system again", same.File(), h.Pact())))
 		}
 		earlier = append(earlier, h)

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // AgentLoader loads the configuration of a running agent again and again. It is not safe for
@@ -28,7 +30,7 @@ func (l *AgentLoader) Load() (*Agent, error) {
 	l.stamps = fileStamps{}
 	l.stamps.add(l.path)
 	var in agentFile
-	r, err := open(l.path, KindAgent, &in)
+	r, err := open(l.path, &in)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +41,7 @@ func (l *AgentLoader) Load() (*Agent, error) {
 			r.failNeedsRestart(was.at)
 		}
 	}
-	if err := r.err(); err != nil {
+	if err := r.Err(); err != nil {
 		return nil, err
 	}
 	loaded, err := r.agent(l.path, &in, nil, l.runtime)
@@ -64,7 +66,7 @@ func (l *AgentLoader) Changes() map[string]string {
 
 // failNeedsRestart reports that a key has changed which only a start reads.
 func (r *reader) failNeedsRestart(at string) {
-	r.doc.Fail("config.restart", at, "undo the change, or restart the agent", "cannot change while the agent runs")
+	r.Doc.Fail("config.restart", at, "undo the change, or restart the agent", "cannot change while the agent runs")
 }
 
 // fixedKey is a key that cannot change while the agent runs, with its value.
@@ -72,19 +74,19 @@ type fixedKey struct{ at, value string }
 
 func (in *agentFile) fixedKeys(r *reader) []fixedKey {
 	socket := "" // the default follows dir, whose change is reported already
-	if path := filepath.Clean(in.socket(r)); path != filepath.Clean(AdminSocket(r.path(in.Dir))) {
+	if path := filepath.Clean(in.socket(r)); path != filepath.Clean(configfile.AdminSocket(r.Path(in.Dir))) {
 		socket = path
 	}
 	return []fixedKey{
 		{"/metadata/site", string(in.Metadata.Site)},
 		{"/metadata/name", string(in.Metadata.Name)},
-		{"/dir", filepath.Clean(r.path(in.Dir))},
+		{"/dir", filepath.Clean(r.Path(in.Dir))},
 		{"/credentials", in.Credentials},
 		{atKeySource, in.EncryptionKeyFrom},
 		{"/failover", fmt.Sprintln(in.Failover.Enabled, in.Failover.Timeout, in.Failover.Copy)},
 		{"/admin", socket},
 		{"/metrics", in.Metrics},
-		{"/console", in.Console.fingerprint()},
+		{"/console", in.Console.Fingerprint()},
 	}
 }
 

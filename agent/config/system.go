@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"reflect"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/pactfile"
@@ -15,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -51,7 +51,7 @@ func OpenConnection(path, name string, rt Runtime) (*Connection, error) {
 	}
 	c := r.openNamedConnection(name, rt)
 	if c == nil {
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	return &Connection{Connection: c.conn, Spec: c.spec, Env: c.env}, nil
 }
@@ -79,7 +79,7 @@ func (s *System) Close() error { return s.conn.conn.Close() }
 func (s *System) OpenScope(scope map[string]string) (connectors.Object, error) {
 	object, errs := s.conn.object(s.Name, "", scope)
 	if len(errs) > 0 {
-		return nil, fmt.Errorf("%w: %s", ErrInvalid, errs[0].Message)
+		return nil, fmt.Errorf("%w: %s", configfile.ErrInvalid, errs[0].Message)
 	}
 	return object, nil
 }
@@ -96,8 +96,8 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 		return nil, err
 	}
 	out := &System{Name: part.Connection, Scope: part.Scope}
-	if site, ok := r.doc.Get("/metadata/site"); !ok {
-		r.doc.Fail("yaml.missing_key", "/metadata", "", "missing key %q", "site")
+	if site, ok := r.Doc.Get("/metadata/site"); !ok {
+		r.Doc.Fail("yaml.missing_key", "/metadata", "", "missing key %q", "site")
 	} else if site.Decode(&out.Site) {
 		if _, err := crdt.ParseSite(string(out.Site)); err != nil {
 			site.Fail("config.invalid", "", "%v", err)
@@ -106,10 +106,10 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 	out.agentFile, out.Bindings = path, r.pathsAt("/bindings")
 	c := r.openNamedConnection(part.Connection, rt)
 	if c == nil {
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	out.Spec, out.Env, out.conn = c.spec, c.env, c
-	if err := cmp.Or(r.openPart(out, c, part), r.err()); err != nil {
+	if err := cmp.Or(r.openPart(out, c, part), r.Err()); err != nil {
 		return nil, errors.Join(err, out.Close())
 	}
 	return out, nil
@@ -117,10 +117,10 @@ func OpenSystem(path string, part Part, rt Runtime) (*System, error) {
 
 // pathsAt resolves the paths in a list.
 func (r *reader) pathsAt(at string) (paths []string) {
-	list, _ := r.doc.Get(at)
+	list, _ := r.Doc.Get(at)
 	for _, item := range list.Items() {
 		if p, ok := item.Text(); ok {
-			paths = append(paths, r.path(p))
+			paths = append(paths, r.Path(p))
 		}
 	}
 	return paths
@@ -139,8 +139,8 @@ func (e *MissingScopeError) Error() string {
 	return fmt.Sprintf("connection %s needs its %s; write %s", e.Connection, e.Key, e.Usage())
 }
 
-// Unwrap returns ErrInvalid.
-func (e *MissingScopeError) Unwrap() error { return ErrInvalid }
+// Unwrap returns configfile.ErrInvalid.
+func (e *MissingScopeError) Unwrap() error { return configfile.ErrInvalid }
 
 // openPart sets out.Object. It returns a *MissingScopeError, and reports other problems as findings.
 func (r *reader) openPart(out *System, c *connection, part Part) error {
@@ -148,7 +148,7 @@ func (r *reader) openPart(out *System, c *connection, part Part) error {
 	keys := options.Describe(c.spec.Scope)
 	if part.Name != "" {
 		if len(keys) == 0 {
-			r.doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.spec.Name, part.Name)
+			r.Doc.Fail("config.invalid", at, "give only the connection's name", "connector %s has no scope, but %q was given", c.spec.Name, part.Name)
 			return nil
 		}
 		out.Scope = map[string]string{}
@@ -161,20 +161,20 @@ func (r *reader) openPart(out *System, c *connection, part Part) error {
 		return &MissingScopeError{part.Connection, keys[0].Name}
 	}
 	for _, e := range errs {
-		r.doc.Fail("config.scope", at, e.Suggestion, "%s", e.Message)
+		r.Doc.Fail("config.scope", at, e.Suggestion, "%s", e.Message)
 	}
 	return nil
 }
 
 // parseAgent parses an agent's file without decoding it.
 func parseAgent(path string) (*reader, error) {
-	r, err := parse(path, reflect.TypeFor[agentFile]())
+	r, err := parse(path)
 	if err != nil {
 		return nil, err
 	}
-	if kind := r.doc.Kind(); kind != KindAgent {
-		r.doc.Fail("yaml.value", "/kind", "use an agent's configuration file", "kind is %q", kind)
-		return nil, r.err()
+	if kind := r.Doc.Kind(); kind != configfile.KindAgent {
+		r.Doc.Fail("yaml.value", "/kind", "use an agent's configuration file", "kind is %q", kind)
+		return nil, r.Err()
 	}
 	return r, nil
 }
@@ -182,21 +182,21 @@ func parseAgent(path string) (*reader, error) {
 // openNamedConnection decodes and opens one connection. It returns nil after
 // reporting findings.
 func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
-	all, _ := r.doc.Get("/connections")
+	all, _ := r.Doc.Get("/connections")
 	n, ok := all.Get(name)
 	if !ok {
 		var known []string
 		for _, e := range all.Entries() {
 			known = append(known, e.Key)
 		}
-		r.doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
+		r.Doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, known), "the agent has no connection %q", name)
 		return nil
 	}
 	var in connectionFile
 	if !n.Decode(&in) {
 		return nil
 	}
-	dir, _ := r.doc.Get("/dir")
+	dir, _ := r.Doc.Get("/dir")
 	path, _ := dir.Text()
 	return r.openConnection(name, in, path, rt)
 }
@@ -207,11 +207,11 @@ func (s *System) Pact(name string) (*pact.Pact, error) {
 	if filepath.Ext(name) != "" {
 		src, err := os.ReadFile(name)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+			return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
 		}
 		p, findings := pactfile.Load(name, src)
 		if p == nil {
-			return nil, invalid(findings)
+			return nil, configfile.Invalid(findings)
 		}
 		return p, nil
 	}
@@ -229,6 +229,6 @@ func (s *System) Pact(name string) (*pact.Pact, error) {
 			known = append(known, string(p.Name))
 		}
 	}
-	return nil, fmt.Errorf("%w: the agent has no active or proposed pact %q; %s", ErrInvalid, name,
+	return nil, fmt.Errorf("%w: the agent has no active or proposed pact %q; %s", configfile.ErrInvalid, name,
 		cmp.Or(yamlfile.DidYouMean(name, known), "no pact is active yet, so name a pact file"))
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -33,7 +34,7 @@ func (r *reader) encodeWebhookOwner(c *connection, b bindingRef) string {
 	}
 	text, err := json.Marshal(owner)
 	if err != nil {
-		r.doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name), "", "the settings cannot be stored: %v", err)
+		r.Doc.Fail("config.invalid", yamlfile.Join("/connections", c.env.Name), "", "the settings cannot be stored: %v", err)
 	}
 	return string(text)
 }
@@ -99,9 +100,9 @@ func (w *webhookRemover) reopen(owner *webhookOwner, options json.RawMessage) (*
 		spec.Options = typed.Elem().Interface()
 	}
 	r, rt := w.reader, w.runtime
-	r.doc, _ = yamlfile.Parse("stored settings", []byte("connections: {}")) // a valid document
-	r.findings, r.stamps, r.envPaths = nil, nil, map[string]string{}
+	doc, _ := yamlfile.Parse("stored settings", []byte("connections: {}")) // a valid document
+	r.File, r.stamps = &configfile.File{Doc: doc, Dir: r.Dir}, nil
 	rt.Specs, rt.Metrics = map[string]connectors.Spec{spec.Name: spec}, nil
 	c := r.openConnection(owner.Connection, owner.File, w.dataDir, rt)
-	return c, r.err()
+	return c, r.Err()
 }

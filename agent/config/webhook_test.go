@@ -1,10 +1,8 @@
 package config_test
 
 import (
-	"errors"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/entente-sync/entente/agent/config"
@@ -36,23 +34,5 @@ func TestWebhookKeysReachTheAgent(t *testing.T) {
 	}
 	if w := loaded.Config.Connections[1].Webhook; w.Register || !w.Relay {
 		t.Errorf("relayed = %+v", w)
-	}
-}
-
-func TestHubListensForWebhooks(t *testing.T) {
-	unpackFile(t, "testdata/hub-good.txtar", `webhook_relay: {listen: "127.0.0.1:0", public_url: "https://hub.example"}`)
-	loaded, err := config.LoadHub("hub.yaml", nil, prometheus.NewRegistry())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := loaded.Listen(); err != nil {
-		t.Fatal(err)
-	}
-	c := loaded.Config
-	if relay := c.WebhookRelay; relay.Listener == nil || relay.PublicURL != "https://hub.example" || relay.TLS != nil {
-		t.Fatalf("relay = %+v", relay)
-	}
-	if err := errors.Join(c.AgentListener.Close(), c.NodeListener.Close(), c.WebhookRelay.Listener.Close()); err != nil {
-		t.Error(err)
 	}
 }

@@ -83,7 +83,7 @@ type Source struct {
 	file      string            // set by place
 }
 
-// Open opens a system and reads its fields. Errors in the agent's file wrap config.ErrInvalid.
+// Open opens a system and reads its fields. Errors in the agent's file wrap configfile.ErrInvalid.
 func Open(ctx context.Context, opts Options) (*Source, error) {
 	if valid := builtin.ValidName(opts.System); valid != opts.System {
 		return nil, optionErrorf("", "a system's name has up to 63 lower-case letters, digits and inner hyphens; use --system %s", cmp.Or(valid, "NAME"))

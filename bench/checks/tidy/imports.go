@@ -35,7 +35,7 @@ func Layers() [][]string {
 			"hub/codec", "hub/command", "hub/state", "hub/store",
 			"hub/replica/failstop", "hub/replica/disk", "hub/replica/raftlog", "hub/replica/transport", "hub/replica/fsm", "hub/replica/recovery",
 			"hub/replica", "hub/backup",
-			"hub/admission", "hub/ledgers", "hub/fanout", "hub/webhookrelay", "hub/locks", "hub/gateway", "hub/presence", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
+			"hub/admission", "hub/ledgers", "hub/fanout", "hub/webhookrelay", "hub/locks", "hub/gateway", "hub/presence", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/config", "hub/hubtest",
 		},
 		{
 			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/rowlog", "agent/store/sorted", "agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding", "agent/binding/tables",

@@ -10,9 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // consoleValues enables the console's Service.
@@ -46,7 +47,7 @@ func TestAgentChartConfig(t *testing.T) {
 	deploytest.WriteFile(t, path, objects.Find(t, "ConfigMap", "agent").Get("data", "agent.yaml").(string))
 	specs, err := all.Specs()
 	agentMust(t, err)
-	settings, err := config.Settings(path, specs)
+	settings, err := cliconfig.Settings(path, specs)
 	agentMust(t, err)
 	for key, want := range map[string]string{
 		"metadata.site":                        "acme",
@@ -59,7 +60,7 @@ func TestAgentChartConfig(t *testing.T) {
 		"connections.jira.ca":                  "/etc/entente/files/configMap/acme-ca/ca.crt",
 		"connections.jira.webhook.secret_file": "/etc/entente/files/secret/jira/webhook",
 	} {
-		if !slices.ContainsFunc(settings, func(s config.Setting) bool { return s.Key == key && fmt.Sprint(s.Value) == want }) {
+		if !slices.ContainsFunc(settings, func(s configfile.Setting) bool { return s.Key == key && fmt.Sprint(s.Value) == want }) {
 			t.Errorf("%s is not %s in %v", key, want, settings)
 		}
 	}

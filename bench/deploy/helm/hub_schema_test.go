@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/hub/config"
 )
 
 const hubChart = "entente-hub"

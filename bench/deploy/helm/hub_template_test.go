@@ -10,8 +10,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/enroll"
 )
 

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/rest"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 func must(t *testing.T, err error) {
@@ -40,7 +41,7 @@ func agentFile(t *testing.T, connection, url, token string) string {
 	t.Helper()
 	dir := t.TempDir()
 	text := exampleHost.ReplaceAllString(block(t, "connections:\n  "+connection+":\n"), url)
-	text = "apiVersion: entente/v1\nkind: " + config.KindAgent + "\nmetadata: {site: globex}\ndir: data\n" + text + "    rate: 10000\n"
+	text = "apiVersion: entente/v1\nkind: " + configfile.KindAgent + "\nmetadata: {site: globex}\ndir: data\n" + text + "    rate: 10000\n"
 	must(t, os.WriteFile(filepath.Join(dir, connection+".token"), []byte(token), 0o600))
 	must(t, os.WriteFile(filepath.Join(dir, "agent.yaml"), []byte(text), 0o600))
 	return filepath.Join(dir, "agent.yaml")

@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -70,7 +71,7 @@ func Open(opts Options) (*Process, error) {
 	if opts.Paused {
 		loaded.Config.PausedBy = CurrentUser()
 	}
-	if err := loaded.Listen(); err != nil {
+	if err := cliconfig.ListenAgent(loaded); err != nil {
 		return nil, &ListenError{err}
 	}
 	dir := loaded.Config.Dir
@@ -87,8 +88,9 @@ func Open(opts Options) (*Process, error) {
 		return nil, err
 	}
 	p.File, p.Initial, p.Audit = loaded.Config.File, loaded, audit.New(dir, log, time.Now)
-	loaded.Console.Config.Command = "entente agent console"
-	p.console = access.New(loaded.Console.Config, p.Audit.Record, log)
+	consoleConfig := access.ConfigFrom(loaded.Console)
+	consoleConfig.Command = "entente agent console"
+	p.console = access.New(consoleConfig, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{
 		Dir: dir, Identity: loaded.Credentials.Identity(), Former: loaded.Credentials.Former(), AtRest: loaded.Config.AtRest, Log: log,
 		Hub:         pacts.NewHub(func() ([]string, uplink.Dialer) { return p.Supervisor.Hub() }),

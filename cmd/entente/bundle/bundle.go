@@ -18,10 +18,13 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // callTimeout limits each request, because a bundle is often made of a process that hangs.
@@ -42,7 +45,7 @@ type Options struct {
 type Bundle struct {
 	Format  int       `json:"format"`
 	Created time.Time `json:"created"`
-	// Kind is config.KindAgent or config.KindHub, or "" if the configuration cannot be decoded.
+	// Kind is configfile.KindAgent or configfile.KindHub, or "" if the configuration cannot be decoded.
 	Kind  string `json:"kind"`
 	Files []File `json:"files"`
 }
@@ -62,14 +65,14 @@ type File struct {
 func Collect(ctx context.Context, o Options) *Bundle {
 	b := &Bundle{Format: 1, Created: time.Now().UTC()}
 	b.addJSON("version.json", "the version of the program that made this bundle", o.Version, nil)
-	settings, err := config.Settings(o.File, o.Doctor.Specs)
+	settings, err := cliconfig.Settings(o.File, o.Doctor.Specs)
 	b.addJSON("config.json", "the effective settings, with paths and free text masked", redactSettings(settings), err)
-	if socket, err := config.HubSocket(o.File); err == nil {
-		b.Kind = config.KindHub
+	if socket, err := hubconfig.HubSocket(o.File); err == nil {
+		b.Kind = configfile.KindHub
 		b.addProcess(ctx, adminrpc.NewClient(socket, "hub node"))
 		b.addHub(ctx, hubadmin.NewClient(socket))
 	} else if socket, err := config.AgentSocket(o.File); err == nil {
-		b.Kind = config.KindAgent
+		b.Kind = configfile.KindAgent
 		b.addProcess(ctx, adminrpc.NewClient(socket, "agent"))
 		b.addAgent(ctx, admin.NewClient(socket))
 	}

@@ -13,9 +13,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 const mask = "***"
@@ -87,7 +87,7 @@ var (
 )
 
 // redactSettings keeps numbers, durations and switches, and the text of allowed keys.
-func redactSettings(all []config.Setting) (out []config.Setting) {
+func redactSettings(all []configfile.Setting) (out []configfile.Setting) {
 	for _, s := range all {
 		if s.Origin != "default" && !strings.HasPrefix(s.Origin, "environment ") {
 			s.Origin = "file" // its path may contain a user's name
@@ -95,7 +95,7 @@ func redactSettings(all []config.Setting) (out []config.Setting) {
 		if key := optionKey.FindString(s.Key); key == "" {
 			s.Value = redactValue(s.Key, s.Value)
 		} else if _, isSwitch := s.Value.(bool); !isSwitch || key != s.Key {
-			s = config.Setting{Key: key, Value: mask, Origin: "file"}
+			s = configfile.Setting{Key: key, Value: mask, Origin: "file"}
 		}
 		out = append(out, s)
 	}

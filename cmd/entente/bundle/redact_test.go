@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
 
-	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 func TestRedactLog(t *testing.T) {
@@ -55,7 +55,7 @@ func TestRedactSettings(t *testing.T) {
 		{"cluster.ca", "/home/CANARY/ca", `cluster.ca "***"`},
 		{"journal_days", 30, `journal_days 30`},
 	} {
-		s := redactSettings([]config.Setting{{Key: c.key, Value: c.value, Origin: "/home/CANARY/agent.yaml:3"}})[0]
+		s := redactSettings([]configfile.Setting{{Key: c.key, Value: c.value, Origin: "/home/CANARY/agent.yaml:3"}})[0]
 		value, err := json.Marshal(s.Value)
 		if got := s.Key + " " + string(value); err != nil || got != c.want || s.Origin != "file" {
 			t.Errorf("got %s from %s (%v), want %s", got, s.Origin, err, c.want)

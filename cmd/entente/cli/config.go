@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 func newConfig() *cobra.Command {
@@ -43,11 +44,11 @@ func newConfigShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			settings, err := config.Settings(file, specs)
+			settings, err := cliconfig.Settings(file, specs)
 			if err != nil {
 				return err
 			}
-			for _, warning := range config.EnvWarnings(file, specs) {
+			for _, warning := range cliconfig.EnvWarnings(file, specs) {
 				fmt.Fprintln(c.ErrOrStderr(), "WARNING:", render.Printable(warning))
 			}
 			if render.Structured(c) {
@@ -62,7 +63,7 @@ func newConfigShow() *cobra.Command {
 	return c
 }
 
-func writeSettings(w io.Writer, settings []config.Setting, origin bool) error {
+func writeSettings(w io.Writer, settings []configfile.Setting, origin bool) error {
 	t := render.NewTable(w)
 	for _, s := range settings {
 		text := "-"
@@ -89,7 +90,7 @@ func addConfigFlag(c *cobra.Command, file *string) {
 // findConfig returns path, or else ENTENTE_CONFIG, if it is a file. If it is a directory or empty,
 // findConfig looks in that or the working directory for agent.yaml, then hub.yaml.
 func findConfig(path string) (string, error) {
-	path = cmp.Or(path, os.Getenv(config.FileEnv))
+	path = cmp.Or(path, os.Getenv(cliconfig.FileEnv))
 	dir := cmp.Or(path, ".")
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return path, nil // the loader reports a missing file

@@ -13,11 +13,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/demo"
 	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // devFlags holds the flags of "entente dev".
@@ -73,7 +73,7 @@ func newDev() *cobra.Command {
 				return err
 			}
 			// Overrides for a real agent, such as its data directory, must not apply to the demo's.
-			if err := config.ClearEnv(); err != nil {
+			if err := configfile.ClearEnv(); err != nil {
 				return err
 			}
 			f.config.Log, f.config.Software = log, cmdutil.Software()

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/enroll"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
@@ -220,7 +221,7 @@ func (d *doctor) checkFreeSpace(dir string) {
 }
 
 // checkHubNode runs the checks for a hub node.
-func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
+func (d *doctor) checkHubNode(ctx context.Context, h *hubconfig.Hub) {
 	var self identity.Node
 	// A node has no certificate before its first start.
 	text, _ := os.ReadFile(h.Config.CertificateFile)

@@ -15,7 +15,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -119,8 +121,8 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 	}
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	doc, _ := yamlfile.Parse(file, src)
-	if doc != nil && doc.Kind() == config.KindHub {
-		node, err := config.LoadHub(file, log, metrics)
+	if doc != nil && doc.Kind() == configfile.KindHub {
+		node, err := hubconfig.LoadHub(file, log, metrics)
 		if d.reportConfig(file, err) {
 			d.checkHubNode(ctx, node)
 		}

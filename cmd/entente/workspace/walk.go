@@ -13,8 +13,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -38,7 +39,7 @@ func lintedKinds() []string {
 }
 
 // serverKinds returns the kinds of documents that package config reads.
-func serverKinds() []string { return []string{config.KindAgent, config.KindHub} }
+func serverKinds() []string { return []string{configfile.KindAgent, configfile.KindHub} }
 
 // walk reads the documents in the given files and directories. DIR/... is the same as DIR. In
 // directories, it ignores files without Entente's apiVersion, and skips testdata, hidden and
@@ -146,7 +147,7 @@ func (w *walker) addDocument(s source, explicit bool) {
 			return
 		}
 	}
-	for _, k := range append(serverKinds(), config.KindContexts) {
+	for _, k := range append(serverKinds(), cliconfig.KindContexts) {
 		if s.kind == k && !explicit {
 			return
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -115,7 +116,7 @@ func (w *Workspace) readNearbyPact(file string) {
 		return
 	}
 	m := kindLine.FindSubmatch(src)
-	if m != nil && string(m[1]) == config.KindAgent {
+	if m != nil && string(m[1]) == configfile.KindAgent {
 		active, _ := config.ActivePacts(file)
 		for _, p := range active {
 			w.agentPacts = append(w.agentPacts, pactSource{p, file})

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/entente-sync/entente/agent/config"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
@@ -20,7 +20,7 @@ import (
 
 // ceilingConfig derives a replica configuration with the certificates and addresses of a hub's
 // configuration file.
-func ceilingConfig(loaded *config.Hub) (replica.Config, error) {
+func ceilingConfig(loaded *hubconfig.Hub) (replica.Config, error) {
 	cfg := &loaded.Config
 	pair := &cfg.TLS.Certificates[0]
 	leaf, err := x509.ParseCertificate(pair.Certificate[0])

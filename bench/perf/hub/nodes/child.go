@@ -15,11 +15,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/bench/perf/hub/client"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/config"
 )
 
 // Environment variables of a child process.
@@ -88,7 +89,7 @@ func ceilingNode(ctx context.Context, file string) error {
 	if err != nil {
 		return err
 	}
-	if err := loaded.Listen(); err != nil {
+	if err := cliconfig.ListenHub(loaded); err != nil {
 		return err
 	}
 	if err := loaded.IssueCertificate(); err != nil {

@@ -15,18 +15,20 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/connectors/all"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // schemaOf maps each KIND argument to the function that builds its schema.
 var schemaOf = map[string]func(binding.SchemaOptions) (*yamlfile.Schema, error){
 	"agent":    agentSchema,
-	"hub":      func(binding.SchemaOptions) (*yamlfile.Schema, error) { return config.HubSchema(), nil },
+	"hub":      func(binding.SchemaOptions) (*yamlfile.Schema, error) { return hubconfig.HubSchema(), nil },
 	"pact":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
 	"binding":  bindingSchema,
 	"people":   func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
-	"contexts": func(binding.SchemaOptions) (*yamlfile.Schema, error) { return config.ContextsSchema(), nil },
+	"contexts": func(binding.SchemaOptions) (*yamlfile.Schema, error) { return cliconfig.ContextsSchema(), nil },
 	"test":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.TestSchema(), nil },
 }
 

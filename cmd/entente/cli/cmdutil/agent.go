@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // AddAgentFileFlag adds -f to a command that reads an agent's configuration.
@@ -46,5 +47,5 @@ func AgentSocket(path string) (string, error) {
 	if _, err := os.Stat(file); err == nil {
 		return config.AgentSocket(file)
 	}
-	return config.AdminSocket(filepath.Clean(path)), nil
+	return configfile.AdminSocket(filepath.Clean(path)), nil
 }

@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/hub/config"
 )
 
 func newBackup() *cobra.Command {

@@ -10,10 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/cmd/entente/console/access"
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -51,7 +53,7 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			if err != nil {
 				return err
 			}
-			if err := loaded.Listen(); err != nil {
+			if err := cliconfig.ListenHub(loaded); err != nil {
 				return render.EnvironmentError(err)
 			}
 			if err := loaded.IssueCertificate(); err != nil {
@@ -60,7 +62,7 @@ that its state differs from the other nodes', it prints the cause and exits.`,
 			fatal := make(chan error, 1)
 			loaded.Config.SoftwareVersion = cmdutil.Software()
 			loaded.Config.OnFatal = func(err error) { fatal <- err }
-			server := newConsoleServer(loaded.Console.Config, log)
+			server := newConsoleServer(access.ConfigFrom(loaded.Console), log)
 			loaded.Config.AdminServices = server.Handle
 			// A signal during the start takes effect afterward, as an ordinary shutdown.
 			h, err := hub.Open(context.WithoutCancel(c.Context()), loaded.Config)

@@ -6,11 +6,11 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
+	"github.com/entente-sync/entente/hub/config"
 )
 
 // nodeFlags select the running node that a command calls.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -75,7 +75,7 @@ func ExitCode(err error) int {
 	switch {
 	case err == nil:
 		return ExitDone
-	case errors.Is(err, config.ErrInvalid):
+	case errors.Is(err, configfile.ErrInvalid):
 		return ExitInvalid
 	case errors.As(err, &coded):
 		return coded.exit
@@ -152,7 +152,7 @@ func describe(c *cobra.Command, err error) errorInfo {
 		out.Code, out.Message, out.Next = string(backupErr.Code), backupErr.Err.Error(), backup.NextStep(backupErr.Code)
 	case errors.As(err, &remote):
 		out.Code = string(remote.Reason)
-	case errors.Is(err, config.ErrInvalid):
+	case errors.Is(err, configfile.ErrInvalid):
 		out.Code, out.Next = codeConfig, "correct the file"
 	case ExitCode(err) == ExitInvalid:
 		out.Code, out.Next = codeUsage, "see "+c.CommandPath()+" --help"

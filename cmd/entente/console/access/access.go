@@ -16,7 +16,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"strings"
 	"sync"
@@ -30,6 +29,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 const (
@@ -66,11 +66,16 @@ type Config struct {
 	// TLS is nil for plain HTTP.
 	TLS *tls.Config
 	// OIDC is nil if users sign in only with links.
-	OIDC *OIDC
+	OIDC *configfile.OIDC
 	// ViewersOnly makes every user a viewer.
 	ViewersOnly bool
 	// Command is the command that creates a link, for the login page.
 	Command string
+}
+
+// ConfigFrom returns the Config for the console of a configuration file.
+func ConfigFrom(c configfile.Console) Config {
+	return Config{Listener: c.Listener, URL: c.URL, TLS: c.TLS, OIDC: c.OIDC}
 }
 
 // AuditFunc records an event, like the method Record of an agent's audit log.
@@ -240,10 +245,4 @@ func (s *Server) auditRefusal(r *http.Request, by adminrpc.Caller, reason string
 func clientAddress(r *http.Request) string {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr) // the server has set it
 	return host
-}
-
-// IsLoopback reports whether host, which has no port, is "localhost" or a loopback address.
-func IsLoopback(host string) bool {
-	addr, err := netip.ParseAddr(host)
-	return strings.EqualFold(host, "localhost") || err == nil && addr.IsLoopback()
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 //go:embed *.html
@@ -49,7 +50,7 @@ func (s *Server) handler(site *web.Site) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// A page whose DNS name an attacker points at this address sends its own name.
-		if host := (&url.URL{Host: r.Host}).Hostname(); !IsLoopback(host) && !strings.EqualFold(host, s.url.Hostname()) {
+		if host := (&url.URL{Host: r.Host}).Hostname(); !configfile.IsLoopback(host) && !strings.EqualFold(host, s.url.Hostname()) {
 			http.Error(w, "The console is not served under this host name. Use the address in the setting console.url.", http.StatusMisdirectedRequest)
 			return
 		}

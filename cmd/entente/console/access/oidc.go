@@ -15,35 +15,16 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
+
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
-
-// GroupPrefix marks an entry of [OIDC.Admins] or [OIDC.Viewers] as the name of a group.
-const GroupPrefix = "group:"
-
-// DefaultGroupsClaim is the default of [OIDC.GroupsClaim].
-const DefaultGroupsClaim = "groups"
 
 // issuerTimeout limits each request to the identity provider.
 const issuerTimeout = 10 * time.Second
 
-// OIDC configures logins with the authorization code flow of OpenID Connect Core 1.0, section 3.1,
-// and PKCE (RFC 7636). The redirect URI is [Config.URL] followed by /login/callback.
-type OIDC struct {
-	// Issuer is the provider's URL. It is first contacted when a user signs in.
-	Issuer   string
-	ClientID string
-	// ClientSecret returns the current secret. It is nil for a public client.
-	ClientSecret func() string
-	// GroupsClaim is the claim with the user's groups: a string or a list of strings.
-	GroupsClaim string
-	// Admins and Viewers hold e-mail addresses, which match only if the provider has verified them,
-	// and groups with GroupPrefix. Admins takes precedence. All other users are refused.
-	Admins, Viewers []string
-}
-
 // relyingParty is the client of one identity provider. It is safe for concurrent use.
 type relyingParty struct {
-	OIDC
+	configfile.OIDC
 	redirectURL string
 	provider    atomic.Pointer[oidc.Provider] // nil until discovery has succeeded
 }
@@ -146,17 +127,17 @@ func (p *relyingParty) identify(ctx context.Context, a attempt, code string) (cl
 }
 
 // grantFor returns the session of a user, and whether the user has a role.
-func (o *OIDC) grantFor(c claims) (grant, bool) {
-	email, groups := c.verifiedEmail(), c.list(o.GroupsClaim)
+func (p *relyingParty) grantFor(c claims) (grant, bool) {
+	email, groups := c.verifiedEmail(), c.list(p.GroupsClaim)
 	matches := func(entry string) bool {
-		if group, ok := strings.CutPrefix(entry, GroupPrefix); ok {
+		if group, ok := strings.CutPrefix(entry, configfile.GroupPrefix); ok {
 			return slices.Contains(groups, group)
 		}
 		// Equal lengths exclude Unicode folding, by which the Kelvin sign equals k.
 		return email != "" && len(entry) == len(email) && strings.EqualFold(entry, email)
 	}
-	g := grant{user: cmp.Or(email, c.text("preferred_username"), c.text("sub")), via: viaOIDC, admin: slices.ContainsFunc(o.Admins, matches)}
-	return g, g.admin || slices.ContainsFunc(o.Viewers, matches)
+	g := grant{user: cmp.Or(email, c.text("preferred_username"), c.text("sub")), via: viaOIDC, admin: slices.ContainsFunc(p.Admins, matches)}
+	return g, g.admin || slices.ContainsFunc(p.Viewers, matches)
 }
 
 // claims are the decoded JSON claims of a user.

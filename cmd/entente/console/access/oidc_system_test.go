@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors/realtest"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // A real Gitea is the identity provider. Its groups are organizations.
@@ -30,9 +31,9 @@ func TestOIDCWithGitea(t *testing.T) {
 	if err := gitea.Call(t.Context(), gitea.Service, http.MethodPost, "user/applications/oauth2", settings, &app); err != nil {
 		t.Fatal(err)
 	}
-	c := start(t, Config{Listener: listener, OIDC: &OIDC{
+	c := start(t, Config{Listener: listener, OIDC: &configfile.OIDC{
 		Issuer: gitea.URL, ClientID: app.ID, ClientSecret: func() string { return app.Secret },
-		GroupsClaim: DefaultGroupsClaim, Admins: []string{"group:it"}, Viewers: []string{gitea.Human.Email},
+		GroupsClaim: "groups", Admins: []string{"group:it"}, Viewers: []string{gitea.Human.Email},
 	}})
 	login := func(user realtest.Account) string {
 		b := c.browser()

@@ -10,19 +10,20 @@ import (
 	"github.com/oauth2-proxy/mockoidc"
 
 	"github.com/entente-sync/entente/cmd/entente/console/web/webtest"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 const providerFailure = "cannot be reached, or its answer was not valid"
 
 // startProvider runs the provider of the oauth2-proxy project, and returns a configuration for it.
-func startProvider(t *testing.T) (*mockoidc.MockOIDC, *OIDC) {
+func startProvider(t *testing.T) (*mockoidc.MockOIDC, *configfile.OIDC) {
 	m, err := mockoidc.Run()
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = m.Server.Close() })
-	return m, &OIDC{
-		Issuer: m.Issuer(), ClientID: m.ClientID, ClientSecret: func() string { return m.ClientSecret }, GroupsClaim: DefaultGroupsClaim,
+	return m, &configfile.OIDC{
+		Issuer: m.Issuer(), ClientID: m.ClientID, ClientSecret: func() string { return m.ClientSecret }, GroupsClaim: "groups",
 		Admins: []string{"Kim@acme.example", "group:it"}, Viewers: []string{"vera@acme.example", "group:support"},
 	}
 }
@@ -98,10 +99,10 @@ func TestOIDCProviderFailures(t *testing.T) {
 }
 
 func TestClaimsFromUserInfo(t *testing.T) {
-	config := &OIDC{GroupsClaim: "roles", Admins: []string{"kim@acme.example"}, Viewers: []string{"group:support"}}
+	p := &relyingParty{OIDC: configfile.OIDC{GroupsClaim: "roles", Admins: []string{"kim@acme.example"}, Viewers: []string{"group:support"}}}
 	c := claims{"email": "kim@acme.example"}
 	c.complete(claims{"email": "eve@acme.example", "email_verified": "true", "roles": "support"}, "roles")
-	if g, ok := config.grantFor(c); !ok || g.admin || g.user != "eve@acme.example" {
+	if g, ok := p.grantFor(c); !ok || g.admin || g.user != "eve@acme.example" {
 		t.Errorf("got %+v, %t", g, ok)
 	}
 }

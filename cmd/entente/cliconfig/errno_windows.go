@@ -1,4 +1,4 @@
-package config
+package cliconfig
 
 import "golang.org/x/sys/windows"
 

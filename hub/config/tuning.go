@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // timingFile is the timing section. The defaults suit ordinary disks and networks.
@@ -32,7 +33,7 @@ type storageFile struct {
 
 // load validates the ranges and converts the section. Heartbeats queue behind disk writes, so a
 // heartbeat timeout below the disk's worst fsync time causes needless elections.
-func (f *timingFile) load(r *reader) hub.Timing {
+func (f *timingFile) load(r *configfile.File) hub.Timing {
 	for _, s := range []struct {
 		at       string
 		got      time.Duration
@@ -49,7 +50,7 @@ func (f *timingFile) load(r *reader) hub.Timing {
 		{"/timing/agent_certificate_lifetime", f.AgentCertificateLifetime, 3 * time.Second, 30 * 24 * time.Hour},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("yaml.value", s.at, "", "is %s, want %s to %s", s.got, s.min, s.max)
+			r.Doc.Fail("yaml.value", s.at, "", "is %s, want %s to %s", s.got, s.min, s.max)
 		}
 	}
 	return hub.Timing{
@@ -60,7 +61,7 @@ func (f *timingFile) load(r *reader) hub.Timing {
 }
 
 // load validates the ranges and converts the section.
-func (f *storageFile) load(r *reader) hub.Sizes {
+func (f *storageFile) load(r *configfile.File) hub.Sizes {
 	const kib, mib, gib = 1 << 10, 1 << 20, 1 << 30
 	var ballast int64 // 0 selects the default
 	if f.BallastBytes != nil {
@@ -78,7 +79,7 @@ func (f *storageFile) load(r *reader) hub.Sizes {
 		{"/storage/ballast_bytes", ballast, mib, 64 * gib},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
+			r.Doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
 		}
 	}
 	if f.BallastBytes != nil && ballast == 0 {

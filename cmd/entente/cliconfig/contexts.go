@@ -1,11 +1,14 @@
-package config
+package cliconfig
 
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -47,17 +50,17 @@ func LoadContexts(path string) (*Contexts, error) {
 		return out, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalid, err)
+		return nil, fmt.Errorf("%w: %w", configfile.ErrInvalid, err)
 	}
 	doc, findings := yamlfile.Load(path, src, KindContexts, out)
 	if len(findings) > 0 {
-		return nil, invalid(findings)
+		return nil, configfile.Invalid(findings)
 	}
 	if _, ok := out.Contexts[out.Selected]; out.Selected != "" && !ok {
-		doc.Fail("config.invalid", "/selected", yamlfile.DidYouMean(out.Selected, sortedKeys(out.Contexts)), "there is no context %q", out.Selected)
+		doc.Fail("config.invalid", "/selected", yamlfile.DidYouMean(out.Selected, slices.Sorted(maps.Keys(out.Contexts))), "there is no context %q", out.Selected)
 	}
 	if findings := doc.Findings(); len(findings) > 0 {
-		return nil, invalid(findings)
+		return nil, configfile.Invalid(findings)
 	}
 	return out, nil
 }
@@ -66,7 +69,7 @@ func LoadContexts(path string) (*Contexts, error) {
 func (c *Contexts) Get(name string) (Context, error) {
 	one, ok := c.Contexts[name]
 	if !ok {
-		return one, fmt.Errorf("%w: there is no context %q; %s", ErrInvalid, name, yamlfile.DidYouMean(name, sortedKeys(c.Contexts)))
+		return one, fmt.Errorf("%w: there is no context %q; %s", configfile.ErrInvalid, name, yamlfile.DidYouMean(name, slices.Sorted(maps.Keys(c.Contexts))))
 	}
 	return one, nil
 }

@@ -1,4 +1,4 @@
-package config
+package cliconfig
 
 import (
 	"errors"
@@ -7,9 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/agent/config"
+	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -17,13 +16,13 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// Listen checks that the node knows the format of its data, can write to its directories and can create
+// ListenHub checks that the node knows the format of its data, can write to its directories and can create
 // its admin socket, and opens its ports. It changes no data.
 //
 // The hub closes the listeners in h.Config, the console its own, and the caller
 // h.MetricsListener. After an error, which lists every problem with its setting, none is open.
-func (h *Hub) Listen() error {
-	s := startup{doc: h.doc}
+func ListenHub(h *hubconfig.Hub) error {
+	s := startup{doc: h.Document}
 	c := &h.Config
 	if err := recovery.CheckFormat(c.Dir); err != nil {
 		return err
@@ -31,8 +30,8 @@ func (h *Hub) Listen() error {
 	if s.checkDir("/dir", filepath.Dir(c.KeyFile)) && s.checkDir("/dir", c.Dir, disk.LogDir, disk.StateDir, disk.SnapshotsDir) {
 		s.checkSocket(c.AdminSocket, "hub node")
 	}
-	if h.backupDir != "" {
-		s.checkDir("/backup/to", h.backupDir)
+	if h.BackupDir != "" {
+		s.checkDir("/backup/to", h.BackupDir)
 	}
 	c.AgentListener = s.listen("/listen/agents", h.Agents)
 	c.NodeListener = s.listen("/listen/nodes", h.Nodes)
@@ -40,24 +39,19 @@ func (h *Hub) Listen() error {
 	if h.WebhookRelay != "" {
 		c.WebhookRelay.Listener = s.listen("/webhook_relay/listen", h.WebhookRelay)
 	}
-	h.Console.Config.Listener = s.listen("/console/listen", h.Console.Address)
+	h.Console.Listener = s.listen("/console/listen", h.Console.Address)
 	h.MetricsListener = s.listen("/metrics", h.Metrics)
 	return s.finish()
 }
 
-// Listen is like [Hub.Listen] for an agent. It keeps a webhook listener that the caller has set.
-func (a *Agent) Listen() error {
-	s := startup{doc: a.doc}
+// ListenAgent is like [ListenHub] for an agent. It keeps a webhook listener that the caller has set.
+func ListenAgent(a *config.Agent) error {
+	s := startup{doc: a.Document}
 	c := &a.Config
-	// The agent recovers from the other errors of these two calls.
-	if _, err := store.FormatOf(filepath.Join(c.Dir, "store")); errors.Is(err, store.ErrNewer) {
-		s.fail(codeNewer, "/dir", adviceNewer, "%s: %v", c.Dir, err)
-	} else if _, err := pacts.ReadActive(c.Dir, a.Credentials.Identity(), c.AtRest); errors.Is(err, crdt.ErrNewer) {
-		s.fail(codeNewer, "/dir", adviceNewer, "%v", err)
-	} else if s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
+	if s.findings = a.CheckFormat(); len(s.findings) == 0 && s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
 		s.checkSocket(c.AdminSocket, "agent")
 	}
-	a.Console.Config.Listener = s.listen("/console/listen", a.Console.Address)
+	a.Console.Listener = s.listen("/console/listen", a.Console.Address)
 	if c.Webhooks.Listener == nil {
 		c.Webhooks.Listener = s.listen("/webhooks/listen", c.Webhooks.Listen)
 	}
@@ -65,14 +59,8 @@ func (a *Agent) Listen() error {
 	return s.finish()
 }
 
-const (
-	codeNewer   = "data.newer"
-	adviceNewer = "nothing was changed; run the newer version, or restore a backup from before the upgrade"
-	adviceFile  = "create the file or correct the path, and let the process's user read it"
-
-	// AdviceDir is the remedy for an error of CheckWritable.
-	AdviceDir = "give the process's user write access to it, or choose another directory"
-)
+// AdviceDir is the remedy for an error of CheckWritable.
+const AdviceDir = "give the process's user write access to it, or choose another directory"
 
 // startup collects the listeners of a starting process, and the problems that keep it from starting.
 type startup struct {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // clusterFile is the section that all nodes of a hub share, and from which the hub forms by itself.
@@ -26,22 +28,22 @@ type clusterFile struct {
 }
 
 // load validates the section and fills in cfg, except for its TLS. It writes nothing.
-func (f *clusterFile) load(r *reader, hasNodePort bool, cfg *hub.Config) enroll.SelfIssuer {
-	s := enroll.SelfIssuer{CA: enroll.CADir(r.path(f.CA)), Dir: cfg.Dir, Name: f.Name}
+func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config) enroll.SelfIssuer {
+	s := enroll.SelfIssuer{CA: enroll.CADir(r.Path(f.CA)), Dir: cfg.Dir, Name: f.Name}
 	if s.Name == "" {
 		host, _ := os.Hostname() // without one, the next check fails
 		s.Name, _, _ = strings.Cut(host, ".")
 	}
 	self, listed := f.Nodes[s.Name]
 	if !listed {
-		r.doc.Fail("config.invalid", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(sortedKeys(f.Nodes), ", "),
+		r.Doc.Fail("config.invalid", "/cluster/nodes", "set cluster.name or ENTENTE_CLUSTER_NAME to one of: "+strings.Join(slices.Sorted(maps.Keys(f.Nodes)), ", "),
 			"has no entry for this node, %q", s.Name)
 	}
 	cfg.Peers = f.loadPeers(r, hasNodePort)
 	s.Hosts = enroll.Hosts(self.Nodes, self.Agents)
 	for i, address := range f.Public {
 		if err := hubdial.CheckAddress(address); err != nil {
-			r.doc.Fail("yaml.value", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
+			r.Doc.Fail("yaml.value", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
 		} else if !strings.Contains(address, "://") {
 			s.Hosts = append(s.Hosts, enroll.Hosts(address)...)
 		}
@@ -51,7 +53,7 @@ func (f *clusterFile) load(r *reader, hasNodePort bool, cfg *hub.Config) enroll.
 	for _, path := range s.CA.Files() {
 		text, err := os.ReadFile(path)
 		if err != nil {
-			r.doc.Fail("config.file", "/cluster/ca", "create the files with entente hub cert init, and let this user read them", "%v", err)
+			r.Doc.Fail("config.file", "/cluster/ca", "create the files with entente hub cert init, and let this user read them", "%v", err)
 			break
 		}
 		if path == s.CA.CertFile() {
@@ -65,33 +67,33 @@ func (f *clusterFile) load(r *reader, hasNodePort bool, cfg *hub.Config) enroll.
 }
 
 // loadPeers returns the nodes in the order of their names. Only a single node may lack a node port.
-func (f *clusterFile) loadPeers(r *reader, hasNodePort bool) (peers []cluster.Peer) {
+func (f *clusterFile) loadPeers(r *configfile.File, hasNodePort bool) (peers []cluster.Peer) {
 	needsNodePort := len(f.Nodes) > 1
-	for _, name := range sortedKeys(f.Nodes) {
+	for _, name := range slices.Sorted(maps.Keys(f.Nodes)) {
 		p, at := f.Nodes[name], "/cluster/nodes/"+name
 		if err := enroll.CheckBaseName(name); err != nil {
-			r.doc.Fail("config.invalid", at, "", "%v", err)
+			r.Doc.Fail("config.invalid", at, "", "%v", err)
 		}
-		r.address(at+"/agents", p.Agents)
-		r.address(at+"/nodes", p.Nodes)
+		r.CheckAddress(at+"/agents", p.Agents)
+		r.CheckAddress(at+"/nodes", p.Nodes)
 		if hasNodePort && p.Nodes == "" {
-			r.doc.Fail("config.invalid", at, "add nodes: HOST:PORT", "has no address for other nodes")
+			r.Doc.Fail("config.invalid", at, "add nodes: HOST:PORT", "has no address for other nodes")
 		}
 		needsNodePort = needsNodePort || p.Nodes != ""
 		peers = append(peers, cluster.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
 	}
 	if needsNodePort && !hasNodePort {
-		r.doc.Fail("config.invalid", "/listen", "", "needs nodes, the address on which other nodes connect")
+		r.Doc.Fail("config.invalid", "/listen", "", "needs nodes, the address on which other nodes connect")
 	}
 	return peers
 }
 
 // selfIssue creates or renews the node's certificate, and loads it.
-func selfIssue(r *reader, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, error) {
+func selfIssue(r *configfile.File, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, error) {
 	if err := s.Ensure(); err != nil {
-		r.doc.Fail("config.invalid", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
+		r.Doc.Fail("config.invalid", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
 			"cannot prepare the node's certificate: %v", err)
-		return nil, r.err()
+		return nil, r.Err()
 	}
 	cert, certErr := filepath.Abs(s.CertFile())
 	key, keyErr := filepath.Abs(s.KeyFile())
@@ -101,13 +103,13 @@ func selfIssue(r *reader, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, e
 	}
 	files := tlsFiles{Cert: cert, Key: key, CA: ca}
 	pair, root := files.load(r, "/cluster")
-	if err := r.err(); err != nil {
+	if err := r.Err(); err != nil {
 		return nil, err
 	}
 	settings, err := authority.TLSConfig(pair, root)
 	if err != nil {
-		r.doc.Fail("config.tls", "/cluster/ca", "", "%v", err)
-		return nil, r.err()
+		r.Doc.Fail("config.tls", "/cluster/ca", "", "%v", err)
+		return nil, r.Err()
 	}
 	files.reloadOnChange(r, settings, log)
 	return settings, nil

@@ -1,19 +1,20 @@
+// Package config loads the configuration file of a hub node, and the files that it refers to. Start with
+// LoadHub. Errors in the file wrap configfile.ErrInvalid and include the line and column.
 package config
 
 import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"os"
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
-
-// KindHub is the kind of a hub node's config file.
-const KindHub = "Hub"
 
 type hubFile struct {
 	Dir    string `yaml:"dir,required" doc:"directory for the node's data, key and certificate"`
@@ -31,10 +32,10 @@ type hubFile struct {
 	Storage storageFile `yaml:"storage" doc:"sizes on disk and in memory; entente config show prints the defaults"`
 	Backup  backupFile  `yaml:"backup" doc:"backup encryption and schedule; see docs/operate/backup.md"`
 
-	WebSocketTLS *serverTLSFile    `yaml:"websocket_tls" doc:"public certificate for WebSockets on listen.websocket and listen.agents"`
-	WebhookRelay *webhookRelayFile `yaml:"webhook_relay" doc:"receive webhooks on behalf of agents; see docs/guides/webhooks.md"`
+	WebSocketTLS *configfile.ServerTLS `yaml:"websocket_tls" doc:"public certificate for WebSockets on listen.websocket and listen.agents"`
+	WebhookRelay *webhookRelayFile     `yaml:"webhook_relay" doc:"receive webhooks on behalf of agents; see docs/guides/webhooks.md"`
 
-	Console *consoleFile `yaml:"console" doc:"the read-only web console, in which admins are viewers too; default: off until entente hub console starts it on loopback; see docs/console/access.md"`
+	Console *configfile.ConsoleSection `yaml:"console" doc:"the read-only web console, in which admins are viewers too; default: off until entente hub console starts it on loopback; see docs/console/access.md"`
 }
 
 type peerFile struct {
@@ -44,7 +45,7 @@ type peerFile struct {
 
 // HubSchema returns the JSON Schema of a hub node's config file.
 func HubSchema() *yamlfile.Schema {
-	return yamlfile.Shapes{}.Describe(KindHub, "the configuration of a hub node, usually hub.yaml", hubFile{})
+	return yamlfile.Shapes{}.Describe(configfile.KindHub, "the configuration of a hub node, usually hub.yaml", hubFile{})
 }
 
 // Hub is the loaded config file of a hub node.
@@ -58,42 +59,44 @@ type Hub struct {
 	WebSocket string
 	// WebhookRelay is the address for webhooks, or "" if the relay is disabled.
 	WebhookRelay string
-	// MetricsListener is set by Listen, unless Metrics is "".
+	// MetricsListener is nil until the caller listens on Metrics.
 	MetricsListener net.Listener
-	Console         Console
+	Console         configfile.Console
 
-	doc       *yamlfile.Document
-	backupDir string // "" unless backups go to a directory
+	// Document is the parsed file, for findings about its keys.
+	Document *yamlfile.Document
+	// BackupDir is "" unless backups go to a directory.
+	BackupDir string
 
 	issue func() (*tls.Config, error)
 }
 
 // LoadHub reads a hub node's config file and the files that it names. It writes nothing. To
-// run the node, call Listen and IssueCertificate.
+// run the node, open its listeners and call IssueCertificate.
 func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub, error) {
 	var in hubFile
-	r, err := open(path, KindHub, &in)
+	r, err := configfile.Open(path, configfile.KindHub, &in)
 	if err != nil {
 		return nil, err
 	}
-	r.address("/listen/agents", in.Listen.Agents)
-	r.address("/listen/nodes", in.Listen.Nodes)
-	r.address("/listen/websocket", in.Listen.WebSocket)
-	r.address("/metrics", in.Metrics)
+	r.CheckAddress("/listen/agents", in.Listen.Agents)
+	r.CheckAddress("/listen/nodes", in.Listen.Nodes)
+	r.CheckAddress("/listen/websocket", in.Listen.WebSocket)
+	r.CheckAddress("/metrics", in.Metrics)
 	out := &Hub{Metrics: in.Metrics, Agents: in.Listen.Agents, Nodes: in.Listen.Nodes, Config: hub.Config{
-		Dir: r.path(in.Dir), AdminSocket: in.socket(r),
+		Dir: r.Path(in.Dir), AdminSocket: in.socket(r),
 		Log: log, Metrics: metrics, ClusterFile: path + ".cluster",
 		Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r), Backup: in.Backup.load(r),
 	}}
 	out.WebhookRelay, out.Config.WebhookRelay = in.WebhookRelay.load(r)
-	out.WebSocket, out.Config.WebSocketTLS = in.Listen.WebSocket, in.WebSocketTLS.load(r, "/websocket_tls")
-	out.Console = in.Console.load(r)
-	out.doc = r.doc
+	out.WebSocket, out.Config.WebSocketTLS = in.Listen.WebSocket, in.WebSocketTLS.Load(r, "/websocket_tls", os.ReadFile)
+	out.Console = in.Console.Load(r, os.ReadFile)
+	out.Document = r.Doc
 	if !strings.HasPrefix(in.Backup.To, schemeS3) {
-		out.backupDir = r.path(in.Backup.To)
+		out.BackupDir = r.Path(in.Backup.To)
 	}
 	issuer := in.Cluster.load(r, in.Listen.Nodes != "", &out.Config)
-	if err := r.err(); err != nil {
+	if err := r.Err(); err != nil {
 		return nil, err
 	}
 	out.issue = func() (*tls.Config, error) { return selfIssue(r, issuer, log) }
@@ -110,16 +113,16 @@ func (h *Hub) IssueCertificate() (err error) {
 // HubSocket returns the admin socket path of a hub config file. It reads no other file.
 func HubSocket(path string) (string, error) {
 	var in hubFile
-	r, err := open(path, KindHub, &in)
+	r, err := configfile.Open(path, configfile.KindHub, &in)
 	if err != nil {
 		return "", err
 	}
 	return in.socket(r), nil
 }
 
-func (in *hubFile) socket(r *reader) string {
+func (in *hubFile) socket(r *configfile.File) string {
 	if in.Admin == "" {
-		return AdminSocket(r.path(in.Dir))
+		return configfile.AdminSocket(r.Path(in.Dir))
 	}
-	return r.path(in.Admin)
+	return r.Path(in.Admin)
 }

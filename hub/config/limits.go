@@ -3,6 +3,7 @@ package config
 import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
 // limitsFile is the limits section. ops_per_second and bytes_per_second are per-site defaults that
@@ -19,7 +20,7 @@ type limitsFile struct {
 }
 
 // load validates the ranges and converts the section.
-func (f *limitsFile) load(r *reader) hub.Limits {
+func (f *limitsFile) load(r *configfile.File) hub.Limits {
 	const kib, mib, gib = 1 << 10, 1 << 20, 1 << 30
 	for _, s := range []struct {
 		at            string
@@ -35,7 +36,7 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		{"/limits/site_stored_bytes", f.SiteStoredBytes, mib, pact.StoredBytesMax},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
-			r.doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
+			r.Doc.Fail("yaml.value", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
 		}
 	}
 	return hub.Limits{
