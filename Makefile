@@ -101,6 +101,7 @@ certify: ## the conformance suite for every connector, on simulators and real se
 
 lint: ## run the linters and check the protobuf schemas
 	.ci/tool golangci-lint run ./...
+	go vet -tags nodemo ./cmd/entente
 	.ci/tool buf lint
 	.ci/proto-breaking
 

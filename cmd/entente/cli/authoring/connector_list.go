@@ -3,7 +3,6 @@ package authoring
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/all/simulators"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -91,7 +89,7 @@ func listConnectors(names []string) ([]connectorInfo, error) {
 func describeConnector(spec connectors.Spec) connectorInfo {
 	info := connectorInfo{
 		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, Objects: spec.Objects, TestedAgainst: spec.TestedAgainst,
-		Auth: []string{}, Simulators: []string{}, ReadyBindings: builtin.Supported(spec),
+		Auth: []string{}, Simulators: simulatorNames(spec.Name), ReadyBindings: builtin.Supported(spec),
 		Options: append([]options.Option{}, options.Describe(spec.Options)...), OptionsSchema: config.SettingsSchema(spec.Options),
 		Scope: append([]options.Option{}, options.Describe(spec.Scope)...), ScopeSchema: config.ScopeSchema(spec),
 	}
@@ -100,11 +98,6 @@ func describeConnector(spec connectors.Spec) connectorInfo {
 			method = "none"
 		}
 		info.Auth = append(info.Auth, string(method))
-	}
-	for _, d := range slices.Concat(simulators.All(), simulators.Editors(), simulators.Sinks()) {
-		if d.Connector == spec.Name && !slices.Contains(info.Simulators, d.Name) {
-			info.Simulators = append(info.Simulators, d.Name)
-		}
 	}
 	return info
 }
