@@ -7,14 +7,15 @@ import (
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Amendment is the difference between a checkpoint and the one in the record's link register. It is
-// the hash of that register's op ID, followed by the fields that differ. It is void once the register
-// has another version.
+// an encoded agentv1.Amendment, and is void once the register has another version.
 type Amendment []byte
 
 // AmendmentTo returns the amendment that turns base, the checkpoint in the op link, into c. ok is false
@@ -31,15 +32,20 @@ func (c *Checkpoint) AmendmentTo(base *Checkpoint, link crdt.OpID) (a Amendment,
 			changed = append(changed, f)
 		}
 	}
-	return appendFields(protowire.AppendFixed64(make([]byte, 0, 48), hashID(link)), changed), true
+	m := &agentv1.Amendment{Link: hashID(link)}
+	m.Hashes, m.Stamps = encodeFields(changed)
+	return marshal(m), true
 }
 
 // Amended returns a copy of c, the checkpoint in the op link, with a applied. It returns c itself if a is
 // void or invalid.
 func (c *Checkpoint) Amended(a Amendment, link crdt.OpID) *Checkpoint {
-	r := reader{rest: a}
-	id, changed := r.hash(), r.fields()
-	if r.failed || id != hashID(link) {
+	var m agentv1.Amendment
+	if proto.Unmarshal(a, &m) != nil || m.Link != hashID(link) {
+		return c
+	}
+	changed := decodeFields(m.Hashes, m.Stamps)
+	if changed == nil {
 		return c
 	}
 	out := *c
@@ -92,7 +98,8 @@ func (b *Batch) Put(record crdt.RecordID, a Amendment) {
 const headerBytes = 1 + 8 + 8
 
 // Value returns the value of the op: checkpointVersion, the agent's incarnation and the op's position in the
-// outbox as big-endian numbers of 8 bytes, then each record's ID and its amendment as a string.
+// outbox as big-endian numbers of 8 bytes, then each record's ID and its amendment as a string. It is not
+// protobuf, because each of its records searches it in place.
 func (b *Batch) Value(incarnation, position uint64) value.Value {
 	out := append(make([]byte, 0, headerBytes+b.size), checkpointVersion)
 	out = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(out, incarnation), position)

@@ -9,7 +9,8 @@ import (
 )
 
 func TestEncodingIsStable(t *testing.T) {
-	const encoded = "\x01\x01m\x02" + "name0001observedversion1\x0a" + "name0002observedversion2\x01" + "\x01\x01c\x01\x01l\x01t"
+	const encoded = "\x0a\x01m" + "\x12\x30name0001observedversion1name0002observedversion2" + "\x1a\x02\x0a\x01" +
+		"\x22\x01c" + "\x2a\x06\x0a\x01l\x12\x01t" + "\x78\x01"
 	hash := func(s string) uint64 { return binary.LittleEndian.Uint64([]byte(s)) }
 	want := &Checkpoint{
 		HistoryID: "m",

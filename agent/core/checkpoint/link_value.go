@@ -1,20 +1,17 @@
 package checkpoint
 
 import (
-	"bytes"
-
-	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// checkpointVersion is the first byte of an encoded checkpoint. The struct's fields follow in order.
-// Strings and lists begin with their length as a varint. A Field is its three hashes, and the difference
-// between its stamp and the previous one as a signed varint.
+// checkpointVersion is the format of checkpoints and of batches of amendments.
 const checkpointVersion = 1
 
 // Link is the value of a link register without its checkpoint.
@@ -60,30 +57,42 @@ func ParseLink(v value.Value) Link {
 
 // LinkValue returns the value of a link register that holds l and c.
 func (c *Checkpoint) LinkValue(l Link) value.Value {
-	b := append(make([]byte, 0, 512), checkpointVersion)
-	b = protowire.AppendString(b, c.HistoryID)
-	b = appendFields(b, c.fields)
-	b = protowire.AppendVarint(b, uint64(len(c.Copies)))
-	for _, hash := range c.Copies {
-		b = protowire.AppendString(b, hash)
-	}
-	b = protowire.AppendVarint(b, uint64(len(c.Respelled)))
+	m := &agentv1.Checkpoint{HistoryId: c.HistoryID, Copies: c.Copies, Format: checkpointVersion}
+	m.Hashes, m.Stamps = encodeFields(c.fields)
 	for _, r := range c.Respelled {
-		b = protowire.AppendString(b, r.Local)
-		b = protowire.AppendString(b, r.Text)
+		m.Respelled = append(m.Respelled, &agentv1.Checkpoint_Respelling{Local: r.Local, Text: r.Text})
 	}
 	bare := l.Value()
-	return value.List(bare.At(0), bare.At(1), value.Bytes(b))
+	return value.List(bare.At(0), bare.At(1), value.Bytes(marshal(m)))
 }
 
-func appendFields(b []byte, fields []Field) []byte {
-	b = protowire.AppendVarint(b, uint64(len(fields)))
-	var stamp crdt.Stamp
-	for _, f := range fields {
-		b = protowire.AppendFixed64(protowire.AppendFixed64(protowire.AppendFixed64(b, f.name), f.observed), f.version)
-		b, stamp = protowire.AppendVarint(b, protowire.EncodeZigZag(int64(f.Stamp-stamp))), f.Stamp
-	}
+func marshal(m proto.Message) []byte {
+	b, _ := proto.Marshal(m) // cannot fail without required fields and UTF-8 validation
 	return b
+}
+
+func encodeFields(fields []Field) (hashes []uint64, stamps []int64) {
+	hashes, stamps = make([]uint64, 0, 3*len(fields)), make([]int64, 0, len(fields))
+	var previous crdt.Stamp
+	for _, f := range fields {
+		hashes = append(hashes, f.name, f.observed, f.version)
+		stamps, previous = append(stamps, int64(f.Stamp-previous)), f.Stamp
+	}
+	return hashes, stamps
+}
+
+// decodeFields reverses encodeFields. It returns nil only if the lengths do not match.
+func decodeFields(hashes []uint64, stamps []int64) []Field {
+	if len(hashes) != 3*len(stamps) {
+		return nil
+	}
+	fields := make([]Field, len(stamps))
+	var stamp crdt.Stamp
+	for i := range fields {
+		stamp += crdt.Stamp(stamps[i])
+		fields[i] = Field{name: hashes[3*i], observed: hashes[3*i+1], version: hashes[3*i+2], Stamp: stamp}
+	}
+	return fields
 }
 
 // Decode returns the checkpoint in the value of a link register. It is empty if
@@ -92,17 +101,16 @@ func Decode(link value.Value) *Checkpoint {
 	if link.Kind() != value.KindList || link.Len() != 3 {
 		return &Checkpoint{}
 	}
-	rest, ok := bytes.CutPrefix(link.At(2).AsBytes(), []byte{checkpointVersion})
-	r := reader{rest: rest, failed: !ok}
-	c := &Checkpoint{HistoryID: r.text(), fields: r.fields()}
-	for range r.length() {
-		c.Copies = append(c.Copies, r.text())
-	}
-	for range r.length() {
-		c.Respelled = append(c.Respelled, Respelling{Local: r.text(), Text: r.text()})
-	}
-	if r.failed || len(r.rest) != 0 {
+	var m agentv1.Checkpoint
+	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != checkpointVersion {
 		return &Checkpoint{}
+	}
+	c := &Checkpoint{HistoryID: m.HistoryId, fields: decodeFields(m.Hashes, m.Stamps), Copies: m.Copies}
+	if c.IsMissing() {
+		return &Checkpoint{}
+	}
+	for _, r := range m.Respelled {
+		c.Respelled = append(c.Respelled, Respelling{Local: r.Local, Text: r.Text})
 	}
 	return c
 }
@@ -124,53 +132,4 @@ func IsCheckpointOp(op *crdt.Op) bool {
 func IsBookkeeping(op *crdt.Op) bool {
 	f := op.Key.Field
 	return f.Reserved() && (IsCheckpointOp(op) || op.Key.IsHead() || f.IsUnshared() || f.IsValueKeys())
-}
-
-// reader decodes a checkpoint. After a failure it returns zeros.
-type reader struct {
-	rest   []byte
-	failed bool
-}
-
-func (r *reader) number() uint64 {
-	v, n := protowire.ConsumeVarint(r.rest)
-	if r.failed = r.failed || n < 0; r.failed {
-		return 0
-	}
-	r.rest = r.rest[n:]
-	return v
-}
-
-func (r *reader) hash() uint64 {
-	v, n := protowire.ConsumeFixed64(r.rest)
-	if r.failed = r.failed || n < 0; r.failed {
-		return 0
-	}
-	r.rest = r.rest[n:]
-	return v
-}
-
-func (r *reader) length() int {
-	n := r.number()
-	if r.failed = r.failed || n > uint64(len(r.rest)); r.failed {
-		return 0
-	}
-	return int(n)
-}
-
-func (r *reader) text() string {
-	n := r.length()
-	s := string(r.rest[:n])
-	r.rest = r.rest[n:]
-	return s
-}
-
-func (r *reader) fields() []Field {
-	fields := make([]Field, r.length())
-	var stamp crdt.Stamp
-	for i := range fields {
-		fields[i] = Field{name: r.hash(), observed: r.hash(), version: r.hash(), Stamp: stamp + crdt.Stamp(protowire.DecodeZigZag(r.number()))}
-		stamp = fields[i].Stamp
-	}
-	return fields
 }
