@@ -9,8 +9,8 @@
 //
 // An Object implements [Source], [Sink] or both. It may also implement [Acker], [Watcher],
 // [Finder], [Downloader], [Discoverer], [Checker], [Pinger], [WriteChecker], [DryRunner], [Clocked],
-// [Linker], [Resolver] and [WebhookRegistrar]. A Connection may implement [WebhookParser] and
-// [QuotaReporter].
+// [Linker], [Resolver], [HeaderReader] and [WebhookRegistrar]. A Connection may implement
+// [WebhookParser], [QuotaReporter] and [ScopeLister].
 //
 // All methods are safe for concurrent use and return promptly when their context ends. Returned
 // values belong to the caller. Every error wraps an [*Error], whose [Class] states whether a write

@@ -130,6 +130,21 @@ type Discoverer interface {
 	Discover(ctx context.Context) (Schema, error)
 }
 
+// HeaderReader is an object in a file whose first line names the columns. A pact and a binding
+// can be drafted from that line before the scope has the right key.
+type HeaderReader interface {
+	// ReadHeader returns the columns that can be synced, in the order of the file, and the names
+	// of the scope's key columns. Unlike Discover, it succeeds if the file lacks those.
+	ReadHeader(ctx context.Context) (columns []FieldSchema, key []string, err error)
+}
+
+// ScopeLister is a Connection that can list the values of its first scope setting, such as
+// projects or tables, for a user to choose from.
+type ScopeLister interface {
+	// ListScopes returns the titles, which may be empty, by value. Other values may be valid too.
+	ListScopes(ctx context.Context) (map[string]string, error)
+}
+
 // Checker is an object that can verify its address, credentials and permissions
 // without changing anything. A Connection may implement it too, so that its address and
 // credentials can be verified before it has a binding.

@@ -61,7 +61,7 @@ func (d *Source) openFile(ctx context.Context) error {
 
 // fitFile inspects the file again, for the types and the key of the columns that match the fields of p.
 func (d *Source) fitFile(ctx context.Context, subject *scaffold.System, p *pact.Pact) ([]string, error) {
-	columns, _, err := d.Object.(headerReader).ReadHeader(ctx)
+	columns, _, err := d.Object.(connectors.HeaderReader).ReadHeader(ctx)
 	if err != nil {
 		return nil, &SystemError{err}
 	}

@@ -13,11 +13,6 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// headerReader is a connectors.Object that can list its columns even if its scope's key is wrong.
-type headerReader interface {
-	ReadHeader(context.Context) (columns []connectors.FieldSchema, key []string, err error)
-}
-
 // Header is the first line of a file.
 type Header struct {
 	Columns []connectors.FieldSchema
@@ -35,7 +30,7 @@ func ReadHeader(ctx context.Context, opts Options) (*Header, error) {
 		return nil, err
 	}
 	defer s.Close()
-	reader, ok := s.Object.(headerReader)
+	reader, ok := s.Object.(connectors.HeaderReader)
 	if !ok {
 		return nil, nil
 	}

@@ -12,6 +12,11 @@ import (
 	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
 )
 
+var (
+	_ connectors.ScopeLister  = (*connection)(nil)
+	_ connectors.HeaderReader = (*table)(nil)
+)
+
 // ListScopes returns the names of the directory's files that end in .csv, .tsv or .txt. They have no titles.
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {
 	infos, err := c.volume.List(ctx)

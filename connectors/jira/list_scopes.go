@@ -4,12 +4,16 @@ import (
 	"context"
 	"net/url"
 	"strconv"
+
+	"github.com/entente-sync/entente/connectors"
 )
 
 // maxProjects limits the projects that ListScopes returns.
 const maxProjects = 1000
 
 type projectSummary struct{ Key, Name string }
+
+var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the names of the projects that the account can browse, by key.
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {

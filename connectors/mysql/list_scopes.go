@@ -1,6 +1,12 @@
 package mysql
 
-import "context"
+import (
+	"context"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the tables of the database, as keys.
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {

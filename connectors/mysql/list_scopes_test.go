@@ -3,15 +3,14 @@
 package mysql_test
 
 import (
-	"context"
 	"testing"
+
+	"github.com/entente-sync/entente/connectors"
 )
 
 func TestListScopes(t *testing.T) {
 	onEachServer(t, binlogMode, itemsSchema, func(f *fixture) {
-		scopes, err := f.conn.(interface {
-			ListScopes(context.Context) (map[string]string, error)
-		}).ListScopes(t.Context())
+		scopes, err := f.conn.(connectors.ScopeLister).ListScopes(t.Context())
 		if _, ok := scopes["items"]; err != nil || !ok || len(scopes) != 1 {
 			f.Errorf("got %v, %v; want only the table items", scopes, err)
 		}

@@ -3,7 +3,11 @@ package postgres
 import (
 	"context"
 	"strings"
+
+	"github.com/entente-sync/entente/connectors"
 )
+
+var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the tables that the user can read, as keys.
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {

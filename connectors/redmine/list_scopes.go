@@ -4,7 +4,11 @@ import (
 	"context"
 	"net/url"
 	"strconv"
+
+	"github.com/entente-sync/entente/connectors"
 )
+
+var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the names of the first 1000 projects that the account can see, by identifier.
 func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) {

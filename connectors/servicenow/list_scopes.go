@@ -1,6 +1,10 @@
 package servicenow
 
-import "context"
+import (
+	"context"
+
+	"github.com/entente-sync/entente/connectors"
+)
 
 // Check implements connectors.Checker. It verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
@@ -8,6 +12,8 @@ func (c *connection) Check(ctx context.Context) error {
 	_, err := c.selfName(ctx)
 	return err
 }
+
+var _ connectors.ScopeLister = (*connection)(nil)
 
 // ListScopes returns the labels of the tables that extend task, by name. Other tables can be synced
 // too, but an instance has thousands.

@@ -1,6 +1,12 @@
 package sqlite
 
-import "context"
+import (
+	"context"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+var _ connectors.ScopeLister = connection{}
 
 // ListScopes returns the tables, as keys.
 func (c connection) ListScopes(ctx context.Context) (map[string]string, error) {

@@ -1,9 +1,9 @@
 package sqlite_test
 
 import (
-	"context"
 	"testing"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sqlite"
 )
 
@@ -14,9 +14,7 @@ func TestListScopes(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	scopes, err := conn.(interface {
-		ListScopes(context.Context) (map[string]string, error)
-	}).ListScopes(t.Context())
+	scopes, err := conn.(connectors.ScopeLister).ListScopes(t.Context())
 	if _, ok := scopes["items"]; err != nil || !ok || len(scopes) != 1 {
 		t.Errorf("got %v, %v; want only the table items", scopes, err)
 	}

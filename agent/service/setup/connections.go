@@ -374,7 +374,7 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
 	result := check.Connection(ctx, agent.Connection{Name: env.Name, Connection: conn})
-	if lister, ok := conn.(scopeLister); ok && result.Skipped {
+	if lister, ok := conn.(connectors.ScopeLister); ok && result.Skipped {
 		_, result.Err = lister.ListScopes(ctx)
 		result.Skipped = false
 	}

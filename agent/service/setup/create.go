@@ -28,12 +28,6 @@ import (
 
 const maxScopes = 1000
 
-// scopeLister is a connectors.Connection that can list the values of its first scope setting.
-type scopeLister interface {
-	// ListScopes returns the titles, which may be empty, by value.
-	ListScopes(context.Context) (map[string]string, error)
-}
-
 // ListScopes implements SetupService.
 func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
 	if err := service.RefuseViewer(ctx, "list the projects or tables of a system"); err != nil {
@@ -44,7 +38,7 @@ func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest
 		return nil, err
 	}
 	defer c.Close()
-	lister, ok := c.Connection.(scopeLister)
+	lister, ok := c.Connection.(connectors.ScopeLister)
 	if !ok {
 		return &adminv1.ListScopesResponse{}, nil
 	}
