@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

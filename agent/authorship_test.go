@@ -16,12 +16,12 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // signedPact is the pact of acme's agent with a fake hub. The test writes as globex and initech.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 func TestValidateReportsEachProblem(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/systems"
+	"github.com/entente-sync/entente/agent/internal/systems"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func TestReferencesAreShownByNumber(t *testing.T) {

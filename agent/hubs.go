@@ -6,10 +6,10 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/driver/presence"
-	"github.com/entente-sync/entente/agent/driver/queries"
-	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/internal/driver/presence"
+	"github.com/entente-sync/entente/agent/internal/driver/queries"
+	"github.com/entente-sync/entente/agent/internal/driver/transfer"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )

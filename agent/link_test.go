@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )

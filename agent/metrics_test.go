@@ -17,7 +17,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 func TestMetricsPassLintAndDoNotGrowWithRecords(t *testing.T) {

@@ -10,18 +10,18 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/store/undone"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/undone"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // The test finds the methods by reflection, so that it also covers those that are added later.

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/entente-sync/entente/agent/internal/supervisor"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/supervisor"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // checkPausesWhileFull runs a supervisor whose disk is full at the start and again later.

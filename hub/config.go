@@ -15,9 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 )
 

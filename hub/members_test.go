@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"

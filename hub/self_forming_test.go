@@ -16,10 +16,10 @@ import (
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/backup/backuptest"
-	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
+	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/hub/replica"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/porttest"

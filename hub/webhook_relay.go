@@ -6,7 +6,7 @@ import (
 	"net"
 	"slices"
 
-	"github.com/entente-sync/entente/hub/webhookrelay"
+	"github.com/entente-sync/entente/hub/internal/webhookrelay"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/publichttp"
 	"github.com/entente-sync/entente/proto/wire"

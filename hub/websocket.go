@@ -5,7 +5,7 @@ import (
 	"crypto/tls"
 	"net"
 
-	"github.com/entente-sync/entente/hub/gateway"
+	"github.com/entente-sync/entente/hub/internal/gateway"
 )
 
 // startGateway serves the WebSocket endpoint on the agent port and on Config.WebSocketListener, and

@@ -11,11 +11,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func drawText(t *rapid.T, label string) string {

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value/literal"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

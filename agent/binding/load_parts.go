@@ -5,8 +5,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

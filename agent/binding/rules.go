@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/mention"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Get converts local values to the pact's value of f. If it returns a problem, the field is held.

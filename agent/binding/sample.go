@@ -6,11 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // samples returns example values of a pact field, for testing expressions. They match the field's

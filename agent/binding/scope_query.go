@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors"
 )
 

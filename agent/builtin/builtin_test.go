@@ -12,12 +12,12 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/all/simulators"
 	"github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/all/simulators"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 func TestContactBindingsFitSimulators(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"
 )
 

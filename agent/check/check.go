@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/notes"
+	"github.com/entente-sync/entente/agent/internal/notes"
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

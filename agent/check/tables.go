@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"

@@ -19,8 +19,8 @@ import (
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/hubdial"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )

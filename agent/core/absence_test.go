@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // absentAtAcme is the register in which acme reports that its system no longer returns a record.

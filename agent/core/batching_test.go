@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // soloSite is a site with one record. Its ops stay in the outbox, because the model hub is slow

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/core/brakes"
 	"github.com/entente-sync/entente/connectors"
 )
 

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/internal/core/conflicts"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func (s *site) openConflicts() []conflicts.Conflict { return s.listConflicts(false) }

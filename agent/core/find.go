@@ -1,16 +1,16 @@
 package core
 
 import (
-	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/queue"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/creates"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/links"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/refs"
 	"github.com/entente-sync/entente/connectors"
 )
 

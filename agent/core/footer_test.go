@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 const footer = "\n-- sent by mail"

@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 func uniqueRevisions(c *connectors.Capabilities) { c.UniqueRevisions, c.History = true, false }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // A hint reports that a record may have changed, and usually comes from a webhook. Its key may be

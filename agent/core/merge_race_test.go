@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/threeway"
+	"github.com/entente-sync/entente/agent/internal/threeway"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // mergeRace has three sites whose users add names to one merged field: a text with a line for each

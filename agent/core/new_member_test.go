@@ -13,9 +13,9 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // joinVersions has the version in which each site joins. Every version rotates the keys.

@@ -3,12 +3,12 @@ package core
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/existing"
-	"github.com/entente-sync/entente/agent/core/pauses"
-	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/queue"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/existing"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
+	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/refs"
 )
 
 // handleOffers starts the writes for the records that the feed has changed in this step, and queues the

@@ -5,15 +5,15 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/jobs"
-	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/operator"
-	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/creates"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/jobs"
+	"github.com/entente-sync/entente/agent/internal/core/links"
+	"github.com/entente-sync/entente/agent/internal/core/operator"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/store/inbox"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // newLeadAndCustomer returns a world in which Ana is a lead at acme and a subscribed customer at

@@ -5,15 +5,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/existing"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/conflicts"
+	"github.com/entente-sync/entente/agent/internal/core/existing"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const allTables = "order line employee staff store"

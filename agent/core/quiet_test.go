@@ -9,11 +9,11 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/notifiers"
-	"github.com/entente-sync/entente/agent/service/plan"
+	"github.com/entente-sync/entente/agent/internal/core/notifiers"
+	"github.com/entente-sync/entente/agent/internal/service/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

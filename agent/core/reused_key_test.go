@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // A system that has lost a record gives its key to the copy of another one. The copy syncs, and the

@@ -2,10 +2,10 @@ package core
 
 import (
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // A text that cannot be converted is held by the site that has to convert it. A binding

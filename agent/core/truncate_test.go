@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // keySpaceClient reports a key space for every record.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/dryrun"
-	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/internal/core/dryrun"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 )

@@ -12,12 +12,12 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/draft"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/azuredevops/azuredevopssim"
-	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
-	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/azuredevopssim"
+	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

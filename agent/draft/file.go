@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // scopeProposer is a connectors.Object that is a file, and can complete its scope from its content. See

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // crmObject is a connectors.Object of a system that has many kinds of records with lookups between them.

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // Header is the first line of a file.

@@ -11,14 +11,14 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/scaffold"
-	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

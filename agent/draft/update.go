@@ -9,10 +9,10 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
-	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

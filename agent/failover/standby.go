@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/datadir"
+	"github.com/entente-sync/entente/agent/internal/core/erasure"
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"

@@ -18,8 +18,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
 )
 
 func TestStateFileKeepsTheNewestAuthenticState(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"sync/atomic"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Pact holds the keys of one pact.

@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // limitedPact returns a pact in which initech may not read the prices and the notes.

@@ -8,10 +8,10 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // In this pact, version 2 added initech, version 3 replaced the key of globex and removed initech,

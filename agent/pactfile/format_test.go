@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // fullPact sets every key of the file, except for encryption, which excludes readers.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -14,8 +14,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 

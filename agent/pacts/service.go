@@ -33,10 +33,10 @@ import (
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Config configures a [Service]. Dir and Identity are required, and Hub unless the service is only

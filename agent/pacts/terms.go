@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Terms returns the version of a pact that a new binding is written for, and that version's agents. It

@@ -5,8 +5,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func TestConsentTimesReplaceTheStampsOfOptIns(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func TestFindRecordAcceptsEveryName(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/bindingfile"
+	"github.com/entente-sync/entente/agent/internal/bindingfile"
 )
 
 // Saved records the binding files that agents have written since the configuration was loaded.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/bindingfile"
+	"github.com/entente-sync/entente/agent/internal/bindingfile"
 )
 
 func TestSavedFileNeedsNoReloadUntilItChangesAgain(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/chaos/load"
+	"github.com/entente-sync/entente/bench/internal/load"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // pactSpec is a pact and its workload.

@@ -13,11 +13,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/bench/chaos/cluster"
 	"github.com/entente-sync/entente/bench/chaos/disk"
-	"github.com/entente-sync/entente/bench/chaos/ledger"
-	"github.com/entente-sync/entente/bench/chaos/load"
-	"github.com/entente-sync/entente/bench/testbin"
+	"github.com/entente-sync/entente/bench/internal/cluster"
+	"github.com/entente-sync/entente/bench/internal/ledger"
+	"github.com/entente-sync/entente/bench/internal/load"
+	"github.com/entente-sync/entente/bench/internal/testbin"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 )

@@ -13,11 +13,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/bench/sim/scenario"
-	"github.com/entente-sync/entente/bench/sim/tornstore"
+	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/internal/tornstore"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 const agentName = scenario.AgentName

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/internal/scenario"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/admission"
 	"github.com/entente-sync/entente/hub/command"

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/internal/scenario"
 )
 
 // headInterval is short, so that many heads are emitted and compared while faults are active.

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/internal/scenario"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )

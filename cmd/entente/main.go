@@ -6,7 +6,7 @@ import (
 	"runtime"
 
 	"github.com/entente-sync/entente/cmd/entente/cli"
-	"github.com/entente-sync/entente/cmd/entente/interrupt"
+	"github.com/entente-sync/entente/cmd/entente/internal/interrupt"
 )
 
 func main() {

@@ -5,7 +5,7 @@ package azuredevops
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/azuredevops/azuredevopssim"
+	"github.com/entente-sync/entente/connectors/sim/azuredevopssim"
 )
 
 // TestServerConformance has no contract: the official description is that of Services.

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // recorded returns the responses of Azure DevOps Services to the requests whose URI contains a text.

@@ -6,8 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/azuredevops/azuredevopssim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/azuredevopssim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // FuzzWIQL puts a text wherever one can reach a query, and checks what the simulator parsed.

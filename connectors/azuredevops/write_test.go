@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/azuredevops/azuredevopssim"
+	"github.com/entente-sync/entente/connectors/sim/azuredevopssim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

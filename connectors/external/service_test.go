@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	pb "github.com/entente-sync/entente/proto/entente/connector/v1"
 )
 

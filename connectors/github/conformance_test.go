@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/github"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // undescribed lists the operations that our copy of GitHub's REST description

@@ -17,8 +17,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/github"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
 )
 
 func TestBadSettings(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
 )
 
 func TestFirstLoadCost(t *testing.T) {

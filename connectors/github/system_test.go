@@ -22,8 +22,8 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/github"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
 )
 
 // tool returns the path of a file that .ci/setup-github installs.

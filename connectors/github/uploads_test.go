@@ -7,8 +7,8 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/github"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/kit/mention"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
 )
 
 func TestDroppedImagesAndFilesAreAttachments(t *testing.T) {

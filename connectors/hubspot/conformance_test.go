@@ -9,8 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
-	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func TestConformance(t *testing.T) {

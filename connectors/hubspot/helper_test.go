@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/schema"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

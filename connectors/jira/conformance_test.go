@@ -3,8 +3,8 @@ package jira
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/jira/jirasim/jirasimtest"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim/jirasimtest"
 )
 
 // TestConformance validates all Cloud traffic against Atlassian's description.

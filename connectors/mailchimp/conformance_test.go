@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/mailchimp/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

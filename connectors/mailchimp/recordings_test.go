@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/mailchimp/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 )
 
 var webID = regexp.MustCompile(`"web_id": (\d+)`)

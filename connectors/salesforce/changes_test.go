@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 )
 
 // pollPastOverlap polls until all earlier changes have left the overlap.

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 )
 
 func TestFileVisibility(t *testing.T) {

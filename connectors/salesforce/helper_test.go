@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 type fields = map[string]any

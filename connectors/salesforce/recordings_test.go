@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

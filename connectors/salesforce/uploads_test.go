@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 )
 
 func downloadAll(t *testing.T, o *object, key connectors.Key) (contents []string) {

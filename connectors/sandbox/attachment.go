@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // maxFileBytes limits one file, because all files are kept in memory.

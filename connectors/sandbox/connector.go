@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 const (

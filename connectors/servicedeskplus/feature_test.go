@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	sim "github.com/entente-sync/entente/connectors/servicedeskplus/servicedeskplussim"
+	sim "github.com/entente-sync/entente/connectors/sim/servicedeskplussim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

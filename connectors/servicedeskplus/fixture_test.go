@@ -9,7 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	sim "github.com/entente-sync/entente/connectors/servicedeskplus/servicedeskplussim"
+	sim "github.com/entente-sync/entente/connectors/sim/servicedeskplussim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	sim "github.com/entente-sync/entente/connectors/servicedeskplus/servicedeskplussim"
+	sim "github.com/entente-sync/entente/connectors/sim/servicedeskplussim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

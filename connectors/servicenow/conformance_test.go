@@ -14,8 +14,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func TestConformance(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func TestListingsContinuePastHiddenRows(t *testing.T) {

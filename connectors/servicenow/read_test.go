@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/schema"
-	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -9,10 +9,10 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/shopify"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
 	"github.com/entente-sync/entente/connectors/shopify/shopifytest"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // withVariants returns the connector, changed so that the create of an inventory level first adds

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/shopify"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

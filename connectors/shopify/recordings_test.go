@@ -11,10 +11,10 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/shopify"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
 	"github.com/entente-sync/entente/connectors/shopify/shopifytest"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -15,9 +15,9 @@ import (
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/slacksim"
 	"github.com/entente-sync/entente/connectors/slack"
-	"github.com/entente-sync/entente/connectors/slack/slacksim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

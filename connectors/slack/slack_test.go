@@ -13,9 +13,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/slacksim"
 	"github.com/entente-sync/entente/connectors/slack"
-	"github.com/entente-sync/entente/connectors/slack/slacksim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/stripe/stripesim"
+	"github.com/entente-sync/entente/connectors/sim/stripesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/signature"
-	"github.com/entente-sync/entente/connectors/stripe/stripesim"
+	"github.com/entente-sync/entente/connectors/sim/stripesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

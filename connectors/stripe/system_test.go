@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/stripe/stripesim"
+	"github.com/entente-sync/entente/connectors/sim/stripesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

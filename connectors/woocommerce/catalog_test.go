@@ -12,7 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 )
 
 func (s *store) setMember(key connectors.Key, member, text string) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

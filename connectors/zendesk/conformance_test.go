@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/zendesk/zendesksim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/zendesksim"
 )
 
 func contractOptions() contract.Options {

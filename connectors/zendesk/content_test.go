@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/zendesk/zendesksim"
+	"github.com/entente-sync/entente/connectors/sim/zendesksim"
 )
 
 func (s *site) download(key connectors.Key, file connectors.Entry) string {

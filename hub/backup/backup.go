@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 

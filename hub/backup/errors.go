@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Code is a stable identifier for the reason why an operation of this package failed.

@@ -11,12 +11,12 @@ import (
 	"filippo.io/age"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")

@@ -11,11 +11,11 @@ import (
 	"filippo.io/age"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func newRestoreOptions(t testing.TB) RestoreOptions {

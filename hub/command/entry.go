@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 

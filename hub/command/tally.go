@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // Tally lists the digest that each member recorded at the Audit in log entry Index. A majority of

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/configfile"

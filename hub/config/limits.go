@@ -1,8 +1,8 @@
 package config
 
 import (
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 

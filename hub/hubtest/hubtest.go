@@ -21,13 +21,13 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/porttest"
 	"github.com/entente-sync/entente/proto/wire"
 )

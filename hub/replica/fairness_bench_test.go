@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // BenchmarkNoisyNeighbor measures the p50 and p99 latency of a pact that sends 100 ops a second: alone,

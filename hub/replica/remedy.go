@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
-	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // ErrPartialApply means that Apply stopped within an entry, because the store has failed. The last

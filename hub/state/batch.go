@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // maxBatchBytes limits the memory that a batch keeps for stored changes and for its buffer.

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // faultyStore holds the rows of an image, and hides those for which isLost is true.

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 func withChecksum(body []byte) []byte {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // A change row takes no more versions once it has reached one of these limits.

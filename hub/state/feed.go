@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // FeedVersion is the current version of a register. It is immutable.

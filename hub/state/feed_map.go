@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // feedMapSpan is the number of offsets in a feedMap.

@@ -6,12 +6,12 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const (

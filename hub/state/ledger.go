@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 

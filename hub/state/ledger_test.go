@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func keysOf(site crdt.Site) *ledger.Identity { return ledgertest.Identity(site, "main") }

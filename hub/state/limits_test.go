@@ -5,10 +5,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // newLimitedLog is like newLog, but sets the pact's limits.

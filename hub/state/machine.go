@@ -17,9 +17,9 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // MaxPacts limits the number of pacts in a hub.

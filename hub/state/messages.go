@@ -10,9 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub/command"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // This file converts the parts of the state that are in memory to and from the messages of storage.proto.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // No agent creates a copy of a record that lacks its lifecycle register or a required field, so no user

@@ -2,9 +2,9 @@ package state
 
 import (
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // pactState is the state of one pact. Pacts are independent of each other.

@@ -2,8 +2,8 @@ package state
 
 import (
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) CommandResult {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // These limits bound the row of a record, which every op of that record reads and writes.

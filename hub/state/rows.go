@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 )
 
 // ErrDamaged means that stored state is malformed or does not match its Meta, for example because

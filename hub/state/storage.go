@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // Every stored version counts against the site of its author: a current version, a conflict record

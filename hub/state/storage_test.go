@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 // storageLog is a hub whose members write one op per entry.

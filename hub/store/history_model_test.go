@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/statetest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // historyNode is a state with a store and a replayable log. It also keeps a simple model: a list of

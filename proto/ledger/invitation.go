@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Errors about invitation codes. The text of each is its error code.

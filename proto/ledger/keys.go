@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Each agent encrypts with keys that it has created itself, one for each scope. Rotation therefore

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // withTerms returns a ledger with a further version for each change, as an agent loads it.

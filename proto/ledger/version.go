@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Version is a version of a pact that is proposed or has taken effect.

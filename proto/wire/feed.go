@@ -2,9 +2,9 @@ package wire
 
 import (
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/quota"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
-	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {

@@ -3,7 +3,7 @@ package wire
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 	"google.golang.org/grpc/codes"
 )
 

@@ -19,8 +19,8 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
+	"github.com/entente-sync/entente/crdt/pact"
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // Protocol is the protocol version that this package implements.

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/notemark"
+	"github.com/entente-sync/entente/agent/internal/binding/expr"
+	"github.com/entente-sync/entente/agent/internal/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // CollectionRule selects the entries of a child collection that are sent, and renders the entries

@@ -1,8 +1,8 @@
 package mapping
 
 import (
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // OptOutTable returns the table of a consent that is stored as a boolean, where true means

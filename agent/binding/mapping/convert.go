@@ -8,9 +8,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Canonical returns the form in which values are compared, unless they are exact: a literal is its plain

@@ -12,9 +12,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // An exact field has the values of an SQL column. They pass unchanged between equal columns. For another

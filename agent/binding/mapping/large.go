@@ -3,8 +3,8 @@ package mapping
 import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Get abbreviates a value of an exact field that is too large for an op, and Put passes that on. The functions

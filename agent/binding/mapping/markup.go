@@ -7,8 +7,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // fromMarkup converts a text in the system's format to CommonMark, or to plain text for a text

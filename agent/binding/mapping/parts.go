@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/threeway"
+	"github.com/entente-sync/entente/agent/internal/threeway"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // A rule with Parts converts a structured value with one nested rule for each part. The nested

@@ -13,12 +13,12 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Direction specifies in which direction a field syncs.

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // decodeElement converts a local element to the pact's. ok is false if the element does not sync.

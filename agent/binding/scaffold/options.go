@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // row lists the local options that match one pact value.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 const pactHeader = `# Proposed pact between %s and %s, with the fields that most partners need. Uncomment other

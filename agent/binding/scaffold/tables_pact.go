@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // TablesOptions changes what NewTablesPact shares.

@@ -6,19 +6,19 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/ops"
-	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/queue"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/history"
+	"github.com/entente-sync/entente/agent/internal/core/ops"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // An entry has a single writer: changes and deletes sync only from the system in which it was

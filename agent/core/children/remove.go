@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/ops"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/redaction"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/history"
+	"github.com/entente-sync/entente/agent/internal/core/ops"
+	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/internal/core/redaction"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // A copy must not keep content that its author has taken back. The agent tries the system's ways to

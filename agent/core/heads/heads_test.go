@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Codes of alarms. Those that rest on a partner's head may also be the fault of that partner.

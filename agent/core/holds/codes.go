@@ -1,6 +1,6 @@
 package holds
 
-import "github.com/entente-sync/entente/agent/core/plan"
+import "github.com/entente-sync/entente/agent/internal/core/plan"
 
 // Codes of the holds of whole records.
 const (

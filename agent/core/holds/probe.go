@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/store/table"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )

@@ -3,7 +3,7 @@ package holds
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 	"github.com/entente-sync/entente/crdt"
 )
 

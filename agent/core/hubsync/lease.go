@@ -4,20 +4,20 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/history"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/notifiers"
-	"github.com/entente-sync/entente/agent/core/ops"
-	"github.com/entente-sync/entente/agent/core/pauses"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/history"
+	"github.com/entente-sync/entente/agent/internal/core/notifiers"
+	"github.com/entente-sync/entente/agent/internal/core/ops"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
+	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Only one copy of an agent may run. Opening a store starts a new incarnation, which, once it has

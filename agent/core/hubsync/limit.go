@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // The agent limits what it stores for each other site, because the hub may not. Once it has dropped

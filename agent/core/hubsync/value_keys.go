@@ -3,11 +3,11 @@ package hubsync
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/disclosure"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/disclosure"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // A site that has joined later stores all registers, so its heads agree with those of the others, but it

@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 const (

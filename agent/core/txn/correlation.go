@@ -5,7 +5,7 @@ import (
 	"crypto/cipher"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // A correlation key is a record ID, encrypted as one AES block with a key that derives from the agent's

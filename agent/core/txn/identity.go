@@ -9,15 +9,15 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Identity is the agent-wide state in the store.

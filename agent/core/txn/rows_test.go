@@ -3,8 +3,8 @@ package txn
 import (
 	"testing"
 
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
 )
 
 func TestRowsRoundTrip(t *testing.T) {

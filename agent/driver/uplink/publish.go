@@ -13,8 +13,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/proto/platform/retry"
-	"github.com/entente-sync/entente/proto/quota"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // updateFull records which members of a pact have reached a storage limit. If ops are waiting and

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

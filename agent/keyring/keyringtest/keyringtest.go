@@ -9,11 +9,11 @@ import (
 
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Keys returns the keys of the agent self in the pact p, whose agents are given. rotations is the

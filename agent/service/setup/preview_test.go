@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors/servicenow"
-	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 )
 
 func TestPreviewWarnsIfInternalFilesCannotBeRecognized(t *testing.T) {

@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sqlite"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // newDatabase creates an SQLite file whose table t has one row, and returns its address.

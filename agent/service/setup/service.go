@@ -22,12 +22,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/bindingfile"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/internal/bindingfile"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )

@@ -26,16 +26,16 @@ import (
 	"github.com/entente-sync/entente/connectors/csv"
 	"github.com/entente-sync/entente/connectors/external"
 	"github.com/entente-sync/entente/connectors/jira"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/shopify"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func must[T any](v T, err error) T {

@@ -13,9 +13,9 @@ import (
 	"github.com/entente-sync/entente/agent/draft"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // typesPrefix begins the scope setting that has the type of one column.

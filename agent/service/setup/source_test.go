@@ -11,9 +11,9 @@ import (
 
 	"github.com/entente-sync/entente/connectors/sqlite"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // draftedPact makes a fixture offer one pact.

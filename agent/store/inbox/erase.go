@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/quota"
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // tombstoneWeight is added to StampSum.High for an erased record. It exceeds the stamps that the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"

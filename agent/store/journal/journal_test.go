@@ -11,8 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
 	"github.com/entente-sync/entente/crdt"
 )
 

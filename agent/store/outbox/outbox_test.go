@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 
 	"pgregory.net/rapid"
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 var (

@@ -6,7 +6,7 @@
 // # Lifecycle
 //
 // A linked record is in one [State], which only [Record.Apply] can change. Package
-// agent/core/lifecycle decides which [Trigger] a read causes.
+// agent/internal/core/lifecycle decides which [Trigger] a read causes.
 //
 //	           +-- OnRestricted ---> Restricted ------- OnUnrestricted ---+
 //	Synced ----+-- OnLeftScope ----> OutOfScope ------- OnEnteredScope ---+--> Synced

@@ -1,8 +1,8 @@
 package shadow
 
 import (
+	"github.com/entente-sync/entente/agent/internal/store/sorted"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 
+	"github.com/entente-sync/entente/agent/internal/store/sorted"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/sorted"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"

@@ -52,7 +52,7 @@ var (
 	JournalTimes   = define[agentv1.JournalPart]('K', "journal times", number("time"), pact, number("part"))
 	JournalStates  = define[agentv1.JournalState](':', "journal states", pact)
 
-	// agent/store/revision
+	// agent/internal/store/revision
 	BindingVersions = define[agentv1.BindingVersion]('v', "binding versions", system, number("number"))
 	ActiveBindings  = define[agentv1.ActiveBinding]('V', "active bindings", system)
 
@@ -60,14 +60,14 @@ var (
 	PactOrigins  = define[agentv1.PactOrigin]('{', "pact origins", pact)
 	BoundSystems = define[agentv1.BoundSystem]('}', "bound systems", system)
 
-	// agent/store/undone
+	// agent/internal/store/undone
 	Undos = define[agentv1.Undo]('u', "undos", number("number"))
 
 	// agent/core/txn
 	Identity   = define[agentv1.Identity]('a', "identity")
 	ErasedKeys = define[agentv1.ErasedKey]('4', "erased keys", system, id("key hash"))
 
-	// agent/core/queue
+	// agent/internal/core/queue
 	SystemStates = define[agentv1.SystemState]('s', "system states", system)
 	Work         = define[agentv1.WorkState]('w', "work", system, text("item"))
 	LiveQueue    = define[agentv1.Marker]('q', "live queue", system, number("due time"), text("item"))
@@ -84,31 +84,31 @@ var (
 	RefusalGroups  = define[agentv1.RefusalGroup]('\\', "refusal groups", system, text("group"))
 	RefusedRecords = define[agentv1.RefusedRecord]('"', "refused records", system, record)
 
-	// agent/core/brakes
+	// agent/internal/core/brakes
 	Brakes      = define[agentv1.Brake]('z', "brakes", system, text("kind"))
 	BrakePasses = define[agentv1.BrakePass]('P', "brake passes", system, record, field)
 
-	// agent/core/intents
+	// agent/internal/core/intents
 	Intents            = define[agentv1.Intent]('i', "intents", system, record)
 	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
 
-	// agent/core/amendments
+	// agent/internal/core/amendments
 	RecoveredCarriers = defineRefs('3', "recovered carriers", system, record)
 
-	// agent/core/refs
+	// agent/internal/core/refs
 	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), text("referring system"), text("referring record"))
 	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)
 
-	// agent/core/conflicts
+	// agent/internal/core/conflicts
 	DefendedEdits     = define[agentv1.DefendedEdit]('C', "defended edits", system, record, field)
 	OverwrittenValues = define[agentv1.OverwrittenValue]('`', "overwritten values", system, record, field, number("number"))
 
-	// agent/core/fields
+	// agent/internal/core/fields
 	SyncLoops = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
 
-	// agent/core/links
+	// agent/internal/core/links
 	RefRewrites   = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)
 	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
 	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
@@ -118,33 +118,33 @@ var (
 	FetchedFiles = define[agentv1.Marker]('G', "fetched files", system, id("child"))
 	Rechecks     = define[agentv1.Recheck]('|', "rechecks", system)
 
-	// agent/core/erasure
+	// agent/internal/core/erasure
 	Erasures    = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
 	DueErasures = define[agentv1.Marker]('6', "due erasures", pact, number("due time"), text("type"), record)
 	DuePurges   = define[agentv1.Marker]('7', "due purges", pact, text("type"), record)
 	Expiries    = define[agentv1.Marker]('0', "expiries", pact, number("time of the delete"), text("type"), record)
 
-	// agent/core/existing
+	// agent/internal/core/existing
 	ExistingRecords = define[agentv1.Marker]('T', "existing records", system, text("kind"), text("item"))
 
-	// agent/core/creates
+	// agent/internal/core/creates
 	Duplicates     = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 	CreateSearches = define[agentv1.CreateSearch]('\'', "create searches", system, record)
 
-	// agent/core/pipeline
+	// agent/internal/core/pipeline
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
 
-	// agent/core/jobs
+	// agent/internal/core/jobs
 	Jobs         = define[agentv1.Job]('b', "jobs", system)
 	JobItems     = define[agentv1.JobItem]('B', "job items", system, localKey)
 	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system)
 	SweptRecords = define[agentv1.Marker]('m', "swept records", system, localKey)
 
-	// agent/core/disclosure
+	// agent/internal/core/disclosure
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)
 	DueDisclosures  = define[agentv1.Marker]('9', "due disclosures", pact, text("type"), record)
 
-	// agent/core/pauses
+	// agent/internal/core/pauses
 	Pauses = define[agentv1.Pause]('H', "pauses", system)
 
 	// agent/core/heads
@@ -152,10 +152,10 @@ var (
 	PartnerHeads = define[agentv1.PartnerHead]('[', "partner heads", pact, text("site"), text("agent"))
 	LostOps      = define[agentv1.LostOp](']', "lost ops", pact, text("type"), record, field)
 
-	// agent/notes
+	// agent/internal/notes
 	NoteTasks = define[agentv1.NoteTask]('&', "note tasks", system, record, text("subject"))
 
-	// agent/driver/mirror
+	// agent/internal/driver/mirror
 	MirrorRecords = define[agentv1.MirrorRecord]('X', "mirror records", system, localKey)
 	MirrorKeys    = define[agentv1.MirrorKey]('Y', "mirror keys", system, text("correlation key"))
 	MirrorWrites  = define[agentv1.MirrorWrite]('Z', "mirror writes", system, text("local or correlation key"))

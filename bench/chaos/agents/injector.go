@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/bench/chaos/tcpproxy"
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	"github.com/entente-sync/entente/bench/internal/tcpproxy"
 )
 
 // injector injects faults. It is not safe for concurrent use.

@@ -10,8 +10,8 @@ import (
 // goroutines, I/O or logging.
 func PurePackages() []string {
 	return []string{
-		"crdt", "proto/pact", "proto/quota", "proto/ledger", "proto/identity",
-		"agent/keyring", "agent/core", "agent/store/table", "agent/store/sorted", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding", "agent/threeway", "agent/notemark",
+		"crdt", "crdt/pact", "crdt/quota", "proto/ledger", "proto/identity",
+		"agent/keyring", "agent/core", "agent/store/table", "agent/internal/store/sorted", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding", "agent/internal/threeway", "agent/internal/notemark",
 		"hub/state", "hub/command",
 	}
 }

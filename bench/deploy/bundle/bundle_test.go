@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 func TestBundleHasNoCanaries(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/process"
 )
 
 // image describes an image by what a service uses of it.

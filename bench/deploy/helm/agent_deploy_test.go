@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/internal/process"
 )
 
 func TestAgentChartInstalls(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/cmd/entente/cliconfig"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/configfile"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 var update = flag.Bool("update", false, "rewrite the charts' copies of the rules and dashboards, and the agent chart's schema")

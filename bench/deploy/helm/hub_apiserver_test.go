@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // TestHubChartOnAPIServer installs and upgrades the chart on a real API server. No pod runs.

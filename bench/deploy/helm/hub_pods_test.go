@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/process"
 )
 
 // This file does the work of a kubelet, of cluster DNS and of a load balancer for the hub chart. It

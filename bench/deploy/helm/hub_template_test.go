@@ -10,7 +10,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/enroll"
 )

@@ -21,14 +21,14 @@ import (
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const shopBinding = `apiVersion: entente/v1

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 const (

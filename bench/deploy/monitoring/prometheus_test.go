@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/process"
 )
 
 // realTime makes the tests use the shipped rules and intervals, which takes about 17 minutes.

@@ -5,7 +5,7 @@ package monitoring
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 func TestPromtool(t *testing.T) {

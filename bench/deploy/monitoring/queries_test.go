@@ -15,9 +15,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // TestDashboardQueriesReturnData uses every feature that the dashboards show, and then sends their

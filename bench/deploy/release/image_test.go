@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // TestImage builds the Containerfile with buildah, and compares it with the image of the release.

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // machine is a mount namespace in which changes to /etc, /usr, /var and /run are temporary. Its

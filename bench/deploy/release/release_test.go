@@ -20,7 +20,7 @@ import (
 	"golang.org/x/mod/module"
 	modzip "golang.org/x/mod/zip"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 const version = "1.2.3-rc.1"

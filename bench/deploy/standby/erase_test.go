@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // checkLacks returns an error if a file below dir contains text, or cannot be read.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/failover"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 const timeout = 5 * time.Second

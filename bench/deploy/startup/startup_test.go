@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // badStart is one mistake, and the command that must refuse it.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // wine is a running Wine session with the Windows binary.
@@ -92,7 +92,7 @@ func TestWindowsService(t *testing.T) {
 	// Without --dir, it fails at the end: Wine 8 lacks FileDispositionInformationEx, which os.RemoveAll uses.
 	w.expect(deploytest.Dir(t), 0, `"name": "idle"`, "dev --once --dir demo")
 	deploytest.Run(t, deploytest.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64",
-		"go", "test", "-trimpath", "-count=1", "-exec", w.command[0], "./cmd/entente/winservice")
+		"go", "test", "-trimpath", "-count=1", "-exec", w.command[0], "./cmd/entente/internal/winservice")
 
 	binary := deploytest.Binary(t)
 	hub := deploytest.StartHub(t, binary)

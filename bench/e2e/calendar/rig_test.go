@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )

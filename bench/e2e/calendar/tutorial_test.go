@@ -5,7 +5,7 @@ package calendar_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 

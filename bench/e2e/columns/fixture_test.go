@@ -19,7 +19,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"

@@ -24,14 +24,14 @@ import (
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Pact is the name of the pact that all companies share.

@@ -15,12 +15,12 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const notesPact = `apiVersion: entente/v1

@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // These tests check the agent's use of the connector port, with a real hub.

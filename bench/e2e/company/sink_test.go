@@ -16,9 +16,9 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/slacksim"
 	"github.com/entente-sync/entente/connectors/slack"
-	"github.com/entente-sync/entente/connectors/slack/slacksim"
 	"github.com/entente-sync/entente/connectors/webhook"
 )
 

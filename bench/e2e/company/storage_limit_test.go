@@ -15,9 +15,9 @@ import (
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 func TestHostileMemberFillsTheHub(t *testing.T) {

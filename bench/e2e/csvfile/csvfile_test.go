@@ -21,9 +21,9 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const pactText = `apiVersion: entente/v1

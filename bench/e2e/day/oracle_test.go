@@ -4,7 +4,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func TestOracleFindsPlantedFaults(t *testing.T) {

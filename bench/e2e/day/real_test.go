@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/realtest"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func TestOrdinaryDayOnRealSystems(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/testbin"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/testbin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

@@ -6,9 +6,9 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/all/simulators"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 // simulate starts a lived-in simulator. Its quota is off, because the day passes in minutes. With personal, the

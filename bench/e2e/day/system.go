@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // The fields that the oracle checks, as simkit.Tracker names them.

@@ -20,12 +20,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/realtest"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 var (

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/realtest"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // fields are keyed by the names in the ticket pact. Labels are separated by commas.

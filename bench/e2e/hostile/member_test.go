@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/backup"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/quota"
 )
 
 func isComment(op *crdt.Op) bool { return op.Key.Field == pact.FieldEntry }

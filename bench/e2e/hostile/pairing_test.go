@@ -12,12 +12,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	pactv1 "github.com/entente-sync/entente/proto/entente/pact/v1"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 func TestHostileToken(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/internal/report"
 )
 
 // TestLeakSearch runs the same workload and the same search with and without encryption. With -v, it

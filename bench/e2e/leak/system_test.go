@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // system is an in-memory system. As a connector, it shows the agent tokens in place of its short keys

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // differences lists where the systems differ from the users' input.

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/rig"
-	"github.com/entente-sync/entente/connectors/all/simulators"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/e2e/rig"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // site is one company with its simulator and its agent.

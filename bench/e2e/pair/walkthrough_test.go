@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	"github.com/entente-sync/entente/bench/internal/page"
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 

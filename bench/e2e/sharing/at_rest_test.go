@@ -12,7 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // snapshot returns the content of each file in a stopped agent's directory.

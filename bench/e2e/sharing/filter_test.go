@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 

@@ -17,12 +17,12 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/mailchimp/mailchimpsim"
 	"github.com/entente-sync/entente/connectors/sandbox"
+	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // sharedID returns the record ID of a ticket, which the hub stores in the clear.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -16,7 +16,7 @@ import (
 	grpctls "google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/hubdial"

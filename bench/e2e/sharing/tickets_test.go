@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func (s *site) tickets() (tickets []simkit.Ticket) {

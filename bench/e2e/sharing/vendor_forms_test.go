@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/salesforce/salesforcesim"
-	"github.com/entente-sync/entente/connectors/servicenow/servicenowsim"
-	"github.com/entente-sync/entente/connectors/stripe/stripesim"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
+	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/stripesim"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

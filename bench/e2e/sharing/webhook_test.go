@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
 // tappedRelay is a world in which the hub's operator records the requests to the relay.

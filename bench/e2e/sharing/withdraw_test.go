@@ -9,11 +9,11 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/github/githubsim"
-	"github.com/entente-sync/entente/connectors/jira/jirasim"
 	"github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/zendesk/zendesksim"
+	"github.com/entente-sync/entente/connectors/sim/githubsim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/zendesksim"
 )
 
 // ticketUser acts on one ticket through the system's API, with a person's account.

@@ -15,10 +15,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
-	"github.com/entente-sync/entente/connectors/woocommerce/woocommercesim"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
 )
 
 // TestCrashStore makes 1,000 sales and 500 restocks and picks of four SKUs on both sides. Meanwhile the

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/connectors"
 )
 

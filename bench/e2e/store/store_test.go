@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/connectors/shopify/shopifysim"
+	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 )
 
 // TestShopifyWithWarehouse is a small TestCrashStore without faults.

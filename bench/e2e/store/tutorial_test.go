@@ -7,7 +7,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 func TestStoreAndWarehouseTutorial(t *testing.T) {

@@ -5,7 +5,7 @@ package main
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 // TestCallTargets depends on timing: a poll that overlaps a write costs one more read.

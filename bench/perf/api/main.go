@@ -15,8 +15,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/perf/report"
-	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 // vendors names the simulators that are measured. The sandbox is not among them: its

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/spec"
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 const (

@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/spec"
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/all/simulators"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 // runOldAccounts measures the named simulators, one after the other because each takes much memory.

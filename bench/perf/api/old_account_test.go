@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 // Of 400 tickets, those that end in 99 are 6 days and 1, 2 and 4 years old.

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/bench/internal/rig"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // system is one simulator behind an HTTP server.

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/perf/report"
-	"github.com/entente-sync/entente/bench/testbin"
+	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/internal/testbin"
 )
 
 // settings are the flags of a run.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/process"
 	"github.com/entente-sync/entente/connectors/sandbox"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )

@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/perf/hub/client"
-	"github.com/entente-sync/entente/bench/perf/hub/nodes"
-	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/internal/client"
+	"github.com/entente-sync/entente/bench/internal/nodes"
+	"github.com/entente-sync/entente/bench/internal/report"
 )
 
 func main() {

@@ -22,9 +22,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
-	"github.com/entente-sync/entente/bench/perf/hub/nodes"
-	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/nodes"
+	"github.com/entente-sync/entente/bench/internal/workload"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"

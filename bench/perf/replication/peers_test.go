@@ -14,7 +14,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 

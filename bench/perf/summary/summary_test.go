@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/internal/report"
 )
 
 func TestVerdicts(t *testing.T) {

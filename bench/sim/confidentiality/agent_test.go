@@ -23,8 +23,8 @@ import (
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 const sweepInterval = 10 * time.Minute

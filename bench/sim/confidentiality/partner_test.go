@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/admission"
 	"github.com/entente-sync/entente/hub/command"
@@ -22,7 +23,6 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/wire"
 )

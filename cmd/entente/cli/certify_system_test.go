@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 

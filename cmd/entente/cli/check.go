@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/doctor"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/doctor"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/authoring"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/bundle"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/doctor"
+	"github.com/entente-sync/entente/cmd/entente/internal/bundle"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/doctor"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/workspace"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/workspace"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
-	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
-	"github.com/entente-sync/entente/cmd/entente/cli/pactcmd"
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/authoring"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/hubcmd"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/pactcmd"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

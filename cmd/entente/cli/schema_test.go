@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
 // TestSchemas compares the JSON Schemas with their golden files.

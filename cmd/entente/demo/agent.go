@@ -14,8 +14,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/cmd/entente/agentproc"
 	"github.com/entente-sync/entente/cmd/entente/demo/tour"
+	"github.com/entente-sync/entente/cmd/entente/internal/agentproc"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt"

@@ -26,19 +26,19 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/agentproc"
-	"github.com/entente-sync/entente/cmd/entente/console"
-	"github.com/entente-sync/entente/cmd/entente/console/access"
-	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/demo/tour"
+	"github.com/entente-sync/entente/cmd/entente/internal/agentproc"
+	"github.com/entente-sync/entente/cmd/entente/internal/console"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/access"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Config configures a demo.

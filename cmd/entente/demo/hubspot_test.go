@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/hubspot/hubspotsim"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // startWithHubSpot syncs HubSpot, as side 0, with another simulator until the test ends.

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/mailchimp/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // TestMailchimpRules follows people through the cases in which Mailchimp and Salesforce differ.

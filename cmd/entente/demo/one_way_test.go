@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 func checkOneWay(t *testing.T, source string) {

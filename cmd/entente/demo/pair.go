@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )

@@ -5,7 +5,7 @@ package demo
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
 func TestAllPairs(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // expectedTicket is what both systems must show of one ticket once it is synced.

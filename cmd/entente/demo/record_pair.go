@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/connectors/all/simulators"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // The built-in pacts of a RecordPair.

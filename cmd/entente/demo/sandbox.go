@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/sandbox"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // SandboxDemo is two companies that each use a sandbox system. Create it with Open, call Run once,

@@ -13,9 +13,9 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/connectors/all/simulators"
 	settings "github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

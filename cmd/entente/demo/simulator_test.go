@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/mailchimp/mailchimpsim"
+	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 )
 
 // A connection that lacks these keys would send the credentials to the real vendor.

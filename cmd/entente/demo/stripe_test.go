@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/connectors/stripe/stripesim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/connectors/sim/stripesim"
 )
 
 // TestStripePrices runs the check of "entente dev --once", and then changes prices under faults.

@@ -23,8 +23,8 @@ import (
 	"github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
 
-	"github.com/entente-sync/entente/connectors/kit/simkit"
 	"github.com/entente-sync/entente/connectors/shopify"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // Schema is the schema of the API version that the connector uses. It is safe for concurrent use.

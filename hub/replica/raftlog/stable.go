@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
 )

@@ -12,8 +12,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
-	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/state"

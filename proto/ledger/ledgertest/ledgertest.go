@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/ledger"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Agent is the name of each member's only agent.

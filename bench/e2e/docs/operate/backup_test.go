@@ -13,7 +13,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 	"github.com/entente-sync/entente/hub/backup"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // demo is a running "entente dev", whose agent acme is the selected context.

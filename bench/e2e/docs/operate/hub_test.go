@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // TestOperatePages runs the hub's page, and then the pages that need its hub and its two agents.

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
-	"github.com/entente-sync/entente/bench/process"
+	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/internal/process"
 )
 
 // TestMain runs more tests at once than there are cores, because they mostly wait.

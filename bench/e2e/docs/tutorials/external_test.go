@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 	"github.com/entente-sync/entente/connectors/external/externaltest"
 )
 

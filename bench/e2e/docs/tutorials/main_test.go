@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // TestMain runs more pages at once than there are cores, because they mostly wait.

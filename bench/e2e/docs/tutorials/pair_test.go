@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // TestPairWithAPartner also checks that each party gets only tokens and invitation codes from the others.

@@ -5,7 +5,7 @@ package tutorials_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 func TestQuickstart(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 func TestSalesAndMarketing(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/docs/page"
+	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // To show that something is not shared, these tests create it before something that is, and wait

@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
 // ContextFlag is the --context flag, which selects a saved set of admin sockets.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/simkit"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // tickets returns the side's tickets, oldest first.

@@ -1,0 +1,220 @@
+package tables
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// The default of pact.Column.PartnerIDs for types of 32 and 64 bits. Ids up to twice the latter are exact in
+// JavaScript.
+const (
+	partnerIDs32 = 1e9
+	partnerIDs64 = 1e15
+)
+
+// PartnerIDs returns the pact.Column.PartnerIDs for a sequence whose next number is next, and whose ids must
+// not exceed limit: a round number at about half of limit, or halfway to it if the sequence is far along.
+func PartnerIDs(d sqlkit.Dialect, next, limit int64) int64 {
+	first := int64(partnerIDs32)
+	switch {
+	case d == sqlkit.SQLite: // the partners take negative ids, which may have to fit 32 bits
+		return first
+	case limit >= 2*partnerIDs64:
+		first = partnerIDs64
+	case limit < 2*partnerIDs32:
+		unit := int64(1)
+		for unit*10 <= limit/2 {
+			unit *= 10
+		}
+		first = max(1, limit/2/unit*unit)
+	}
+	if next > first/2 {
+		return next + min(first, (limit-next)/2)
+	}
+	return first
+}
+
+// share says which ids of a column a site may generate.
+type share struct {
+	// source is the dialect of the site with index 0, or "" if that has no sequence for the column.
+	source, local sqlkit.Dialect
+	index, sites  int
+	// first is the column's PartnerIDs, and limit the highest id that every known column holds.
+	first, limit int64
+}
+
+// idRange returns the site's range, or else the reason why there is none.
+//
+// A PostgreSQL sequence ignores the ids that are inserted, so any range will do. The counters of MySQL and
+// SQLite jump past them, so such a site needs the highest range, and several must interleave, which only MySQL
+// can. The source keeps its numbers unless it is MySQL.
+func (s share) idRange() (r sqlschema.Range, problem string) {
+	top := min(s.limit, s.first-1+min(s.first, math.MaxInt64-s.first))
+	middle := s.first + (top-s.first+1)/2
+	switch {
+	case s.index == 0 && s.local != sqlkit.MySQL:
+		return sqlschema.Range{Min: 1, Max: s.first - 1}, ""
+	case s.source == sqlkit.SQLite && s.local == sqlkit.Postgres:
+		return s.slice(-min(s.first, s.limit), -1), ""
+	case s.source == sqlkit.SQLite || s.source == sqlkit.MySQL && s.local == sqlkit.SQLite:
+		return r, "cannot be kept apart from the other sites', because SQLite always continues after the highest id; " +
+			"insert at only one site, or let the applications choose the ids"
+	case middle > top || middle == s.first:
+		return r, "cannot be kept apart from the other sites', because the column is too narrow for partner_ids in the pact; " +
+			"widen the column and those that refer to it, or lower partner_ids"
+	case s.sites <= 2 && s.source != sqlkit.MySQL:
+		return sqlschema.Range{Min: s.first, Max: top}, ""
+	case s.local == sqlkit.Postgres:
+		return s.slice(s.first, middle-1), ""
+	}
+	return sqlschema.Range{Min: middle, Max: top, Step: s.sites, Offset: s.index + 1}, ""
+}
+
+// slice returns the site's part of a range that all partners divide. Each takes half of what the one before it
+// has left, and the last takes the rest. A new last member therefore moves nobody's start.
+func (s share) slice(low, high int64) sqlschema.Range {
+	const halvingsMax = 6 // further partners get equal parts, which halving would make too small
+	for i := 1; i < s.sites-1; i++ {
+		size := (high - low + 1) / 2
+		if i > halvingsMax {
+			size = (high - low + 1) / int64(pact.MembersMax+1-i)
+		}
+		if i == s.index {
+			return sqlschema.Range{Min: low, Max: low + size - 1}
+		}
+		low += size
+	}
+	return sqlschema.Range{Min: low, Max: high}
+}
+
+// shareOf returns the share of a site in the ids of a field. It reports false if the field needs none.
+func shareOf(s *sqlschema.Schema, place *Place, f *pact.Field, c *sqlschema.Column, site crdt.Site) (share, bool) {
+	view := place.View
+	sites := slices.Sorted(slices.Values(slices.Concat(view.Members, view.Former)))
+	out := share{local: s.Dialect, sites: len(sites), limit: s.IDMax(place.Table, c)}
+	switch {
+	case len(sites) < 2:
+		return out, false
+	case view.Table != nil && f.Column != nil:
+		source := sqlkit.Dialect(view.Table.Dialect)
+		sites = append([]crdt.Site{view.Table.Site}, slices.DeleteFunc(sites, func(s crdt.Site) bool { return s == view.Table.Site })...)
+		out.first, out.limit = f.Column.PartnerIDs, min(out.limit, sqlschema.IntMax(source, f.Column.Type))
+		if f.Column.Generate == sqlschema.GenerateSequence {
+			out.source = source
+		}
+	case view.PrimaryKey && slices.Contains(view.Key, f.Name): // a pact that was written by hand: assume the worst
+		out.source, out.limit = sqlkit.MySQL, min(out.limit, math.MaxInt32)
+	default:
+		return out, false
+	}
+	if out.first == 0 {
+		out.first = PartnerIDs(out.source, 0, out.limit)
+	}
+	out.index = slices.Index(sites, site)
+	return out, out.index >= 0
+}
+
+// Collision is a column whose sequence can generate an id that another site generates too.
+type Collision struct {
+	Record crdt.Type
+	// Column is TABLE.COLUMN.
+	Column string
+	// Problem is the end of a sentence that begins with "the ids of COLUMN".
+	Problem string
+	// Statements solve the problem. There are none if only a person can.
+	Statements []string
+}
+
+const (
+	problemRange      = "can collide with those of another site"
+	problemInterleave = "can collide with those of another site that has MySQL"
+)
+
+// Collisions checks the sequences of the existing columns that are shared. It only reads.
+func Collisions(ctx context.Context, db sqlschema.Database, s *sqlschema.Schema, places []*Place, site crdt.Site) ([]Collision, error) {
+	var all []Collision
+	moved := map[string]sqlschema.Range{} // by the name of a PostgreSQL sequence, which columns may share
+	for _, place := range places {
+		for _, f := range ordered(place.View) {
+			c := place.Column(f.Name)
+			if c == nil || c.Sequence == nil {
+				continue
+			}
+			share, ok := shareOf(s, place, f, c, site)
+			if !ok {
+				continue
+			}
+			r, problem := share.idRange()
+			var statements []string
+			if problem == "" {
+				problem, statements = checkRange(s, place.Table, c, r, share.index == 0, moved)
+			}
+			if prober, ok := db.(sqlschema.Prober); ok && problem == "" && c.Generate == sqlschema.GenerateSequence && c.Sequence.Next != 0 {
+				highest, found, err := prober.Highest(ctx, place.Table, c, r)
+				if err != nil {
+					return nil, err
+				}
+				problem, statements = checkPosition(s, place.Table, c, r, highest, found)
+			}
+			if problem != "" {
+				all = append(all, Collision{place.View.Record, place.Table.Name + "." + c.Name, problem, statements})
+			}
+		}
+	}
+	return all, nil
+}
+
+// checkRange checks that a sequence is confined to r. A source that keeps its numbers needs no bounds.
+func checkRange(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range, isSource bool, moved map[string]sqlschema.Range) (problem string, statements []string) {
+	q := c.Sequence
+	earlier, isMoved := moved[q.Name]
+	switch {
+	case isSource && s.Dialect != sqlkit.MySQL:
+		return "", nil
+	case c.Generate != sqlschema.GenerateSequence && q.Min > 1:
+		return "", nil
+	case c.Generate != sqlschema.GenerateSequence:
+		return "come from a sequence in an expression; give the sequence a MINVALUE that no other site reaches", nil
+	case isMoved && earlier.Min >= r.Min && earlier.Max <= r.Max:
+		return problemRange, []string{s.Advance(t, c, earlier)}
+	case isMoved:
+		return "come from a sequence that other columns need in another range; give the column its own sequence", nil
+	case s.Keeps(q, r):
+		if s.Dialect == sqlkit.Postgres {
+			return "", nil
+		}
+	case q.Fixed && q.KeyClause == "":
+		return problemRange + ", because a table without AUTOINCREMENT cannot be given a range; " +
+			"create the table again with INTEGER PRIMARY KEY AUTOINCREMENT", nil
+	default:
+		if problem, statements = problemRange, s.Move(t, c, r); q.Name != "" {
+			moved[q.Name] = r
+		}
+	}
+	if interleave := s.Interleave(r); interleave != "" {
+		return cmp.Or(problem, problemInterleave), append(statements, interleave)
+	}
+	return problem, statements
+}
+
+// checkPosition checks the next number of a PostgreSQL sequence against its range and the highest id in that.
+func checkPosition(s *sqlschema.Schema, t *sqlschema.Table, c *sqlschema.Column, r sqlschema.Range, highest int64, found bool) (problem string, statements []string) {
+	next, low := c.Sequence.Next, r.Max-(r.Max-r.Min)/20
+	switch {
+	case found && highest >= next:
+		return "will collide with rows that the table has, because the sequence is behind", []string{s.Advance(t, c, r)}
+	case next > r.Max && highest < low: // as after setval(max(id))
+		return problemRange, []string{s.Rewind(t, c, r)}
+	case next > low:
+		return fmt.Sprintf("are about to leave this site's range, which ends at %d; widen the column at all sites, and raise partner_ids in the pact", r.Max), nil
+	}
+	return "", nil
+}

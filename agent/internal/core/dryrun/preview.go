@@ -1,0 +1,108 @@
+// Package dryrun reports what syncing a record would do. It runs the real sync code on a
+// transaction whose writes stay in memory, and describes the resulting ops, writes and holds as a
+// list of [PlannedAction]. [Verify] explains how a record differs from the pact. The package
+// stores nothing in the agent's database.
+package dryrun
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/creates"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/notifiers"
+	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Result describes what syncing a record would do.
+type Result struct {
+	pipeline.Counts // counts this one record
+	// Busy means that a write of the record is in flight, so there is no result yet.
+	Busy bool
+	// Record is the shared record that it would be linked to, or zero.
+	Record crdt.RecordID
+	// Actions lists what would happen, and Writes the first calls that the system would get.
+	Actions []PlannedAction
+	Writes  []connectors.Write
+	// In counts all writes that would create the record in the system, and Out those
+	// that would create it in each other system.
+	In, Out notifiers.WriteCount
+}
+
+// Preview returns what syncing a record would do under cfg, which may have a different binding from
+// the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
+func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (out Result, err error) {
+	t, err := txn.NewDryRun(tx, cfg, nowMillis)
+	if err != nil {
+		return out, err
+	}
+	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
+		return out, err
+	}
+	outcome, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
+	if err != nil {
+		return out, err
+	}
+	out.AddOutcome(outcome)
+	out.Out = outcome.Writes
+	if out.Record, _, err = t.RecordByKey(system, rec.Key); err != nil {
+		return out, err
+	}
+	err = collectPlannedActions(t, system, &out)
+	return out, err
+}
+
+// PreviewCreate returns how a shared record would be created in a system, assuming that no local
+// record matches it.
+func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system string, id crdt.RecordID) (out Result, err error) {
+	t, err := txn.NewDryRun(tx, cfg, nowMillis)
+	if err != nil {
+		return out, err
+	}
+	rc := record.NewContext(t, system)
+	rc.Rec = &connectors.Record{}
+	if needed, err := needsCreate(t, rc, id); err != nil || !needed {
+		return out, err
+	}
+	in, err := creates.Plan(t, rc, id)
+	if err != nil {
+		return out, err
+	}
+	out.Record = id
+	if in != nil {
+		if err := creates.Start(t, rc, in); err != nil {
+			return out, err
+		}
+		rc.Shadow, out.In.Records = &shadow.Record{ID: id}, 1
+		if err := children.CountIncoming(t, rc, &out.In); err != nil {
+			return out, err
+		}
+	}
+	if err := collectPlannedActions(t, system, &out); err != nil {
+		return out, err
+	}
+	return out, t.Err()
+}
+
+// needsCreate reports whether a shared record is live and was never linked in rc's system.
+func needsCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
+	if sh, err := t.LoadShadow(rc.System, id); err != nil || sh != nil || rc.Sys.LinkOnly {
+		return false, err
+	}
+	if target, _, err := t.MergeTargetOf(rc.Pact, id); err != nil || !target.IsZero() {
+		return false, err
+	}
+	life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
+		return false, err
+	}
+	linked, err := creates.CheckEarlierLink(t, rc, id, &life)
+	return !linked, err
+}

@@ -1,0 +1,282 @@
+package lifecycle
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/brakes"
+	"github.com/entente-sync/entente/agent/internal/core/fields"
+	"github.com/entente-sync/entente/agent/internal/core/history"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/links"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// A RestoreResult is the outcome of [DetectRestore].
+type RestoreResult uint8
+
+// The values of RestoreResult.
+const (
+	RestoreNone     RestoreResult = iota // the read can be synced as usual
+	RestorePending                       // the read must not be synced: the record is held, or is read again
+	RestoreAccepted                      // an operator accepted the older state, which counts as an edit
+)
+
+// DetectRestore holds a record that is in an older state than at the last read, as after its system
+// was restored from a backup. The old values are not edits, and a write would be based on state that
+// no longer exists. The hold closes by itself if the record matches its shadow again, as it does
+// after a stale read from a replica. In a table that was just restored, any difference counts as an
+// older state. Paused records are not checked.
+func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
+	if rc.Shadow.State().IsPaused() {
+		return RestoreNone, nil
+	}
+	if record.IsReplacedRecord(rc) {
+		message := "this key now belongs to a different record; nothing is sent or received"
+		if advice := rc.Sys.Capabilities.ReplacedAdvice; advice != "" {
+			message += "; " + advice
+		}
+		return RestorePending, holds.Open(t, rc.OutgoingHold(holds.CodeReplaced, message))
+	}
+	if rc.Sys.Capabilities.PermanentKeys { // the hold may be older than that setting
+		if err := holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeReplaced); err != nil {
+			return RestoreNone, err
+		}
+	}
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return RestoreNone, err
+	}
+	held := h.Code == model.BrakeRestored.Code() || h.Code == holds.CodeReplaced
+	checking, err := brakes.IsCheckingRestore(t, rc.System)
+	if err != nil {
+		return RestoreNone, err
+	}
+	if !held && !checking && !record.IsOlderThanShadow(rc) {
+		if released, err := hasRestorePass(t, rc); err != nil || !released {
+			return RestoreNone, err
+		}
+	}
+	differ, err := differsFromSynced(t, rc)
+	if err != nil {
+		return RestoreNone, err
+	}
+	if !differ {
+		return RestoreNone, clearRestoreState(t, rc, held)
+	}
+	skipped, err := holds.IsSkipped(t.Tx, &h)
+	if err != nil {
+		return RestoreNone, err
+	}
+	if !held || !skipped {
+		return applyRestoreBrake(t, rc, held)
+	}
+	if rc.Sys.Capabilities.Table && rc.Rec.Deleted {
+		return RestorePending, recreateRow(t, rc.System, rc.Shadow)
+	}
+	if more, err := discardRestoredState(t, rc); err != nil || more {
+		return RestorePending, err
+	}
+	return RestoreNone, nil
+}
+
+// differsFromSynced reports whether a record that may have been restored has anything to send.
+func differsFromSynced(t *txn.Txn, rc *record.Context) (bool, error) {
+	if rc.Sys.Capabilities.Table {
+		return rowDiffers(t, rc)
+	}
+	differ, err := children.CollectionsDiffer(t, rc)
+	return differ || rc.Rec.Deleted || record.DiffersFromShadow(rc), err
+}
+
+// rowDiffers is differsFromSynced for a table, in which a restore also brings deleted rows back. All its rows are
+// checked, including those that the agent is writing or deleting.
+func rowDiffers(t *txn.Txn, rc *record.Context) (bool, error) {
+	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
+	if err != nil {
+		return false, err
+	}
+	deleted := !life.IsZero() && IsDeleted(&life)
+	if rc.Shadow.State().IsDetached() {
+		return deleted && !rc.Rec.Deleted, nil
+	}
+	if rc.Rec.Deleted {
+		return !deleted, nil
+	}
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	for f, old := range rc.Shadow.Fields.All() {
+		if in != nil {
+			if _, written := in.Fields.Lookup(f); written {
+				continue
+			}
+		}
+		if locals := rc.Sys.Binding.Locals(f); old.Observed != "" && model.HasAll(rc.Rec.Fields, locals) && !old.Observed.Matches(rc.Rec.Fields, locals) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// recreateRow ends the link of a row that a restore or an accident has removed, so that it is created again.
+func recreateRow(t *txn.Txn, system string, sh *shadow.Record) error {
+	in, err := intents.Load(t, system, sh.ID)
+	if err != nil {
+		return err
+	}
+	if in != nil {
+		if in.AwaitsDriver() {
+			return queue.EnqueueSoon(t, system, queue.KeyItem(sh.Key))
+		}
+		if err := intents.Delete(t, system, in); err != nil {
+			return err
+		}
+	}
+	if err := queue.DropTombstone(t, system, sh.Key); err != nil {
+		return err
+	}
+	if err := links.Revoke(t, system, sh); err != nil {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.RecordItem(sh.ID))
+}
+
+// applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
+// is set if the record has the hold already.
+func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult, error) {
+	pass, released, err := brakes.PassOf(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return RestorePending, err
+	}
+	stopped, err := brakes.Apply(t, model.BrakeRestored,
+		rc.OutgoingHold("", "the system shows an older state of this record than before, as after a restored backup"))
+	switch {
+	case err != nil || stopped && held:
+		return RestorePending, err
+	case stopped: // read again, in case this read was only stale
+		stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinRetryDelay)
+		return RestorePending, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
+	}
+	more, err := children.RelinkEntries(t, rc, false)
+	switch {
+	case err != nil:
+		return RestorePending, err
+	case more && released: // keep the pass for the next batch
+		return RestorePending, brakes.GrantPass(t, pass.Kind, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Version: pass.Version})
+	case more:
+		return RestorePending, nil
+	}
+	rc.Shadow.HistoryID = history.LastMark(rc.Rec.History)
+	return RestoreAccepted, nil
+}
+
+// hasRestorePass reports whether an operator released a restored record. A later edit may hide the
+// signs of the restore.
+func hasRestorePass(t *txn.Txn, rc *record.Context) (bool, error) {
+	p, _, err := brakes.PassOf(t, rc.System, rc.Shadow.ID, "")
+	return p.Kind == model.BrakeRestored, err
+}
+
+// clearRestoreState closes the hold, or consumes the pass, of a restored record that matches its
+// shadow.
+func clearRestoreState(t *txn.Txn, rc *record.Context, held bool) error {
+	if held {
+		return holds.Close(t, rc.System, rc.Shadow.ID, "")
+	}
+	_, err := brakes.UsePass(t, model.BrakeRestored, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Outgoing: true})
+	return err
+}
+
+// discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
+// the local ones. more reports that children.RelinkEntries needs another batch.
+func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error) {
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	if in != nil {
+		if in.AwaitsDriver() {
+			return false, nil // wait for the result
+		}
+		if err := intents.Delete(t, rc.System, in); err != nil {
+			return false, err
+		}
+	}
+	if more, err := children.RelinkEntries(t, rc, true); err != nil || more {
+		return more, err
+	}
+	if rc.Sys.Capabilities.Table && rc.Shadow.State().IsDetached() { // the pact's delete then applies again
+		if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalUndelete); err != nil {
+			return false, err
+		}
+	}
+	if err := fields.DiscardLocal(t, rc); err != nil {
+		return false, err
+	}
+	rc.Shadow.HistoryID = history.LastMark(rc.Rec.History)
+	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
+}
+
+// HoldReusedKey holds a linked record whose connectors.Record.KeySpace has changed, which means
+// that its key may name another record now. It does not if the natural key, all mapped fields or most other
+// records are unchanged, unless items are missing. It reports whether the record is held.
+func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return false, err
+	}
+	held := h.Code == holds.CodeKeyReused
+	if rc.Rec.Deleted {
+		return held, nil // the deleted record may be the other one
+	}
+	checking, err := brakes.IsCheckingRestore(t, rc.System) // DetectRestore then holds a changed record
+	if err != nil {
+		return false, err
+	}
+	changed := !checking && rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
+	if changed && lostItems(rc) {
+		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
+			"load them again, or run entente holds retry to remove them everywhere, or entente record unlink if it is another record"))
+	}
+	if changed && !rc.Rec.KeysKept && !sameNaturalKey(rc) && record.DiffersFromShadow(rc) {
+		return true, holds.Open(t, rc.OutgoingHold(holds.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
+			"run entente holds retry if it is the same record, or else entente record unlink"))
+	}
+	if rc.Shadow.KeySpace != rc.Rec.KeySpace {
+		rc.Shadow.KeySpace = rc.Rec.KeySpace
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	if held {
+		return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
+	}
+	return false, nil
+}
+
+// lostItems reports whether a field of the record has fewer items than its shadow.
+func lostItems(rc *record.Context) bool {
+	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
+		field, ok := rc.Pact.Field(f)
+		return ok && field.Type == pact.TypeItems && slices.ContainsFunc(rc.Sys.Binding.Locals(f), func(local string) bool {
+			items, read := rc.Rec.Fields[local]
+			return read && items.Len() < rc.Shadow.Fields.Get(f).Observed.Get(local).Len()
+		})
+	})
+}
+
+// sameNaturalKey reports whether the pact has a natural key and the record has the same one as its
+// shadow.
+func sameNaturalKey(rc *record.Context) bool {
+	return len(rc.Pact.Key) > 0 && !slices.ContainsFunc(rc.Pact.Key, func(f crdt.Field) bool {
+		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+		return !complete || !rc.Shadow.Fields.Get(f).Observed.Equal(observed)
+	})
+}

@@ -1,0 +1,192 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/erasure"
+	"github.com/entente-sync/entente/agent/internal/core/existing"
+	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/links"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
+	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// HandleLink links or unlinks a shared record and a local one.
+func HandleLink(t *txn.Txn, e event.LinkCommand) error {
+	result, err := applyLink(t, e)
+	t.AddEffect(result)
+	return err
+}
+
+func applyLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err error) {
+	p := t.PactOf(e.System)
+	if p == nil {
+		return effect.RefuseUnknownSystem(), nil
+	}
+	sh, err := t.LoadShadow(e.System, e.Record)
+	if err != nil {
+		return r, err
+	}
+	in, err := intents.Load(t, e.System, e.Record)
+	if err != nil {
+		return r, err
+	}
+	if in != nil {
+		return effect.RefuseForNow(effect.RefusedWriteOpen, "a write to the record is in progress; try again shortly"), nil
+	}
+	if e.Unlink {
+		return applyUnlink(t, e, sh)
+	}
+	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+		return r, err
+	} else if message != "" {
+		return effect.Refuse(effect.RefusedOtherAgent, message), nil
+	}
+	life, err := t.DesiredRegister(record.Key(p, e.Record, crdt.FieldLifecycle))
+	if err != nil {
+		return r, err
+	}
+	other, taken, err := t.RecordByKey(e.System, e.Key)
+	if err != nil {
+		return r, err
+	}
+	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
+	switch {
+	case life.IsZero() || lifeErr != nil:
+		return effect.Refuse(effect.RefusedNoRecord, "the pact has no such record"), nil
+	case l.Deleted:
+		return effect.Refuse(effect.RefusedRecordDeleted, "the record is deleted in the pact"), nil
+	case sh != nil && sh.Key == e.Key:
+		return effect.CommandResult{AlreadyDone: true}, nil
+	case sh != nil:
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the record is already linked to "+string(sh.Key)+"; unlink it first"), nil
+	case taken:
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the local record is already linked to "+other.String()+"; unlink it first, or merge the two records"), nil
+	}
+	if sh, err = links.Link(t, e.System, e.Record, e.Key, t.Self.Generation); err != nil {
+		return r, err
+	}
+	links.Exempt(t, e.System, sh)
+	if _, err := existing.Forget(t, e.System, e.Key); err != nil {
+		return r, err
+	}
+	if err := existing.Settle(t, e.System, e.Record); err != nil {
+		return r, err
+	}
+	t.AddJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "linked to " + string(e.Key)})
+	if err := shadow.ReattachEntries(t.Tx, e.System, sh); err != nil {
+		return r, err
+	}
+	if err := erasure.Release(t, e.System, e.Key); err != nil {
+		return r, err
+	}
+	if err := links.ClearUnlink(t, e.System, e.Key); err != nil {
+		return r, err
+	}
+	if err := links.Emit(t, e.System, sh); err != nil {
+		return r, err
+	}
+	return r, queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key))
+}
+
+// applyUnlink unlinks a record from its local record.
+func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.CommandResult, err error) {
+	if sh == nil || e.Key != "" && sh.Key != e.Key {
+		return effect.Refuse(effect.RefusedNotLinked, "the two records are not linked"), nil
+	}
+	if err := record.MarkUnshared(t, e.System, e.Record); err != nil {
+		return r, err
+	}
+	key := sh.Key
+	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "unlinked from " + string(key)})
+	if err := links.UnlinkKeepingEntries(t, e.System, sh); err != nil {
+		return r, err
+	}
+	return r, links.EmitUnlink(t, e.System, e.Record, key)
+}
+
+// HandlePair links two records like HandleLink, and sets the cutoff that excludes their existing
+// entries from syncing.
+func HandlePair(t *txn.Txn, e event.PairCommand) error {
+	result, err := applyLink(t, event.LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
+	if err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	if result != (effect.CommandResult{}) {
+		return nil
+	}
+	if _, paused, err := pauses.Get(t.Tx, e.System); err != nil {
+		return err
+	} else if paused { // the operator links all copies before resuming
+		if err := existing.CopyUnlinked(t, e.System); err != nil {
+			return err
+		}
+	}
+	rc := record.NewContext(t, e.System)
+	if rc.Shadow, err = t.LoadShadow(e.System, e.Record); err != nil {
+		return err
+	}
+	cutoff, err := children.CutoffValue(t, rc, e)
+	if err != nil {
+		return err
+	}
+	return record.SetRegister(t, rc, crdt.CutoffField(t.Config.Site, rc.System), cutoff)
+}
+
+// HandleExclude marks a local record as unlinked, so that it is not shared.
+func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
+	if t.PactOf(e.System) == nil {
+		t.AddEffect(effect.RefuseUnknownSystem())
+		return nil
+	}
+	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+		return err
+	} else if message != "" {
+		t.AddEffect(effect.Refuse(effect.RefusedOtherAgent, message))
+		return nil
+	}
+	_, linked, err := t.RecordByKey(e.System, e.Key)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(effect.CommandResult{AlreadyDone: linked})
+	if linked {
+		return nil
+	}
+	sh, err := t.LoadShadow(e.System, e.Record)
+	if err != nil {
+		return err
+	}
+	in, err := intents.Load(t, e.System, e.Record)
+	if err != nil {
+		return err
+	}
+	if e.Record.IsZero() || sh != nil || in != nil {
+		return links.EmitUnlink(t, e.System, links.UnlinkMarkerID(t, e.System, e.Key), e.Key)
+	}
+	return links.EmitUnlink(t, e.System, e.Record, e.Key)
+}
+
+// HandleSyncRequested selects a local record for sharing and enqueues its read.
+func HandleSyncRequested(t *txn.Txn, e event.SyncRequested) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	if e.ShareErased {
+		if err := erasure.Release(t, e.System, e.Key); err != nil {
+			return err
+		}
+	}
+	if err := pipeline.Select(t, e.System, e.Key); err != nil {
+		return err
+	}
+	return queue.EnqueueNamed(t, e.System, e.Key, "", queue.CauseOther)
+}

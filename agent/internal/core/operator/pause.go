@@ -1,0 +1,53 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/pauses"
+)
+
+// HandlePause pauses a system and announces the pause's notice to the other sites.
+func HandlePause(t *txn.Txn, e event.PauseCommand) error {
+	p, wasPaused, err := pauses.Get(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	if !wasPaused {
+		p.SinceMillis = t.Now
+	}
+	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
+	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
+	if err := pauses.Put(t, e.System, p); err != nil {
+		return err
+	}
+	return hubsync.AnnouncePauses(t, e.System)
+}
+
+// ApplyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
+func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
+	for _, e := range all {
+		p, wasPaused, err := pauses.Get(t.Tx, e.System)
+		if err == nil && (!wasPaused || p.UntilMillis != 0) {
+			err = HandlePause(t, e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HandleResume ends a system's pause and withdraws its notice.
+func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
+	_, wasPaused, err := pauses.Get(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
+	if err := pauses.End(t, e.System); err != nil {
+		return err
+	}
+	return hubsync.AnnouncePauses(t, e.System)
+}

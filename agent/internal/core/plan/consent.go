@@ -1,0 +1,137 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// An unsubscribe wins over every edit of a consent field that has not seen it. Op.SetStamp ensures that for
+// concurrent ops, by their ranks. This file handles the unsubscribes that the agent already has.
+
+// codeUnsubscribed is the journal code of a local edit that an unsubscribe overruled.
+const codeUnsubscribed = "consent.overruled"
+
+func (consent) rank(v value.Value) Rank {
+	if v.AsText() == pact.Unsubscribed {
+		return RankPrevails
+	}
+	return RankYields
+}
+
+// capture also looks at the history of an unchanged field, which may hide an unsubscribe.
+func (consent) capture(p *planner, f crdt.Field) {
+	if len(p.Rec.History) == 0 && matchesShadow(p, f, p.Sys.Binding.Locals(f)) {
+		closeHoldIfReverted(p, f)
+		return
+	}
+	if observed, ok := beginCapture(p, f); ok {
+		captureHiddenUnsubscribe(p, f, observed)
+		captureValue(p, f, observed)
+	}
+}
+
+// discardLocal keeps a user's unsubscribe, which may be newer than the restore.
+func (c consent) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
+	if !isUnsentUnsubscribe(p, f, observed) || writtenByAgent(p, f) {
+		c.scalar.discardLocal(p, f, observed)
+	}
+}
+
+// isOverruled reports whether the pact has a value that prevails over an edit on base. An edit replaces such a value
+// only if the system certainly showed it before.
+func isOverruled(p *planner, f crdt.Field, base editBase) bool {
+	if !isRanked(p, f) || !pactPrevails(p, p.register(f)) {
+		return false
+	}
+	if shown := p.Shadow.Fields.Get(f).Observed.Tuple(); base.inDoubt || shown != nil && !prevails(p, f, shown) {
+		return true
+	}
+	return !p.covers(p.withOrigin(f, base.version).Base(), p.register(f))
+}
+
+// overrule discards a local edit of a consent, so that Update writes the unsubscribe over it.
+func overrule(p *planner, f crdt.Field, observed model.Tuple) {
+	p.note(f, journal.Overruled, p.Shadow.Fields.Get(f).Version.ID, codeUnsubscribed)
+	setSynced(p, f, observed, shadow.Version{})
+	p.closeHold(f)
+}
+
+// captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was
+// changed again before this read. The caller then captures that change as an edit which has seen it.
+func captureHiddenUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) {
+	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
+	if !b.Sends(f) || sh.Observed == "" {
+		return
+	}
+	mark := 0
+	if p.Shadow.HistoryID != "" {
+		mark = slices.IndexFunc(p.Rec.History, func(c connectors.Change) bool { return c.ID == p.Shadow.HistoryID })
+	}
+	if mark < 0 {
+		return // the entries may have been captured already
+	}
+	var unsubscribed model.Tuple
+	for _, c := range p.Rec.History[mark:] {
+		if c.ID == "" || c.ID == p.Shadow.HistoryID || !slices.Contains(b.Locals(f), c.Field) {
+			continue
+		}
+		if local := model.Overlay(observed, model.Tuple{c.Field: c.New}); c.Actor.Self {
+			unsubscribed = nil // Confirm has captured what the agent's write replaced
+		} else if prevails(p, f, local) {
+			unsubscribed = local
+		}
+	}
+	if unsubscribed == nil {
+		return
+	}
+	want := p.register(f)
+	if prevails(p, f, observed) && !sh.Observed.Equal(observed) {
+		return // an ordinary edit
+	}
+	if pactPrevails(p, want) && want.Op.ID() != sh.Version.ID {
+		return // an opt-in here has not seen that unsubscribe, which therefore stays
+	}
+	emitEdit(p, f, unsubscribed, value.Text(pact.Unsubscribed), editBase{version: sh.Version}, editTimeOf(p, f, unsubscribed))
+}
+
+// isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
+func isUnsentUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool {
+	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Fields.Get(f).Observed.Equal(observed)
+}
+
+// emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
+// whether there was one. Giving it up would subscribe the person again.
+func emitSkippedUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool {
+	if !isUnsentUnsubscribe(p, f, observed) {
+		return false
+	}
+	if !p.isSkipped(f) {
+		return false
+	}
+	emitEdit(p, f, observed, value.Text(pact.Unsubscribed), editBase{version: p.Shadow.Fields.Get(f).Version}, editTimeOf(p, f, observed))
+	return true
+}
+
+// CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as
+// it does if the binding matches subscribers. It reports whether one is still unsent, because it is
+// held or debounced.
+func CaptureUnsubscribes(s State) (unsent bool, _ Plan) {
+	p := &planner{State: s}
+	for _, f := range p.Sys.Binding.Fields() {
+		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+		if !complete || !isUnsentUnsubscribe(p, f, observed) {
+			continue
+		}
+		captureValue(p, f, observed)
+		emitSkippedUnsubscribe(p, f, observed)
+		unsent = unsent || isUnsentUnsubscribe(p, f, observed)
+	}
+	return unsent, p.finish()
+}

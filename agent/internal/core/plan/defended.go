@@ -1,0 +1,229 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// DefendedEdit is the local edit to which a field's conflict policy applies if the edit loses: the
+// newest one, or the op that the policy has since emitted in its place. An older edit that lost
+// stays a conflict. Fields with the policy "newest" have none.
+type DefendedEdit struct {
+	Op crdt.OpID
+	// Merges counts the consecutive merges made for the edit.
+	Merges uint64
+	// Restates is the version whose value Op repeats, or zero if Op has a value of its own. If Op
+	// loses to an author who had seen that version, nothing is lost.
+	Restates crdt.Base
+	// Ancestors are the versions that Op descends from, oldest first. They are kept only for fields
+	// with the merge policy.
+	Ancestors []Ancestor
+}
+
+// Ancestor is the value of an ancestor version. Origin is set only if the version was seen as
+// current in the feed.
+type Ancestor struct {
+	ID     crdt.OpID
+	Origin crdt.Position
+	Value  value.Value
+}
+
+// Limits of DefendedEdit.Ancestors.
+const (
+	maxAncestors     = 8
+	maxAncestorBytes = 192 << 10
+)
+
+// defendedEdit returns the defended edit of f, or a zero one. It must not be modified.
+func (p *planner) defendedEdit(f crdt.Field) *DefendedEdit {
+	edit, planned := p.defended[f]
+	if !planned {
+		edit = p.field(f, FactDefended).Defended
+	}
+	return cmp.Or(edit, &DefendedEdit{})
+}
+
+func (p *planner) setDefendedEdit(f crdt.Field, edit *DefendedEdit) {
+	if p.defended == nil {
+		p.defended = map[crdt.Field]*DefendedEdit{}
+	}
+	p.defended[f] = edit
+	p.do(SetDefended{f, edit})
+}
+
+// recordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
+// it.
+func recordDefendedEdit(p *planner, field *pact.Field, op crdt.OpID, base shadow.Version) {
+	if NewestWins(field) {
+		return
+	}
+	next := &DefendedEdit{Op: op}
+	if merges(field) && !base.ID.IsZero() {
+		old := p.defendedEdit(field.Name)
+		if old.Op == base.ID {
+			next.Ancestors = old.Ancestors
+		}
+		ancestor := ancestorOf(p, field.Name, base.ID)
+		next.addAncestor(ancestor)
+	}
+	p.setDefendedEdit(field.Name, next)
+}
+
+// addAncestor appends an ancestor and enforces the limits. The oldest is dropped last, because a
+// site that was offline for long is most likely to have seen it.
+func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
+	c.Ancestors = append(slices.Clip(c.Ancestors), ancestor)
+	size := func() (n int) {
+		for i := range c.Ancestors {
+			n += len(c.Ancestors[i].Value.Canonical())
+		}
+		return n
+	}
+	for len(c.Ancestors) > maxAncestors || len(c.Ancestors) > 1 && size() > maxAncestorBytes {
+		at := min(1, len(c.Ancestors)-2)
+		c.Ancestors = slices.Delete(c.Ancestors, at, at+1)
+	}
+}
+
+// ancestorOf returns the value of the version id. It must be called before the shadow is
+// updated with the edit made on that version.
+func ancestorOf(p *planner, f crdt.Field, id crdt.OpID) Ancestor {
+	out := Ancestor{ID: id}
+	r := cmp.Or(p.field(f, FactReceived).Received, noRegister)
+	if r.Op.ID() == id {
+		if val, ok := r.readable(); ok {
+			out.Origin, out.Value = r.Origin, val
+			return out
+		}
+	}
+	if observed := p.Shadow.Fields.Get(f).Observed.Tuple(); observed != nil {
+		if val, problem := p.get(f, observed); problem == nil {
+			out.Value = withUnmappedParts(p, f, val, r)
+		}
+	}
+	return out
+}
+
+// findCommonAncestor returns the newest value that both c and the version r descend from, and
+// reports false if none is certain. r descends from its predecessors. It descends from another
+// version only if no conflict occurred in between, because later versions do not contain the edit
+// of a conflict's loser. That cannot be the case if r and loser, the op of c, both continue the
+// ancestor, and neither author has seen a later version in the feed.
+func findCommonAncestor(p *planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
+	feed := p.record(FactFeed).Feed
+	preds := predecessorsOf(p, r)
+	for _, ancestor := range slices.Backward(c.Ancestors) {
+		if slices.Contains(preds, ancestor.ID) {
+			return ancestor.Value, true
+		}
+		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
+			continue
+		}
+		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.Agent.isAuthor(r.Op.Author) {
+			return ancestor.Value, true
+		}
+		conflicted := hasConflictSince(p, &ancestor, r)
+		// A merge adds the other site's changes as they are, so an earlier ancestor serves too.
+		if !conflicted || c.Merges == 0 {
+			return ancestor.Value, !conflicted
+		}
+	}
+	return val, false
+}
+
+// predecessorsOf returns the predecessor of r, that version's predecessor, and so on, as far as conflict
+// records show them. The predecessor of a merge is the edit that lost, so the list leads through merges.
+func predecessorsOf(p *planner, r *Register) []crdt.OpID {
+	all := p.field(r.Op.Key.Field, FactConflicts).Conflicts
+	preds := []crdt.OpID{r.Op.Base.Pred}
+	for range all { // bounded, because a partner could forge a cycle
+		i := slices.IndexFunc(all, func(c Conflict) bool { return c.Loser.ID() == preds[len(preds)-1] })
+		if i < 0 {
+			break
+		}
+		preds = append(preds, all[i].Loser.Base.Pred)
+	}
+	return preds
+}
+
+// hasConflictSince reports whether a version of r's register may have lost a conflict between
+// ancestor and r.
+func hasConflictSince(p *planner, ancestor *Ancestor, r *Register) bool {
+	all := p.field(r.Op.Key.Field, FactConflicts).Conflicts
+	for i := range all {
+		c := &all[i]
+		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
+			continue
+		}
+		if c.Origin.Epoch != ancestor.Origin.Epoch || c.Origin.Offset > ancestor.Origin.Offset {
+			return true
+		}
+	}
+	return false
+}
+
+// seenByWinner reports whether cur, the op that won the conflict, was based on the version in c.Restates.
+func (c *DefendedEdit) seenByWinner(conflict *Conflict, cur *Register) bool {
+	base := cur.Op.Base
+	return base.Pred == c.Restates.Pred ||
+		cur.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
+}
+
+// Once this agent has merged another site's edit, that site no longer defends it. Until the merge is
+// written, the local value lacks that edit, so a user's next edit must not replace the merge as it is.
+
+// rebaseEdit applies val, a local edit of the version base, to this agent's merge that the system
+// does not have yet. It returns the result and the merge's version. It returns val and nil if there
+// is no such merge or the changes overlap; the edit is then an ordinary concurrent one.
+//
+// The shadow must keep its version after a rebased edit, so that the result gets written.
+func rebaseEdit(p *planner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
+	f, sh := field.Name, p.Shadow.Fields.Get(field.Name)
+	if !merges(field) || sh.Observed == "" || sh.Version.ID != base.ID {
+		return val, nil
+	}
+	onto := findUnwrittenMerge(p, f)
+	theirs, readable := onto.readable()
+	before, problem := p.get(f, sh.Observed.Tuple())
+	if !readable || problem != nil {
+		return val, nil
+	}
+	merged, clash := mergeValues(field, withUnmappedParts(p, f, before, onto), withUnmappedParts(p, f, val, onto), theirs)
+	if clash != "" || pact.CheckValue(field, merged) != nil {
+		return val, nil
+	}
+	return merged, onto
+}
+
+// findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
+// one and is not written yet. Otherwise it returns a zero register.
+func findUnwrittenMerge(p *planner, f crdt.Field) *Register {
+	written := p.Shadow.Fields.Get(f).Version
+	defended := p.defendedEdit(f)
+	if defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
+		return noRegister
+	}
+	r := cmp.Or(p.field(f, FactDefendedOp).DefendedOp, noRegister)
+	if i := slices.IndexFunc(p.ops, func(op *Op) bool { return op.ID == defended.Op }); i >= 0 {
+		r = p.ops[i].register()
+	}
+	if r.Op.Stamp <= written.Stamp || defended.Merges == 0 && r.Op.Base.Pred != written.ID {
+		return noRegister
+	}
+	return r
+}
+
+// recordRebasedEdit is recordDefendedEdit for an op whose value rebaseEdit has based on onto.
+func recordRebasedEdit(p *planner, op crdt.OpID, onto *Register) {
+	f := onto.Op.Key.Field
+	old := p.defendedEdit(f)
+	val, _ := onto.readable()
+	next := &DefendedEdit{Op: op, Merges: 1, Ancestors: old.Ancestors}
+	next.addAncestor(Ancestor{ID: onto.Op.ID(), Origin: onto.Origin, Value: val})
+	p.setDefendedEdit(f, next)
+}

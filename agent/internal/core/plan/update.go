@@ -1,0 +1,259 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Update plans the write that gives a record the pact's values, and adopts the versions whose values it has already.
+// It must follow [Capture] for the same read, so that no edit is overwritten. The fields in deferred are left out.
+func Update(s State, unsettled Unsettled, deferred []crdt.Field) Plan {
+	p := &planner{State: s, unsettled: unsettled}
+	updateFields(p, deferred)
+	return p.finish()
+}
+
+func updateFields(p *planner, deferred []crdt.Field) {
+	for _, f := range p.Sys.Binding.Fields() {
+		if slices.Contains(deferred, f) {
+			continue
+		}
+		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (p.plan.Write.Len() == 0 || !p.Shadow.SplitWrites) {
+			p.plan.Write.Set(f, w)
+		}
+	}
+	if p.plan.Write.Len() == 0 && p.Shadow.SplitWrites {
+		p.editShadow().SplitWrites = false
+	}
+}
+
+// updateFacts are the facts that the update of an outdated field usually needs.
+const updateFacts = FactRegister | FactHold | FactPass | FactPending | FactAllowedIn
+
+func (scalar) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
+	if isCurrent(p, f) || !p.Sys.Binding.Receives(f) || !p.require(f, updateFacts) {
+		return w, false
+	}
+	r := p.register(f)
+	pending, awaited := inspectPending(p, f, r)
+	action := pending.Decide()
+	if action == PlanSkip || action == PlanRefresh && len(p.Rec.Attachments()) == 0 {
+		return w, false
+	}
+	observed, _ := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+	switch action {
+	case PlanAwaitHub:
+		p.do(AwaitHub{awaited.Position})
+		return w, false
+	case PlanRevert:
+		return planRevert(p, f, observed, r)
+	case PlanRefresh:
+		return planImageLinks(p, f, observed, r)
+	}
+	return planVersion(p, f, observed, r)
+}
+
+// isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
+// is true of most fields.
+func isCurrent(p *planner, f crdt.Field) bool {
+	if slices.Contains(p.record(FactOutdated).Outdated, f) || p.unsettled.Reverts[f] != nil {
+		return false
+	}
+	if len(p.Rec.Attachments()) == 0 {
+		return true
+	}
+	field, known := p.Pact.Field(f)
+	return !known || field.Type != pact.TypeRichText
+}
+
+// Pending describes a field that may need a write. It leaves out the values, because converting a
+// reference registers it as waiting for its target; see [Write] for the second step.
+type Pending struct {
+	Receives  bool // the binding writes the field, and the system can do so safely
+	Observed  bool // the system returned the field
+	Version   Version
+	Debounced bool // a local edit is being debounced
+	Revert    bool // the local value is to be set back
+	Held      bool // a hold blocks the pact's version
+	AwaitsHub bool // the hub has not yet accepted a local edit that the write would replace
+}
+
+// PlanAction is the decision about a [Pending] field.
+type PlanAction string
+
+// Plan actions.
+const (
+	PlanSkip     PlanAction = "skip"      // nothing to write, or not now
+	PlanAwaitHub PlanAction = "await hub" // read the record again when the hub has answered
+	PlanRevert   PlanAction = "revert"    // write the previous local value back
+	PlanRefresh  PlanAction = "refresh"   // the version is current, but its images may lack URLs
+	PlanApply    PlanAction = "apply"     // convert the value and decide by [Write]
+)
+
+// Decide returns whether the pact's version may be applied now.
+func (p Pending) Decide() PlanAction {
+	switch {
+	case !p.Receives, p.Debounced:
+		return PlanSkip
+	case p.Version == VersionSame && p.Revert:
+		return PlanRevert
+	case p.Version == VersionSame && p.Observed:
+		return PlanRefresh
+	case p.Version != VersionNewer, !p.Observed, p.Held:
+		return PlanSkip
+	case p.AwaitsHub:
+		return PlanAwaitHub
+	}
+	return PlanApply
+}
+
+// inspectPending gathers the facts about a field whose version in the pact is r. awaited is set if AwaitsHub is.
+func inspectPending(p *planner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
+	b := p.Sys.Binding
+	facts = Pending{
+		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Fields.Get(f).Version),
+		Debounced: slices.Contains(p.unsettled.Debounced, f), Revert: p.unsettled.Reverts[f] != nil,
+	}
+	if facts.Version != VersionNewer {
+		return facts, nil
+	}
+	h, held := p.hold(f)
+	awaited = undecidedEdit(p, f, r)
+	facts.Held, facts.AwaitsHub = held && h.Code != CodeDeferred && blocksVersion(p, &h, r.Op.ID()), awaited != nil
+	return facts, awaited
+}
+
+// Version compares the pact's version of a field with the version in its shadow.
+type Version int
+
+// Results of the comparison.
+const (
+	VersionNone Version = iota // the pact has no value
+	VersionOlder
+	VersionSame
+	VersionNewer
+)
+
+// compareVersion compares the version in r with that of a shadow.
+func compareVersion(r *Register, v shadow.Version) Version {
+	switch {
+	case r.IsZero():
+		return VersionNone
+	case r.Op.ID() == v.ID:
+		return VersionSame
+	case r.Op.Stamp < v.Stamp, r.Op.Stamp == v.Stamp && r.Op.Author.Compare(v.ID.Author) < 0: // a restored hub lacks v
+		return VersionOlder
+	}
+	return VersionNewer
+}
+
+// planVersion converts the value in r, and returns the write that gives it to f.
+func planVersion(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+	problem := r.Problem
+	if awaitsKey(problem) {
+		return w, false
+	}
+	var writes model.Tuple
+	equivalent := problem == nil && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && p.field(f, FactElement).Element.Outdated)
+	if problem == nil && !equivalent {
+		writes, problem = p.put(f, r.Value, p.Rec.Fields)
+	}
+	if !equivalent && isPerson(p, f) {
+		if w, ok, planned := planPerson(p, f, observed, r, problem); planned {
+			return w, ok
+		}
+	}
+	changed := model.ChangedValues(writes, p.Rec.Fields)
+	decision := Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}.Decide()
+	if p.fromShadow && decision != WriteValue {
+		return w, false // only a write shows whether the shadow is current
+	}
+	switch decision {
+	case WriteHold:
+		holdIncoming(p, f, r.Op.ID(), problem)
+		return w, false
+	case WriteAdopt:
+		adoptRegister(p, f, observed, r)
+		closeIncomingHold(p, f)
+		return w, false
+	}
+	return admitWrite(p, f, observed, changed, r)
+}
+
+// Write describes the result of converting the pact's value for a system.
+type Write struct {
+	Equivalent bool // the local value already converts to the pact's value
+	Unmappable bool // the pact's value is invalid, or the binding cannot convert it
+	Changes    bool // the converted value differs from the local one
+}
+
+// WriteAction is the decision about a [Write].
+type WriteAction string
+
+// Write actions.
+const (
+	WriteValue WriteAction = "write"
+	WriteAdopt WriteAction = "adopt" // keep the local value as the form of the pact's version
+	WriteHold  WriteAction = "hold"
+)
+
+// Decide returns whether the value is written. An equivalent local value is never replaced.
+func (w Write) Decide() WriteAction {
+	switch {
+	case w.Equivalent:
+		return WriteAdopt
+	case w.Unmappable:
+		return WriteHold
+	case !w.Changes:
+		return WriteAdopt
+	}
+	return WriteValue
+}
+
+// admitWrite returns the write of the version in r, or the next transition toward it. It holds the
+// field instead if the brake is engaged or there is no transition.
+func admitWrite(p *planner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+	if !p.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) { // UpdateFromShadow applies it once it has planned all fields
+		return w, false
+	}
+	changed, problem := nextTransition(p, f, r.Op.ID(), changed)
+	if problem != nil { // the system may offer a transition later, as when a subtask is closed
+		h := Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID()}
+		p.refuseWrite(h)
+		return w, false
+	}
+	version := p.versionOf(r)
+	keepUnshared(p, f, observed, changed)
+	return FieldWrite{Before: observed, Writes: changed, Version: version}, true
+}
+
+// planImageLinks returns the write that adds URLs to the images of a field that already has the
+// version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
+// attempts if the system rejects or ignores it.
+func planImageLinks(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+	sh := p.Shadow.Fields.Get(f)
+	field, known := p.Pact.Field(f)
+	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
+		return w, false
+	}
+	images, ok := model.ForRecord(p.Configured, p.Rec).(model.ImageBinding)
+	if !ok {
+		return w, false
+	}
+	val, _ := r.readable() // null if it is unreadable, which has no images
+	writes := images.LinkImages(f, val, p.Rec.Fields)
+	if len(writes) == 0 {
+		return w, false
+	}
+	if _, held := p.hold(f); held {
+		return w, false
+	}
+	sh.Reverts++
+	p.setShadow(f, sh)
+	return FieldWrite{Before: observed, Writes: writes, Version: sh.Version}, true
+}

@@ -1,0 +1,251 @@
+package editor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/internal/core/refs"
+	"github.com/entente-sync/entente/agent/internal/service/lookup"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+const (
+	maxExamples = 5
+	// maxPreviewLength limits the text of a value, in characters.
+	maxPreviewLength = 200
+)
+
+// cachedRecords holds the first records of a system, and the last one that was asked for by name.
+type cachedRecords struct {
+	examples []*connectors.Record
+	name     string
+	named    *connectors.Record
+	at       time.Time
+}
+
+// PreviewDraft maps one record with a draft. It writes nothing. A read-only caller gets only the
+// values that the active binding sends of a shared record, because a draft can select any field.
+func (s *Service) PreviewDraft(ctx context.Context, req *adminv1.PreviewDraftRequest) (*adminv1.PreviewDraftResponse, error) {
+	d, err := s.open(ctx, req.System)
+	if err != nil {
+		return nil, err
+	}
+	readOnly := adminrpc.CallerFrom(ctx).ReadOnly
+	if d.source = req.Source; readOnly {
+		_, active := d.system.Header.Source()
+		d.source = string(active)
+	}
+	b, findings := s.check(d)
+	if b == nil {
+		return nil, service.InvalidBinding(d.file.Path, yamlfile.Errors(findings))
+	}
+	if d.schema != nil {
+		b = b.ForSystem(*d.schema, d.system.Object.Capabilities())
+	}
+	records, err := s.readRecords(ctx, d.system, req.Record)
+	switch {
+	case errors.Is(err, lookup.ErrNotFound), errors.Is(err, lookup.ErrTooMany):
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "%v", err)
+	case err != nil:
+		return nil, adminrpc.Errorf(adminrpc.Refused, "connection.failed", "cannot read from %s: %v", req.System, err)
+	}
+	resp := &adminv1.PreviewDraftResponse{}
+	var record *connectors.Record
+	var examples []*connectors.Record
+	for _, r := range records.examples {
+		sharing, err := s.sharing(d.system, b, r)
+		if err != nil {
+			return nil, err
+		}
+		if readOnly && sharing != adminv1.PreviewDraftResponse_SHARING_SHARED {
+			continue
+		}
+		examples, resp.Examples = append(examples, r), append(resp.Examples, numberOf(r))
+		if matches, _ := b.InScope(b.WithNumberAndURL(r).Fields); record == nil && matches {
+			record = r
+		}
+	}
+	switch {
+	case req.Record != "":
+		record = records.named
+	case len(examples) == 0:
+		return resp, nil
+	}
+	if record == nil {
+		record = examples[0]
+	}
+	if resp.Sharing, err = s.sharing(d.system, b, record); err != nil {
+		return nil, err
+	}
+	if err := s.env.AuditIfUnshared(ctx, "mapping preview", d.system.Header.System(), record); err != nil {
+		return nil, err
+	}
+	d.preview(resp, b, b.WithNumberAndURL(record), req.Received)
+	if readOnly {
+		shared := resp.Sharing == adminv1.PreviewDraftResponse_SHARING_SHARED && resp.Matches && !resp.Restricted
+		resp.Fields = slices.DeleteFunc(resp.Fields, func(f *adminv1.FieldPreview) bool { return !shared || !f.Sends })
+		resp.TriggerError = ""
+	}
+	return resp, nil
+}
+
+// sharing returns whether a record is shared, or what keeps it out besides the trigger and restrictions.
+func (s *Service) sharing(system System, b *binding.Binding, r *connectors.Record) (adminv1.PreviewDraftResponse_Sharing, error) {
+	return service.Read(s.env, func(tx store.Tx) (adminv1.PreviewDraftResponse_Sharing, error) {
+		sh, err := service.LinkedShadow(tx, b.System(), r.Key)
+		if err != nil {
+			return 0, err
+		}
+		_, unlinked, err := refs.UnlinkedFrom(tx, b.System(), r.Key)
+		switch {
+		case err != nil:
+			return 0, err
+		case sh != nil && !sh.State().IsPaused():
+			return adminv1.PreviewDraftResponse_SHARING_SHARED, nil
+		case sh != nil && sh.State().IsDeletedElsewhere(), sh == nil && unlinked:
+			return adminv1.PreviewDraftResponse_SHARING_ENDED, nil
+		case sh == nil && b.Manual():
+			return adminv1.PreviewDraftResponse_SHARING_AWAITS_REQUEST, nil
+		case sh == nil && !r.Updated.IsZero() && r.Updated.Before(system.BackfillBefore):
+			return adminv1.PreviewDraftResponse_SHARING_AWAITS_BACKFILL, nil
+		}
+		return adminv1.PreviewDraftResponse_SHARING_UNSPECIFIED, nil
+	})
+}
+
+func numberOf(r *connectors.Record) string { return cmp.Or(r.Number, string(r.Key)) }
+
+// readRecords returns some records of a system, and the one with the given number unless that is "".
+func (s *Service) readRecords(ctx context.Context, system System, name string) (cached cachedRecords, err error) {
+	source, ok := system.Object.(connectors.Source)
+	if !ok {
+		return cached, errors.New("the system is write-only")
+	}
+	ctx, cancel := context.WithTimeout(ctx, schemaTimeout)
+	defer cancel()
+	fieldsOnly := connectors.Selection{Collections: []connectors.Collection{}}
+	s.mu.Lock()
+	cached = s.records[system.Header.System()]
+	s.mu.Unlock()
+	if s.env.Now().Sub(cached.at) >= cacheTime {
+		cached = cachedRecords{at: s.env.Now()}
+		page, err := source.Scan(ctx, connectors.Query{Limit: maxExamples, KeysOnly: true})
+		if err != nil {
+			return cached, err
+		}
+		for _, item := range page.Items[:min(len(page.Items), maxExamples)] {
+			// An example that cannot be read is left out. Asking for it by name reports the error.
+			if r, err := connectors.ReadOne(ctx, source, item.Key, fieldsOnly); err == nil && !r.Deleted {
+				cached.examples = append(cached.examples, &r)
+			} else if ctx.Err() != nil {
+				return cached, ctx.Err()
+			}
+		}
+	}
+	if name != "" && name != cached.name {
+		known, err := s.linkedKeys(system, name)
+		if err != nil {
+			return cached, err
+		}
+		if cached.named, err = lookup.Record(ctx, source, name, known, fieldsOnly); err != nil {
+			return cached, err
+		}
+		cached.name = name
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.records[system.Header.System()] = cached
+	return cached, nil
+}
+
+// linkedKeys returns the key of the linked record with the given number, if there is one. That saves
+// a search of a system that cannot look up numbers.
+func (s *Service) linkedKeys(system System, number string) ([]connectors.Key, error) {
+	return service.Read(s.env, func(tx store.Tx) ([]connectors.Key, error) {
+		sh, err := service.ShadowByNumber(tx, system.Header.System(), number)
+		if sh == nil {
+			return nil, err
+		}
+		return []connectors.Key{sh.Key}, err
+	})
+}
+
+func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, record *connectors.Record, incoming map[string]string) {
+	resp.Record, resp.Restricted = numberOf(record), b.IsRestricted(record)
+	matches, problem := b.InScope(record.Fields)
+	if resp.Matches = matches; problem != nil {
+		resp.TriggerError = problem.Message
+	}
+	received := map[crdt.Field]value.Value{}
+	for name, text := range incoming {
+		if f, ok := d.pact.Field(crdt.Field(name)); ok && slices.Contains(f.Choices(), text) {
+			received[f.Name] = value.Text(text)
+		}
+	}
+	trials := b.Checks().Try(record.Fields, received)
+	slices.SortStableFunc(trials, func(a, b binding.Trial) int { return cmp.Compare(d.rank(a.Field), d.rank(b.Field)) })
+	for _, t := range trials {
+		out := &adminv1.FieldPreview{
+			Field: string(t.Field), Sends: t.Direction != mapping.Receive, Receives: t.Direction != mapping.Send,
+			Local: d.displayLocal(t.Local), Sent: display(t.Sent), Received: display(t.Received),
+		}
+		if t.SendHold != nil {
+			out.SendProblem = t.SendHold.Message
+		}
+		if t.ReceiveHold != nil {
+			out.ReceiveProblem = t.ReceiveHold.Message
+		} else if t.Writes != nil {
+			maps.Copy(t.Local, t.Writes)
+			out.Written = d.displayLocal(t.Local)
+		}
+		resp.Fields = append(resp.Fields, out)
+	}
+}
+
+// displayLocal returns local values by their labels, and with the names of their fields if there are several.
+func (d *draft) displayLocal(values map[string]value.Value) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		f, text := d.local(name), display(values[name])
+		if f.Format != "" && values[name].Kind() == value.KindText { // formats such as ADF are not for reading
+			if markdown, err := markup.Read(markup.Format(f.Format), values[name].AsText()); err == nil {
+				text = display(value.Text(markdown))
+			}
+		}
+		if text = cmp.Or(f.ValueLabels[text], text); len(values) > 1 {
+			text = cmp.Or(f.Label, name) + ": " + text
+		}
+		parts = append(parts, text)
+	}
+	return strings.Join(parts, "; ")
+}
+
+func display(v value.Value) string {
+	text := []rune(mapping.StatusText(v))
+	if v.Kind() == value.KindList {
+		var items []string
+		for i := range v.Len() {
+			items = append(items, mapping.StatusText(v.At(i)))
+		}
+		text = []rune(strings.Join(items, ", "))
+	}
+	if len(text) > maxPreviewLength {
+		text = append(text[:maxPreviewLength], '…')
+	}
+	return string(text)
+}

@@ -1,0 +1,247 @@
+package editor
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// emptyValue stands for a local value that is null.
+const emptyValue = "(empty)"
+
+// table is a value table or people table.
+type table struct {
+	local    *connectors.FieldSchema
+	rows     []row
+	notation map[string]string // of the local values that are not texts
+}
+
+// row is a pact value with its local values. The first is written, and all are read unless the row is
+// write-only.
+type row struct {
+	value     string
+	locals    []string
+	writeOnly bool
+}
+
+// pactValues returns the values of an enum or bool, or else those in the field's table.
+func (d *draft) pactValues(f *pact.Field) (values []string) {
+	if f.Type == pact.TypeBool {
+		return []string{"true", "false"}
+	}
+	if len(f.Choices()) > 0 {
+		return f.Choices()
+	}
+	for _, e := range d.node("fields", string(f.Name), "map").Entries() {
+		values = append(values, e.Key)
+	}
+	return values
+}
+
+// table returns the value table of f's rule, which is implicit for an enum without one. It returns
+// nil if the rule cannot have a table that edits can change.
+func (d *draft) table(f *pact.Field) *table {
+	field := string(f.Name)
+	// The map of a set only renames some elements, so it has no gaps to fill.
+	if f.Type.IsSet() || !d.has("fields", field) || d.isCustom(field) || d.has("fields", field, "read") || d.has("fields", field, "opt_out") {
+		return nil
+	}
+	local := d.local(d.locals(field)[0])
+	if d.has("fields", field, "map") {
+		return readTable(d.node("fields", field, "map"), local)
+	}
+	if len(f.Choices()) == 0 && (f.Type != pact.TypeBool || local.Kind == connectors.FieldBool || local.Kind == "") {
+		return nil
+	}
+	t := &table{local: local}
+	for _, v := range f.Choices() {
+		if options := optionsOf(local); len(options) == 0 || slices.Contains(options, v) {
+			t.rows = append(t.rows, row{value: v, locals: []string{v}})
+		}
+	}
+	return t
+}
+
+// readTable returns nil if the table at n is invalid.
+func readTable(n yamlfile.Node, local *connectors.FieldSchema) *table {
+	t := &table{local: local, notation: map[string]string{}}
+	for _, e := range n.Entries() {
+		r, cells := row{value: e.Key}, []yamlfile.Node{e.Value}
+		if write, ok := e.Value.Get("write"); ok {
+			r.writeOnly, cells[0] = true, write
+		} else if e.Value.Shape() == yamlfile.List {
+			cells = e.Value.Items()
+		}
+		for _, cell := range cells {
+			text, isText := cell.Text()
+			switch {
+			case cell.Shape() == yamlfile.Null:
+				text, t.notation[emptyValue] = emptyValue, "null"
+			case cell.Shape() != yamlfile.Scalar:
+				return nil
+			case !isText:
+				text = scalarText(cell)
+				t.notation[text] = cell.Raw()
+			}
+			r.locals = append(r.locals, text)
+		}
+		t.rows = append(t.rows, r)
+	}
+	return t
+}
+
+// row returns the row of a pact value. It has no local values if the table lacks it.
+func (t *table) row(value string) row {
+	if i := slices.IndexFunc(t.rows, func(r row) bool { return r.value == value }); i >= 0 {
+		return t.rows[i]
+	}
+	return row{value: value}
+}
+
+// sent returns the pact value that a local value is sent as, or "".
+func (t *table) sent(local string) string {
+	if i := slices.IndexFunc(t.rows, func(r row) bool { return !r.writeOnly && slices.Contains(r.locals, local) }); i >= 0 {
+		return t.rows[i].value
+	}
+	return ""
+}
+
+// written returns the local value that a pact value is written as, or "".
+func (t *table) written(value string) string {
+	if r := t.row(value); len(r.locals) > 0 {
+		return r.locals[0]
+	}
+	return ""
+}
+
+// send returns the rows that change if local is sent as value, or not at all if that is "".
+func (t *table) send(local, value string) (changed []row) {
+	previous := t.sent(local)
+	if previous == value {
+		return nil
+	}
+	for _, r := range t.rows {
+		if r.writeOnly || r.value == value || !slices.Contains(r.locals, local) {
+			continue
+		}
+		if len(r.locals) == 1 && value != "" {
+			r.writeOnly = true // receiving the previous value keeps working
+		} else {
+			r.locals = slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })
+		}
+		changed = append(changed, r)
+	}
+	if value == "" {
+		return changed
+	}
+	r := t.row(value)
+	if r.writeOnly {
+		r = row{value: value}
+	}
+	if !slices.Contains(r.locals, local) {
+		r.locals = append(slices.Clone(r.locals), local)
+	}
+	return append(changed, r)
+}
+
+// receive returns the rows that change if value is written as local, or not at all if that is "".
+func (t *table) receive(value, local string) ([]row, error) {
+	r, sent := t.row(value), t.sent(local)
+	if r.writeOnly {
+		r = row{value: value}
+	}
+	switch {
+	case local == t.written(value):
+		return nil, nil
+	case local == "":
+		return []row{{value: value}}, nil
+	case sent == "" || sent == value:
+		r.locals = append([]string{local}, slices.DeleteFunc(slices.Clone(r.locals), func(l string) bool { return l == local })...)
+		return []row{r}, nil
+	case len(r.locals) == 0:
+		return []row{{value: value, locals: []string{local}, writeOnly: true}}, nil
+	}
+	return nil, fmt.Errorf("%q is sent as %q, so %q cannot be written as it; change how it is sent first", local, sent, value)
+}
+
+// format returns the local values of r as YAML, or "" if it has none.
+func (t *table) format(r row) string {
+	cells := make([]string, len(r.locals))
+	for i, local := range r.locals {
+		cells[i] = cmp.Or(t.notation[local], formatLocal(t.local, local), `""`)
+	}
+	switch text := strings.Join(cells, ", "); {
+	case r.writeOnly:
+		return "{write: " + text + "}"
+	case len(cells) > 1:
+		return "[" + text + "]"
+	default:
+		return text
+	}
+}
+
+// describe returns a row for each local value, and one for each of the pact's values.
+func (t *table) describe(values []string) (send, receive []*adminv1.ValueRow) {
+	locals := slices.Clone(optionsOf(t.local))
+	for _, r := range t.rows {
+		for _, local := range r.locals {
+			if !slices.Contains(locals, local) {
+				locals = append(locals, local)
+			}
+		}
+	}
+	for _, from := range choices(t.local, locals) {
+		send = append(send, &adminv1.ValueRow{From: from, To: t.sent(from.Value)})
+	}
+	for _, from := range choices(nil, values) {
+		receive = append(receive, &adminv1.ValueRow{From: from, To: t.written(from.Value)})
+	}
+	return send, receive
+}
+
+var errNoTable = errors.New("the field's rule has no table of single values")
+
+// mapValue maps a local value to a pact value if outgoing is set, and otherwise the reverse.
+func (d *draft) mapValue(f *pact.Field, outgoing bool, from, to string) (err error) {
+	t := d.table(f)
+	if t == nil {
+		return errNoTable
+	}
+	if from == "" {
+		return errors.New("the value is empty")
+	}
+	var changed []row
+	if outgoing {
+		changed = t.send(from, to)
+	} else if changed, err = t.receive(from, to); err != nil {
+		return err
+	}
+	if len(changed) > 0 && !d.has("fields", string(f.Name), "map") {
+		changed = append(slices.Clone(t.rows), changed...)
+	}
+	for _, r := range changed {
+		if err := d.setInRule(string(f.Name), t.format(r), "map", r.value); err != nil {
+			return err
+		}
+	}
+	if len(changed) == 0 {
+		return nil
+	}
+	return d.allowPartialTable(f)
+}
+
+// allowPartialTable states the default action for unmapped values, without which a table must be complete.
+func (d *draft) allowPartialTable(f *pact.Field) error {
+	field := string(f.Name)
+	if f.Type == pact.TypePerson || d.has("fields", field, "unmapped") || !d.has("fields", field, "map") {
+		return nil
+	}
+	return d.setInRule(field, "hold", "unmapped")
+}

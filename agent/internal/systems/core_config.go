@@ -1,0 +1,125 @@
+package systems
+
+import (
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// refusalGracePolls is for how many polls a refused write is retried before it alerts: a minute at most.
+const refusalGracePolls = 12
+
+// SetKeyring replaces the keyring, which must be for the same versions of the pacts. New ops are
+// sealed with its current keys, and received values that waited for its keys are processed.
+func (set *Set) SetKeyring(k *keyring.Keyring) {
+	set.keyring.Store(k)
+	set.Reconfigure()
+}
+
+// HandOverKeys makes an agent that is about to be replaced seal only with the current keys of next. If
+// none fits, a step that would seal an op fails with keyring.ErrRetired. That stops the agent and, like
+// a crash, loses nothing.
+func (set *Set) HandOverKeys(next *keyring.Keyring) {
+	set.keyring.Store(set.keyring.Load().WithKeysOf(next))
+	set.Reconfigure()
+}
+
+// Drain makes the core start no further work.
+func (set *Set) Drain() {
+	set.draining.Store(true)
+	set.Reconfigure()
+}
+
+// IsDraining reports whether Drain has been called.
+func (set *Set) IsDraining() bool { return set.draining.Load() }
+
+// Keyring returns the current keyring.
+func (set *Set) Keyring() *keyring.Keyring { return set.keyring.Load() }
+
+// Reconfigure passes the current bindings and schemas to the core.
+func (set *Set) Reconfigure() {
+	set.configureMu.Lock()
+	defer set.configureMu.Unlock()
+	set.drivers.Engine.Configure(set.CoreConfig(nil))
+	set.drivers.Wake(set.config.Now().UnixMilli()) // work may have become possible in any system
+}
+
+// CoreConfig returns a new configuration for the core. A candidate that is not nil
+// replaces the active binding of its system.
+func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
+	c := set.config
+	out := &model.Config{
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, JournalBytes: c.JournalBytes, MemberStoredBytes: c.MemberStoredBytes,
+		Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
+		Keyring: set.keyring.Load(), Seed: c.Recovery.Seed, Draining: set.draining.Load(),
+		HeadInterval: c.HeadInterval, Failover: c.Hooks.CheckLock != nil,
+	}
+	for _, p := range c.Pacts {
+		out.Pacts[p.Name] = p
+	}
+	active := set.activeBindings()
+	for name, s := range set.Running {
+		b := s.Binding()
+		if candidate != nil && candidate.System() == name {
+			b = candidate
+		}
+		b, schema := s.withSchema(b)
+		b = b.Isolate(c.Site, set.neighborsOf(s))
+		limits := map[model.BrakeKind]int{}
+		for kind, limit := range b.Brakes() {
+			limits[model.BrakeKind(kind)] = limit
+		}
+		targets, _ := b.Targets(active) // checked by stopUnresolved, or for a candidate by its plan
+		var neighbors []string
+		for _, n := range s.config.Neighbors {
+			neighbors = append(neighbors, n.System())
+		}
+		var excludes func(map[string]value.Value) bool
+		if schema != nil { // otherwise the match would see markup
+			excludes = b.Excludes
+		}
+		onExisting, linkBy := binding.OnExisting(b)
+		out.Systems[name] = model.System{
+			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
+			Record: b.Record(), Targets: targets, Siblings: b.Siblings(active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
+			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
+			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
+			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
+			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
+			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(), Excludes: excludes,
+		}
+	}
+	return out
+}
+
+// neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,
+// because it will share the records that match when it starts.
+func (set *Set) neighborsOf(s *System) (all []binding.Neighbor) {
+	for _, n := range s.config.Neighbors {
+		if running := set.Running[n.System()]; running != nil {
+			n.Header = &running.Binding().Header
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// newJobFilter returns an evaluator of job filters that caches the last compiled filter.
+func newJobFilter(b *binding.Binding) model.Filter {
+	var compiledSource string
+	var compiled *binding.Filter
+	return func(source string, local map[string]value.Value) (bool, *model.Problem) {
+		if compiled == nil || compiledSource != source {
+			f, err := binding.NewFilter(source)
+			if err != nil {
+				return false, &model.Problem{Code: "job.filter", Message: err.Error()}
+			}
+			compiledSource, compiled = source, f
+		}
+		return compiled.Passes(b, local)
+	}
+}

@@ -1,0 +1,95 @@
+package systems
+
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/internal/activity"
+	"github.com/entente-sync/entente/agent/internal/driver/writer"
+	"github.com/entente-sync/entente/agent/internal/service/status"
+	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// System is the runtime state of one configured system.
+type System struct {
+	status.System
+	config *spec.System
+	Writer *writer.Loop
+
+	binding atomic.Pointer[binding.Binding]   // the active binding: that of the file, or one applied since
+	schema  atomic.Pointer[connectors.Schema] // nil until it is loaded
+	// lookedUp has the unknown values for which the schema was loaded again.
+	lookedUp cache.Map[string, struct{}]
+	// fileChanged means that the binding file has changed since the agent last ran.
+	fileChanged bool
+	// behind means that the pact's feed may have been read without this system.
+	behind bool
+	// accountShared means that the log has a warning about edits under the agent's account.
+	accountShared atomic.Bool
+}
+
+// failing is an element of monitor.Scope.Failing.
+func (s *System) failing() (polls, writes bool) {
+	_, writes = s.Streak.Failing()
+	return s.Poller.Failing() && s.Gate.Failure() == nil, writes
+}
+
+// HandleNotice updates the counters, the lag and the notes of the system that a notice is about. It returns the notice
+// for the log.
+func (set *Set) HandleNotice(e effect.Notice, counts *activity.Counts) effect.Notice {
+	s := set.Running[e.System]
+	if s == nil {
+		return e
+	}
+	s.countNotice(e.Kind, counts, set.config.Now)
+	if took, measured := s.Lag.Handle(e); measured {
+		set.config.Hooks.Metrics.ObserveLag(s.Pact.Name, s.Name, took)
+	}
+	s.Notes.HandleNotice(e)
+	if e.Kind == effect.NoticeSharedAccount {
+		e.Repeated = s.accountShared.Swap(true)
+	}
+	return e
+}
+
+func (s *System) countNotice(kind effect.NoticeKind, counts *activity.Counts, now func() time.Time) {
+	switch kind {
+	case effect.NoticeEdit, effect.NoticeShared:
+		s.Sent.Add(1)
+		counts.Add(s.Name, now(), 1, 0)
+	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
+		s.Written.Add(1)
+		counts.Add(s.Name, now(), 0, 1)
+		s.LastWriteMillis.Store(now().UnixMilli())
+	}
+}
+
+// MetricsScope returns the systems and the given pacts as the metrics need them.
+func (set *Set) MetricsScope(pacts []crdt.Pact) monitor.Scope {
+	scope := monitor.Scope{Pacts: pacts, Systems: map[string]crdt.Pact{}, Failing: map[string]func() (polls, writes bool){}}
+	for name, s := range set.Running {
+		scope.Systems[name], scope.Failing[name] = s.Pact.Name, s.failing
+	}
+	return scope
+}
+
+// Inherit continues the counters of the systems of an agent that has stopped.
+func (set *Set) Inherit(previous *Set) {
+	set.known = previous.known
+	for name, s := range set.Running {
+		if old := previous.Running[name]; old != nil {
+			s.Sent.Store(old.Sent.Load())
+			s.Written.Store(old.Written.Load())
+			s.LastWriteMillis.Store(old.LastWriteMillis.Load())
+			s.Lag = old.Lag
+			s.Reach.Inherit(old.Reach)
+			s.Streak.Inherit(old.Streak)
+		}
+	}
+}

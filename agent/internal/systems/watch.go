@@ -1,0 +1,120 @@
+package systems
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/check"
+	"github.com/entente-sync/entente/agent/internal/lag"
+	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// probesPerRetry is the number of probe intervals within which a failed write is retried.
+const probesPerRetry = 6
+
+// watchLag keeps the lag trackers current until ctx ends.
+func (set *Set) watchLag(ctx context.Context) error {
+	for retry.Sleep(ctx, lag.CheckInterval) {
+		for _, s := range set.Running {
+			if err := s.Lag.Check(set.drivers.Engine.ViewRecent); err != nil {
+				set.config.Log.Debug("cannot measure the lag", "system", s.Name, "error", err)
+			}
+		}
+	}
+	return nil
+}
+
+// probe finds out whether a write-only system is up while nothing is written to it. Polls do that
+// for the other systems.
+func (set *Set) probe(ctx context.Context, s *System) {
+	var call func(context.Context) error
+	switch object := s.Object.(type) {
+	case connectors.Source:
+		return
+	case connectors.Pinger:
+		call = object.Ping
+	case connectors.Checker:
+		call = func(ctx context.Context) error {
+			err := object.Check(ctx)
+			s.Gate.Report(err)
+			return err
+		}
+	default:
+		return
+	}
+	interval := set.config.ProbeInterval
+	var probed time.Time
+	for wait := interval / 6; retry.Sleep(ctx, wait); wait = interval {
+		// A system that answers probes but fails writes is down.
+		if last := s.Reach.LastResult(); !s.Reach.Up() && last.After(probed) && set.config.Now().Sub(last) < probesPerRetry*interval {
+			continue
+		}
+		s.Gate.Wait(ctx)
+		s.Reach.Begin()
+		s.Reach.End(call(connectors.WithPriority(ctx, connectors.PrioritySweep)))
+		probed = s.Reach.LastResult()
+	}
+}
+
+const (
+	// tablesInterval is the time between two inspections of a database that has no warnings.
+	tablesInterval = time.Minute
+	// columnsInterval is how often the agent looks whether a connector has noticed other columns.
+	columnsInterval = time.Second
+)
+
+// watchTables keeps the warnings about the tables of a connection's systems current until ctx ends. It looks more often while
+// there are any, so that they soon disappear once an administrator has acted.
+func (set *Set) watchTables(ctx context.Context, conn spec.Connection) {
+	if _, ok := conn.Connection.(sqlschema.Database); !ok {
+		return
+	}
+	backoff := retry.Backoff{Min: 2 * time.Second, Max: time.Minute}
+	for {
+		var systems []*System
+		var bindings []*binding.Binding
+		for _, s := range set.Running {
+			if s.config.Connection == conn.Name {
+				s.Gate.Wait(ctx)
+				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
+			}
+		}
+		columns := columnsOf(systems)
+		warnings, err := check.TableWarnings(ctx, set.config, conn, bindings)
+		if err != nil {
+			set.config.Log.Debug("cannot inspect the tables", "connection", conn.Name, "error", err)
+		} else {
+			for i, s := range systems {
+				s.Warnings.Store(new(warnings[bindings[i].System()]))
+			}
+		}
+		wait := tablesInterval
+		if err != nil || len(warnings) > 0 {
+			wait = backoff.Next()
+		}
+		for ; wait > 0 && columnsOf(systems) == columns; wait -= columnsInterval {
+			if !retry.Sleep(ctx, columnsInterval) {
+				return
+			}
+		}
+		if wait > 0 {
+			backoff.Reset()
+		}
+	}
+}
+
+// columnsOf returns a text that changes when one of the systems has noticed other columns.
+func columnsOf(systems []*System) string {
+	var all strings.Builder
+	for _, s := range systems {
+		if table, ok := s.Object.(interface{ ColumnsDigest() string }); ok {
+			all.WriteString(table.ColumnsDigest())
+		}
+	}
+	return all.String()
+}

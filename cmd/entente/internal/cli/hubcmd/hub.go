@@ -1,0 +1,101 @@
+// Package hubcmd implements "entente hub": the commands that run and administer hub nodes.
+package hubcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/access"
+	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/config"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// New returns "entente hub".
+func New() *cobra.Command {
+	return cmdutil.NewGroup("hub", "Run and administer a hub",
+		`Run and administer a hub, the cluster of one or more nodes that merges changes and
+distributes them to agents.
+
+Most commands call a running node through its admin socket. They use hub.yaml in the current
+directory, unless you select a node with -f, --socket or --context.`,
+		newInit(), newRun(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
+		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
+}
+
+func newRun() *cobra.Command {
+	var file string
+	var logs cmdutil.LogFlags
+	c := &cobra.Command{
+		Use:   "run",
+		Short: "Run a hub node",
+		Long: `Run a hub node in the foreground until it receives SIGINT or SIGTERM.
+
+The configuration is validated before any port is opened. If the node detects disk corruption, or
+that its state differs from the other nodes', it prints the cause and exits.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			log, err := logs.Logger(c.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			go cmdutil.TuneMemory(c.Context())
+			cmdutil.LogEnvWarnings(log, file, nil)
+			loaded, err := config.LoadHub(file, log, cmdutil.NewRegistry())
+			if err != nil {
+				return err
+			}
+			if err := cliconfig.ListenHub(loaded); err != nil {
+				return render.EnvironmentError(err)
+			}
+			if err := loaded.IssueCertificate(); err != nil {
+				return err
+			}
+			fatal := make(chan error, 1)
+			loaded.Config.SoftwareVersion = cmdutil.Software()
+			loaded.Config.OnFatal = func(err error) { fatal <- err }
+			server := newConsoleServer(access.ConfigFrom(loaded.Console), log)
+			loaded.Config.AdminServices = server.Handle
+			// A signal during the start takes effect afterward, as an ordinary shutdown.
+			h, err := hub.Open(context.WithoutCancel(c.Context()), loaded.Config)
+			if err != nil {
+				return err
+			}
+			log.Info("hub node started", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes,
+				"admin", loaded.Config.AdminSocket)
+			return cmdutil.RunWithMetrics(c.Context(), loaded.MetricsListener, h.Handler(), cmdutil.LogShutdown(log, "hub node", func(ctx context.Context) error {
+				cmdutil.NotifyStarted(log)
+				go logWhenReady(ctx, log, h)
+				consoleDone := make(chan error, 1)
+				go func() { consoleDone <- runConsole(ctx, server, h, log) }()
+				select {
+				case err := <-consoleDone: // ctx has ended, and no page reads the node's state any more
+					return errors.Join(err, h.Close())
+				case err := <-fatal: // no Close: after a fatal error, nothing more may be written
+					return fmt.Errorf("the node stopped itself: %w", err)
+				}
+			}))
+		},
+	}
+	addConfigFlag(c, &file)
+	logs.Add(c, "info")
+	return c
+}
+
+// logWhenReady logs the first time that the node can serve agents.
+func logWhenReady(ctx context.Context, log *slog.Logger, h *hub.Hub) {
+	for retry.Sleep(ctx, 100*time.Millisecond) {
+		if h.Readyz() == nil {
+			log.Info("hub node is ready", "leader", h.Status().Leader)
+			return
+		}
+	}
+}

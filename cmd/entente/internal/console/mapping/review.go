@@ -1,0 +1,180 @@
+package mapping
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// review is the page with the impact of a draft or of a rollback.
+type review struct {
+	System string
+	// Draft is nil for a rollback to Version.
+	Draft   *editor
+	Version uint32
+	// Comparison is nil in the answer to a poll, which needs only the plan.
+	Comparison    *comparison
+	before, after string
+	Reason        string
+	Applying      bool
+
+	Plan *adminv1.Plan
+	// State is the plan's, such as "running". It is "" if there is no plan.
+	State   string
+	Problem string
+	// Busy means that another plan is running.
+	Busy bool
+}
+
+// review starts a plan, shows its progress, or applies it, as the field "step" selects.
+func (p *pages) review(r *http.Request) (web.Response, error) {
+	ctx, form := r.Context(), web.ReadForm(r)
+	step := form.Get("step")
+	v := &review{System: r.PathValue("system"), Reason: form.Get("reason"), Applying: step == "apply" || step == "status" && form.Get("applying") != ""}
+	if step == "status" { // before the draft is loaded, because applying it changes the file
+		resp, err := p.api.GetPlan(ctx, &adminv1.GetPlanRequest{Id: form.Get("plan")})
+		if v.Plan = resp.GetPlan(); err != nil {
+			v.Problem = "The agent was reloaded or is unreachable, so the result is unknown. Look at the history, or check again."
+		}
+		if v.Plan.GetState() == adminv1.Plan_STATE_APPLIED {
+			return web.Redirect(pathOf(v.System), fmt.Sprintf("Version %d is active. All records are now being compared with it.", v.Plan.Version)), nil
+		}
+	}
+	req, err := p.candidate(r, v)
+	if err != nil {
+		return nil, err
+	}
+	if step != "status" {
+		if v.Draft != nil && v.Draft.check() != nil {
+			return p.show(r, v.Draft, v.Draft.check()), nil
+		}
+		if v.Draft != nil && !v.Draft.Changed() {
+			return p.show(r, v.Draft, errors.New("there are no changes to review")), nil
+		}
+		if req.Apply, req.Reason = v.Applying, v.Reason; req.Apply {
+			if req.Hash = form.Get("impact"); req.Hash == "" { // the agent would apply it unconditionally
+				return nil, adminrpc.Invalidf("review the change before you apply it")
+			}
+		}
+		if step == "cancel" {
+			err = p.cancelPlans(r)
+		} else {
+			var resp *adminv1.StartPlanResponse
+			resp, err = p.api.StartPlan(ctx, req)
+			v.Plan = resp.GetPlan()
+		}
+		if v.Busy = adminrpc.CodeOf(err) == "plan.running"; v.Busy {
+			v.Problem = "Another change is being checked, and the agent checks one at a time."
+		} else if err != nil {
+			v.Problem = web.ErrorText(err)
+		}
+	}
+	if v.Plan != nil {
+		v.State = strings.ToLower(strings.TrimPrefix(v.Plan.State.String(), "STATE_"))
+	}
+	if v.State == "failed" {
+		v.Problem = "Nothing was changed. " + v.Plan.Error
+	}
+	if r.Header.Get("HX-Request") == "" {
+		if v.Comparison, err = p.compare(ctx, v.System, v.before, v.after); err != nil {
+			return nil, err
+		}
+	}
+	return p.views.Page("review.html", "Review the change to "+v.System, v), nil
+}
+
+// candidate reads the draft or the version to review into v, and returns the request for its plan.
+func (p *pages) candidate(r *http.Request, v *review) (_ *adminv1.StartPlanRequest, err error) {
+	if !r.PostForm.Has("version") {
+		if v.Draft, err = p.load(r); err != nil {
+			return nil, err
+		}
+		v.before, v.after = v.Draft.FileSource, v.Draft.Source
+		if !v.Draft.FileDiffers {
+			return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
+		}
+	}
+	h, err := p.loadHistory(r, r.PostForm.Get("version"))
+	if err != nil {
+		return nil, err
+	}
+	v.before = h.Active.GetSource()
+	if v.Draft != nil {
+		return &adminv1.StartPlanRequest{System: v.System, Source: v.after, FileHash: v.Draft.Hash}, nil
+	}
+	v.Version, v.after = h.Selected.GetNumber(), h.Selected.GetSource()
+	return &adminv1.StartPlanRequest{System: v.System, Version: v.Version}, nil
+}
+
+func (p *pages) cancelPlans(r *http.Request) error {
+	plans, err := p.api.Plans(r.Context())
+	if err != nil || len(plans) == 0 {
+		return err
+	}
+	_, err = p.api.CancelPlan(r.Context(), &adminv1.CancelPlanRequest{Id: plans[len(plans)-1].Id})
+	return err
+}
+
+// history is the page with the versions of a binding.
+type history struct {
+	System   string
+	Versions []*adminv1.BindingVersion // newest first
+	// Previous is the version before Selected. Each may be nil.
+	Active, Selected, Previous *adminv1.BindingVersion
+	Comparison                 *comparison // of Previous and Selected
+	ReadOnly                   string      // as in adminv1.Mapping
+}
+
+// loadHistory selects the version with the given number, or the active one if that is "".
+func (p *pages) loadHistory(r *http.Request, number string) (*history, error) {
+	all, err := p.api.Bindings(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	h := &history{System: r.PathValue("system")}
+	h.Versions = slices.DeleteFunc(all, func(v *adminv1.BindingVersion) bool { return v.System != h.System })
+	for i, v := range h.Versions {
+		if v.Active {
+			h.Active = v
+		}
+		if number == strconv.FormatUint(uint64(v.Number), 10) || number == "" && v.Active {
+			if h.Selected = v; i > 0 {
+				h.Previous = h.Versions[i-1]
+			}
+		}
+	}
+	if number != "" && h.Selected == nil {
+		return nil, web.NotFoundf("the mapping of %s has no version %s", h.System, number)
+	}
+	slices.Reverse(h.Versions)
+	return h, nil
+}
+
+func (p *pages) history(r *http.Request) (web.Response, error) {
+	h, err := p.loadHistory(r, r.URL.Query().Get("version"))
+	if err != nil {
+		return nil, err
+	}
+	if h.Previous != nil {
+		if h.Comparison, err = p.compare(r.Context(), h.System, h.Previous.Source, h.Selected.Source); err != nil {
+			return nil, err
+		}
+	}
+	all, err := p.api.ListMappings(r.Context(), &adminv1.ListMappingsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range all.Mappings {
+		if m.System == h.System {
+			h.ReadOnly = m.ReadOnly
+		}
+	}
+	return p.views.Page("history.html", "History of "+h.System, h), nil
+}

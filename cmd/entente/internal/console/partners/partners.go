@@ -1,0 +1,139 @@
+// Package partners serves the console's pages about pacts: the wizard's second step, in which a
+// pact is created or joined, and the Partners section.
+//
+// An invitation code is a secret. It travels only in the bodies of administrators' POST requests and
+// their responses, never in a URL or a redirect's message.
+package partners
+
+import (
+	"embed"
+	"html/template"
+	"net/http"
+	"net/url"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
+	"github.com/entente-sync/entente/cmd/entente/internal/pactview"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+//go:embed *.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+// Register adds the pages under /partners and /setup/pact to site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api, site.Parse(files, template.FuncMap{
+		"pactPath": pactPath, "typeName": typeName, "progress": pactview.Progress, "agentName": pactview.AgentName, "setupPath": setupPath,
+		"scopePath": scopePath,
+	})}
+	site.Handle("GET /partners", p.list)
+	site.Handle("GET /partners/{pact}", p.withPact(p.show))
+	site.Handle("GET /partners/{pact}/versions/{number}", p.withPact(p.showVersion))
+	site.Handle("GET /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
+	site.Handle("POST /partners/{pact}/proposals/{hash}", p.withPact(p.reviewProposal))
+	site.Handle("POST /partners/{pact}/rotate", p.withPact(p.rotate))
+	site.Handle("POST /partners/{pact}/invitations/{id}/cancel", p.withPact(p.cancelInvitation))
+	site.Handle("POST /partners/{pact}/invitations/{id}/renew", p.withPact(p.renewInvitation))
+	for path, h := range map[string]web.Handler{
+		"/partners/{pact}/change": p.withPact(p.change),
+		"/partners/{pact}/invite": p.withPact(p.inviteFurther),
+		"/partners/{pact}/remove": p.withPact(p.remove),
+		"/partners/{pact}/leave":  p.withPact(p.leave),
+		"/setup/pact/source":      p.chooseSource,
+		"/setup/pact/fields":      p.chooseFields,
+		"/setup/pact/accept":      p.acceptInvitation,
+	} {
+		site.Handle("GET "+path, adminOnly(h))
+		site.Handle("POST "+path, h)
+	}
+	site.Handle("GET /setup/pact", adminOnly(p.start))
+	site.Handle("GET /setup/pact/new", adminOnly(p.choosePact))
+}
+
+// adminOnly hides a page from viewers, because it consists of a form.
+func adminOnly(h web.Handler) web.Handler {
+	return func(r *http.Request) (web.Response, error) {
+		if user, _ := web.UserFrom(r.Context()); !user.Admin {
+			return nil, adminrpc.ReadOnlyError()
+		}
+		return h(r)
+	}
+}
+
+// current is the pact that a request's path names.
+type current struct {
+	*adminv1.PactInfo
+	Self *adminv1.PactAgent
+}
+
+func (p *pages) withPact(h func(*http.Request, current) (web.Response, error)) web.Handler {
+	return func(r *http.Request) (web.Response, error) {
+		resp, err := p.api.GetPact(r.Context(), &adminv1.GetPactRequest{Pact: r.PathValue("pact")})
+		if err != nil {
+			return nil, err
+		}
+		return h(r, current{resp.Pact, resp.Self})
+	}
+}
+
+// Changeable reports whether this site can sign a further version.
+func (c current) Changeable() bool {
+	return c.State == adminv1.PactState_PACT_STATE_ACTIVE || c.State == adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS
+}
+
+// Over reports whether this site no longer takes part.
+func (c current) Over() bool { return pactview.IsOver(c.PactInfo) }
+
+// Internal reports whether this site is the only member that the pact has had.
+func (c current) Internal() bool { return !c.Over() && len(c.Active.GetMembers()) == 1 }
+
+// checkChangeable returns an error unless c is Changeable.
+func (c current) checkChangeable() error {
+	if c.Changeable() {
+		return nil
+	}
+	return adminrpc.Errorf(adminrpc.Refused, "", "%s, so it cannot be changed", pactview.DescribeState(c.PactInfo))
+}
+
+// done returns to the pact's page with a message, or with err if that is not nil.
+func (c current) done(message string, err error) (web.Response, error) {
+	if err != nil {
+		return web.RedirectError(pactPath(c.Name), err), nil
+	}
+	return web.Redirect(pactPath(c.Name), message), nil
+}
+
+func pactPath(name string) string { return "/partners/" + url.PathEscape(name) }
+
+// setupPath returns the wizard's next page once the pact is known. connection may be empty.
+func setupPath(connection, pact string) string { return scopePath(connection, pact, "") }
+
+// scopePath is like setupPath. source is the encoded scope from which the pact was drafted, or empty.
+func scopePath(connection, pact, source string) string {
+	if connection == "" {
+		return web.URL("/setup", "pact", pact)
+	}
+	return web.URL("/setup/scope", "connection", connection, "pact", pact, "source", source)
+}
+
+// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
+func submitted(r *http.Request) (*web.Form, bool) {
+	if r.Method != http.MethodPost {
+		return &web.Form{}, false
+	}
+	return web.ReadForm(r), true
+}
+
+// uploadNote continues a message about a change that the hub does not have yet.
+func uploadNote(info *adminv1.PactInfo) string {
+	if !info.GetUploadPending() {
+		return ""
+	}
+	return " The hub does not have this change yet; it is sent again automatically."
+}

@@ -1,0 +1,423 @@
+package partners_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/partners"
+	"github.com/entente-sync/entente/cmd/entente/internal/console/web/webtest"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const secretCode = "ent1-secret-code"
+
+var (
+	acme   = &adminv1.PactAgent{Site: "acme", Agent: "main", Fingerprint: "aaaa 1111"}
+	globex = &adminv1.PactAgent{Site: "globex", Agent: "main", Fingerprint: "bbbb 2222"}
+	now    = timestamppb.New(webtest.Now())
+)
+
+// fakeAgent is the agent of acme, with at most one pact. It records the requests that make changes.
+type fakeAgent struct {
+	adminv1.AgentServiceClient
+	adminv1.PactServiceClient
+	adminv1.SetupServiceClient
+	info    *adminv1.PactInfo
+	status  *adminv1.AgentStatus
+	misfits []*adminv1.BindingMisfit
+	err     error // of every change
+	changes []proto.Message
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+func ticketVersion(number uint32, edit func(*pact.Pact)) *adminv1.PactVersion {
+	_, terms, err := builtin.Pact(builtin.Ticket, "ops", "acme", "globex")
+	comments, _ := must(terms, err).Field("comments")
+	comments.Withdraw = false // so that a proposal can grant it
+	if terms.Version = number; edit != nil {
+		edit(terms)
+	}
+	v := &adminv1.PactVersion{
+		Number: number, Hash: fmt.Sprint("hash", number), Document: terms.Encode(), Proposer: "globex", ProposedAt: now, Comment: webtest.Hostile,
+		Agents: []*adminv1.PactAgent{acme, globex}, Signatures: []*adminv1.PactSignature{{Signer: globex, At: now}},
+	}
+	for _, site := range terms.Members {
+		v.Members = append(v.Members, string(site))
+	}
+	return v
+}
+
+func invitation(inviter *adminv1.PactAgent, site string, document []byte) *adminv1.PactInvitation {
+	return &adminv1.PactInvitation{
+		Id: "abcd", Pact: string(must(pact.Decode(document)).Name), Site: site, Inviter: &adminv1.PactSignature{Signer: inviter, At: now},
+		ExpiresAt: now, Document: document, Agents: []*adminv1.PactAgent{inviter}, Hash: "offer-hash",
+	}
+}
+
+func setUp(t *testing.T) (*fakeAgent, *webtest.Client) {
+	v := ticketVersion(1, nil)
+	a := &fakeAgent{
+		info: &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: v, History: []*adminv1.PactVersion{v}, Keys: []*adminv1.PactKey{{CreatedAt: now}}},
+		status: &adminv1.AgentStatus{
+			Hub: &adminv1.UplinkStatus{Connected: true}, Systems: []*adminv1.SystemStatus{{System: "jira", Pact: "ops"}},
+			Pacts: []*adminv1.PactStatus{{Pact: "ops", Outbox: 3, Partners: []*adminv1.PartnerStatus{{Site: "globex", Connected: true, Syncing: true}}}},
+		},
+	}
+	c := webtest.New(t)
+	partners.Register(c.Site, &admin.API{AgentServiceClient: a, PactServiceClient: a, SetupServiceClient: a})
+	return a, c
+}
+
+func (a *fakeAgent) record(req proto.Message) error {
+	if a.err == nil {
+		a.changes = append(a.changes, req)
+	}
+	return a.err
+}
+
+// only returns the only change, and forgets it.
+func only[T proto.Message](t *testing.T, a *fakeAgent) T {
+	t.Helper()
+	if len(a.changes) != 1 {
+		t.Fatalf("got the changes %v, want one", a.changes)
+	}
+	req := a.changes[0].(T)
+	a.changes = nil
+	return req
+}
+
+func (a *fakeAgent) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	if a.status == nil {
+		return nil, adminrpc.Errorf(adminrpc.Unavailable, "", "restarting")
+	}
+	return &adminv1.GetAgentStatusResponse{Status: a.status}, nil
+}
+
+func (a *fakeAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	resp := &adminv1.ListPactsResponse{Self: acme}
+	if a.info != nil {
+		resp.Pacts = []*adminv1.PactInfo{a.info}
+	}
+	return resp, nil
+}
+
+func (a *fakeAgent) GetPact(_ context.Context, req *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	if req.Pact != a.info.GetName() {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "pact.no_match", "no such pact").WithHint("see entente pact list")
+	}
+	return &adminv1.GetPactResponse{Pact: a.info, Self: acme}, nil
+}
+
+func (a *fakeAgent) CheckPactBindings(context.Context, *adminv1.CheckPactBindingsRequest) (*adminv1.CheckPactBindingsResponse, error) {
+	return &adminv1.CheckPactBindingsResponse{Misfits: a.misfits}, nil
+}
+
+func (a *fakeAgent) ListConnections(context.Context, *adminv1.ListConnectionsRequest) (*adminv1.ListConnectionsResponse, error) {
+	return &adminv1.ListConnectionsResponse{Connections: []*adminv1.ConnectionInfo{{Name: "crm", Connector: "hubspot"}}}, nil
+}
+
+func (a *fakeAgent) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
+	return &adminv1.ListConnectorsResponse{Connectors: []*adminv1.ConnectorInfo{{Name: "hubspot", Title: "HubSpot", Pacts: []string{"contact"}}}}, nil
+}
+
+func (a *fakeAgent) CreatePact(_ context.Context, req *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error) {
+	return &adminv1.CreatePactResponse{}, a.record(req)
+}
+
+func (a *fakeAgent) CreateInvitation(_ context.Context, req *adminv1.CreateInvitationRequest) (*adminv1.CreateInvitationResponse, error) {
+	document := req.Document
+	if document == nil {
+		document = a.info.Active.Document
+	}
+	return &adminv1.CreateInvitationResponse{Code: secretCode, Invitation: invitation(acme, req.Site, document)}, a.record(req)
+}
+
+func (a *fakeAgent) CancelInvitation(_ context.Context, req *adminv1.CancelInvitationRequest) (*adminv1.CancelInvitationResponse, error) {
+	return &adminv1.CancelInvitationResponse{Invitation: a.info.Invitations[0]}, a.record(req)
+}
+
+func (a *fakeAgent) PreviewInvitation(_ context.Context, req *adminv1.PreviewInvitationRequest) (*adminv1.PreviewInvitationResponse, error) {
+	if req.Code != secretCode {
+		return nil, adminrpc.Invalidf("the invitation code is incomplete or mistyped")
+	}
+	offered := ticketVersion(1, func(p *pact.Pact) {
+		favorGlobex(p)
+		status, _ := p.Field("status")
+		p.Name, p.Unencrypted, status.Values, status.Writers = "offered", true, []string{webtest.Hostile}, []crdt.Site{"globex"}
+	})
+	return &adminv1.PreviewInvitationResponse{Invitation: invitation(globex, "acme", offered.Document), Self: acme}, nil
+}
+
+func (a *fakeAgent) AcceptInvitation(_ context.Context, req *adminv1.AcceptInvitationRequest) (*adminv1.AcceptInvitationResponse, error) {
+	return &adminv1.AcceptInvitationResponse{}, a.record(req)
+}
+
+func (a *fakeAgent) ProposePact(_ context.Context, req *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error) {
+	resp := &adminv1.ProposePactResponse{Pact: a.info, Proposal: ticketVersion(2, func(p *pact.Pact) { p.Fields = must(pact.Decode(req.Document)).Fields })}
+	if req.DryRun {
+		return resp, nil
+	}
+	return resp, a.record(req)
+}
+
+func (a *fakeAgent) AcceptProposal(_ context.Context, req *adminv1.AcceptProposalRequest) (*adminv1.AcceptProposalResponse, error) {
+	return &adminv1.AcceptProposalResponse{Pact: &adminv1.PactInfo{Active: a.info.Proposals[0]}}, a.record(req)
+}
+
+func (a *fakeAgent) RejectProposal(_ context.Context, req *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error) {
+	return &adminv1.RejectProposalResponse{}, a.record(req)
+}
+
+func (a *fakeAgent) LeavePact(_ context.Context, req *adminv1.LeavePactRequest) (*adminv1.LeavePactResponse, error) {
+	return &adminv1.LeavePactResponse{Pact: &adminv1.PactInfo{UploadPending: true}}, a.record(req)
+}
+
+func (a *fakeAgent) RemoveFromPact(_ context.Context, req *adminv1.RemoveFromPactRequest) (*adminv1.RemoveFromPactResponse, error) {
+	return &adminv1.RemoveFromPactResponse{Pact: a.info, Proposal: ticketVersion(2, nil)}, a.record(req)
+}
+
+func (a *fakeAgent) RotatePactKeys(_ context.Context, req *adminv1.RotatePactKeysRequest) (*adminv1.RotatePactKeysResponse, error) {
+	return &adminv1.RotatePactKeysResponse{}, a.record(req)
+}
+
+// propose adds a proposal that removes labels, and replaces the values of status.
+func (a *fakeAgent) propose() {
+	v := ticketVersion(2, func(p *pact.Pact) {
+		p.Fields = slices.DeleteFunc(p.Fields, func(f pact.Field) bool { return f.Name == "labels" })
+		status, _ := p.Field("status")
+		status.Values = []string{webtest.Hostile}
+	})
+	v.NeedsAcceptance, v.Missing, a.info.Proposals = true, []string{"acme"}, []*adminv1.PactVersion{v}
+}
+
+func TestStateOfEachSide(t *testing.T) {
+	a, c := setUp(t)
+	c.Get("/partners").Want("ops Active", "acme (you) Connected", "globex Connected", "aaaa 1111")
+	a.status.Systems[0].Pause = &adminv1.Pause{System: "jira", By: "alice", Reason: "upgrade", Since: now, Until: now}
+	a.status.Pacts[0].PartnerPauses = []*adminv1.Pause{{Site: "globex", Notice: webtest.Hostile, Since: now}}
+	c.Get("/partners/ops").Want("ops Paused", "jira was paused by alice just now, until", "Reason: upgrade", "Paused by globex", `action="/resume?back=`)
+	a.status.Systems[0].Pause.Reason, a.status.Pacts[0].PartnerPauses = admin.ReasonAwaitStart, nil
+	a.status.Pacts[0].Partners[0] = &adminv1.PartnerStatus{Site: "globex", LastSeen: now}
+	c.Get("/partners/ops").Want("/setup/preview?system=jira", "globex Offline", "Last seen just now").WantNot("Resume")
+	a.status.Systems, a.status.StoppedSystems = nil, a.status.Systems
+	c.Get("/partners/ops").Want("/mappings/jira")
+	a.status.StoppedSystems = nil
+	c.Get("/partners/ops").Want("/setup?pact=ops")
+	c.Get("/partners/ops/versions/1").Want("Adds the field title", "Adds the agent globex/main")
+	c.Get("/partners/other").Want("No such pact").WantNot("entente pact")
+	a.info = nil
+	c.Get("/partners").Want("No partners yet")
+}
+
+func TestEveryStateWithoutTheHub(t *testing.T) {
+	a, c := setUp(t)
+	a.status = nil
+	a.info.Notices = []*adminv1.PactNotice{
+		{Code: "hub.unreachable"},
+		{Code: "invite.lapsed", Subject: "abcd initech", Message: "it lapsed, or dismiss this notice with entente pact cancel"},
+		{Code: "pact.removed", Message: webtest.Hostile, Alarm: true},
+	}
+	c.Get("/partners/ops").Want("may be missing", "globex Unknown", "priority", "The pact lapsed.", "/invitations/abcd/cancel").WantNot("entente pact")
+	for _, active := range []*adminv1.PactVersion{a.info.Active, nil} {
+		if a.info.Active = active; active == nil {
+			a.info.History = nil
+		}
+		for number := range adminv1.PactState_name {
+			a.info.State = adminv1.PactState(number)
+			c.Get("/partners/ops").Want("may be missing")
+		}
+	}
+}
+
+func TestViewerSeesNoActions(t *testing.T) {
+	a, c := setUp(t)
+	a.propose()
+	a.info.Invitations = []*adminv1.PactInvitation{invitation(acme, "initech", a.info.Active.Document)}
+	for _, path := range []string{"/partners", "/partners/ops", "/partners/ops/proposals/hash2"} {
+		c.Viewer().Get(path).Want("globex").WantNot(`action="/partners`, `name="answer"`, "/setup", "/pause", "/leave", "/change")
+	}
+	for _, path := range []string{"/partners/ops/change", "/partners/ops/invite", "/partners/ops/leave", "/setup/pact/accept", "/setup/pact/fields"} {
+		if get, post := c.Viewer().Get(path), c.Viewer().Post(path); get.Status != http.StatusForbidden || post.Status != http.StatusForbidden {
+			t.Errorf("%s: status %d and %d", path, get.Status, post.Status)
+		}
+	}
+}
+
+func TestAnswerProposal(t *testing.T) {
+	a, c := setUp(t)
+	a.propose()
+	a.misfits = []*adminv1.BindingMisfit{{System: "jira", Findings: []*adminv1.ConfigFinding{{Message: webtest.Hostile}}}}
+	const path = "/partners/ops/proposals/hash2"
+	c.Get("/partners").Want("needs your answer", path)
+	c.Get(path).Want("Removes the field labels", "Changes the field status", "<del>", "<ins>", "Existing values of status", "jira stops syncing").WantNot("data-live")
+	c.Post(path, "answer", "accept").Follow().Want("Version 2 has taken effect")
+	if req := only[*adminv1.AcceptProposalRequest](t, a); req.Hash != "hash2" {
+		t.Errorf("accepted %v", req)
+	}
+	a.info.Proposals[0].Hash = "replaced"
+	c.Post(path, "answer", "accept").Follow().Want("no longer open")
+	c.Post("/partners/ops/proposals/replaced", "answer", "reject", "reason", "too much").Follow()
+	if req := only[*adminv1.RejectProposalRequest](t, a); req.Reason != "too much" {
+		t.Errorf("rejected %v", req)
+	}
+	a.info.Proposals[0].Rejection = &adminv1.PactRejection{Signature: &adminv1.PactSignature{Signer: acme, At: now}, Reason: webtest.Hostile}
+	c.Get("/partners/ops").Want("was rejected by acme")
+}
+
+func TestProposeChange(t *testing.T) {
+	a, c := setUp(t)
+	const path = "/partners/ops/change"
+	c.Get(path).Want("Formatted text")
+	c.Post(path, "base", "1", "name", "Due date", "type", "date").Want(`value="Due date"`, "not a valid field name")
+	c.Post(path, "base", "1", "name", "title", "type", "date").Want("has this field already")
+	c.Post(path, "base", "1", "name", "size", "type", "enum").Want("List the values")
+	form := []string{"name", "size", "type", "enum", "values", "s, m", "writer", "acme", "remove", "labels"}
+	c.Post(path, append(form, "base", "1")...).Want("Adds the field size", "You send", "Removes the field labels", `name="remove" value="labels"`)
+	c.Post(path, append(form, "base", "0", "step", "send")...).Want("The pact has changed", `value="size"`)
+	c.Post(path, append(form, "base", "1", "step", "send")...).Follow().Want("You have proposed version 2")
+	req := only[*adminv1.ProposePactRequest](t, a)
+	file := string(pactfile.Format(must(pact.Decode(req.Document))))
+	if req.BaseVersion != 1 || strings.Contains(file, "labels") || !strings.Contains(file, "size: {type: enum, values: [s, m], writers: [acme]}") {
+		t.Errorf("proposed for version %d:\n%s", req.BaseVersion, file)
+	}
+
+	c.Get(path + "?as=yaml").Want("kind: Pact")
+	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "enum", "enom", 1)).Want("Line ", "enom", `aria-invalid="true"`)
+	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "name: ops", "name: other", 1), "step", "send").Want("cannot change")
+	c.Post(path+"?as=yaml", "base", "1", "yaml", strings.Replace(file, "version: 1", "version: 7", 1), "step", "send").Want("may undo other changes")
+	c.Post(path+"?as=yaml", "base", "1", "yaml", file).Want("Adds the field size")
+	if len(a.changes) > 0 {
+		t.Errorf("previews made the changes %v", a.changes)
+	}
+}
+
+func TestLeaveRemoveAndRotate(t *testing.T) {
+	a, c := setUp(t)
+	const remove = "/partners/ops/remove?site=globex&version="
+	c.Get("/partners/ops/leave").Want("ends permanently", "3 edits of yours will not be delivered")
+	c.Get(remove+"1").Want("ends permanently", "3 edits")
+	c.Post(remove + "0").Follow().Want("was not removed")
+	c.Post(remove + "1").Follow().Want("proposed the removal")
+	if req := only[*adminv1.RemoveFromPactRequest](t, a); !slices.Equal(req.Sites, []string{"globex"}) {
+		t.Errorf("removed %v", req)
+	}
+	c.Post("/partners/ops/rotate").Follow().Want("new keys")
+	only[*adminv1.RotatePactKeysRequest](t, a)
+	c.Post("/partners/ops/leave").Follow().Want("You have left", "The hub does not have this change yet")
+	only[*adminv1.LeavePactRequest](t, a)
+	a.info.Active.Members = append(a.info.Active.Members, "initech")
+	c.Get(remove + "1").Want("must accept").WantNot("permanently")
+	a.err = adminrpc.Errorf(adminrpc.Unavailable, "hub.unreachable", "the hub is down").WithHint("check with entente pact show")
+	c.Post(remove+"1", "reason", "contract ended").Want("The hub is down", "contract ended", "try again").WantNot("entente pact")
+}
+
+func TestInviteToNewPact(t *testing.T) {
+	a, c := setUp(t)
+	c.Get("/setup/pact?connection=crm").Want("/setup/scope?connection=crm&amp;pact=ops")
+	page := c.Get("/setup/pact/new?connection=crm").Want("Ready to use with HubSpot", `value="contact" checked`)
+	if strings.Index(page.Text, "Contacts") > strings.Index(page.Text, "Tickets") {
+		t.Error("the fitting pact is not first")
+	}
+	c.Get("/setup/pact/fields?builtin=ticket&partner=acme").Want("your own site")
+	c.Get("/setup/pact/fields?builtin=order&partner=initech").Want("customer.email")
+	const path = "/setup/pact/fields?connection=crm&builtin=ticket&partner=Initech&direction=send"
+	c.Get(path).Want(`value="ticket-acme-initech"`, `value="send" selected`)
+	form := []string{"share", "status", "share", "comments", "direction.status", "receive", "direction.comments", "both"}
+	c.Post(path, append(form, "name", "ops")...).Want("already have a pact", `value="status" checked`).WantNot(`value="labels" checked`)
+	c.Post(path, append(form, "name", "help", "fingerprint", "12")...).Want("64 characters")
+	c.Post(path, append(form, "name", "help")...).Want(secretCode, "aaaa 1111", "/setup/scope?connection=crm&amp;pact=help").WantNot("data-live")
+	var got []string
+	for _, f := range must(pact.Decode(only[*adminv1.CreateInvitationRequest](t, a).Document)).Fields {
+		got = append(got, fmt.Sprint(f.Name, f.Writers))
+	}
+	if want := []string{"comments[]", "status[initech]", "title[acme]"}; !slices.Equal(got, want) {
+		t.Errorf("offered %q, want %q", got, want)
+	}
+	a.err = adminrpc.Errorf(adminrpc.Refused, "pact.name_taken", "taken")
+	c.Post(path, "name", "help").Want("taken at the hub")
+}
+
+func TestPactWithoutPartner(t *testing.T) {
+	a, c := setUp(t)
+	c.Get("/setup/pact/new?own=1").WantNot("site name")
+	resp := c.Post("/setup/pact/fields?own=1&builtin=ticket", "name", "inside")
+	terms := must(pact.Decode(only[*adminv1.CreatePactRequest](t, a).Document))
+	if to := resp.Header.Get("Location"); to != "/setup?pact=inside" || len(terms.Members) != 1 {
+		t.Errorf("members %v, redirect to %q", terms.Members, to)
+	}
+}
+
+func TestInviteToActivePact(t *testing.T) {
+	a, c := setUp(t)
+	c.Get("/partners/ops/invite").Want("site name", "Add a member to ops", "a pact of its own")
+	c.Get("/partners/ops/invite?partner=globex").Want("a member already")
+	c.Get("/partners/ops/invite?partner=initech").Want("gets all records that are still shared")
+	c.Post("/partners/ops/invite", "partner", "initech", "ttl", "24h").Want(secretCode)
+	if req := only[*adminv1.CreateInvitationRequest](t, a); req.Pact != "ops" || req.Ttl.AsDuration().Hours() != 24 {
+		t.Errorf("invited with %v", req)
+	}
+	a.info.Invitations = []*adminv1.PactInvitation{invitation(acme, "initech", a.info.Active.Document)}
+	c.Get("/partners/ops").Want("initech Invited", "Cancel invitation").WantNot(secretCode)
+	c.Post("/partners/ops/invitations/abcd/cancel").Follow().Want("no longer works")
+	only[*adminv1.CancelInvitationRequest](t, a)
+	if c.Post("/partners/ops/invitations/abcd/renew").Want(secretCode); len(a.changes) != 2 {
+		t.Errorf("replacing a code made the changes %v", a.changes)
+	}
+}
+
+func TestAcceptInvitation(t *testing.T) {
+	a, c := setUp(t)
+	a.info.State = adminv1.PactState_PACT_STATE_ENDED
+	const path = "/setup/pact/accept?connection=crm"
+	c.Get(path + "&code=" + secretCode).WantNot(secretCode)
+	c.Post(path, "code", "ent1-wrong").Want("mistyped", "ent1-wrong")
+	c.Post(path, "code", secretCode).Want("Invitation from globex", "You receive", "Encryption is off", "bbbb 2222", "duplicates records")
+	c.Post(path, "code", secretCode, "answer", "decline").Follow().Want("nothing was shared").WantNot(secretCode)
+	resp := c.Post(path, "code", secretCode, "hash", "offer-hash", "answer", "accept")
+	if req, to := only[*adminv1.AcceptInvitationRequest](t, a), resp.Header.Get("Location"); req.Hash != "offer-hash" || to != "/setup/scope?connection=crm&pact=offered" {
+		t.Errorf("accepted %v, redirect to %q", req, to)
+	}
+}
+
+func favorGlobex(p *pact.Pact) {
+	title, _ := p.Field("title")
+	comments, _ := p.Field("comments")
+	title.Conflict, title.Default, title.Writers = pact.Prefer("globex"), webtest.Hostile, []crdt.Site{"globex"}
+	comments.Withdraw, p.Limits.HistoryDays, p.Deletes = true, pact.HistoryDaysMax, []crdt.Site{"globex"}
+}
+
+func TestOfferAndProposalShowAllTerms(t *testing.T) {
+	a, c := setUp(t)
+	terms := []string{"the edit of globex wins", "delete it at all sites", "for 36525 days", "Deletes by globex", "The full pact", "history_days: 36525"}
+	c.Post("/setup/pact/accept", "code", secretCode).Want(terms...)
+	a.info.Proposals = []*adminv1.PactVersion{ticketVersion(2, favorGlobex)}
+	c.Get("/partners/ops/proposals/hash2").Want(terms...).Want("for 30 days", "Changed by globex.")
+}
+
+func TestConnectingIsNotAProblem(t *testing.T) {
+	a, c := setUp(t)
+	a.status.Hub = &adminv1.UplinkStatus{Connecting: true}
+	a.info.Connecting, a.info.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
+	for _, path := range []string{"/partners", "/partners/ops"} {
+		c.Get(path).Want("Connecting").WantNot("Not connected", "can be reached again")
+	}
+}

@@ -1,0 +1,25 @@
+package githubsim
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// OldFields implements simkit.Archive.
+func (g *GitHub) OldFields(closed bool, label string) map[string]string {
+	return simkit.StatusAndLabel(closed, "closed", label)
+}
+
+// CopyTicket implements simkit.Archive.
+func (g *GitHub) CopyTicket(original connectors.Key, title string) {
+	number, _ := strconv.Atoi(string(original)) // Create made it
+	from := g.repos[Repository].issue(number)
+	is := g.addIssue(from.repo, from.author)
+	is.title, is.body, is.closed, is.reason, is.labels = title, from.body, from.closed, from.reason, slices.Clone(from.labels)
+	if is.closed {
+		is.closedAt = is.updated
+	}
+}

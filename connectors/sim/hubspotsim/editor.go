@@ -1,0 +1,218 @@
+package hubspotsim
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const contactPact = "contact"
+
+// view shows the records of an object type as one record type of the contact pact.
+type view struct {
+	record, objectType string
+	texts              map[string]string // the property of each field that is plain text
+	others             []string
+}
+
+var views = []view{
+	{"company", Companies, map[string]string{"name": "name", "website": "website", "phone": "phone"}, []string{"address"}},
+	{
+		"contact", Contacts,
+		map[string]string{"email": "email", "first_name": "firstname", "last_name": "lastname", "phone": "phone", "job_title": "jobtitle"},
+		[]string{"address", "company", "consent"},
+	},
+	{
+		"lead", Contacts,
+		map[string]string{"email": "email", "first_name": "firstname", "last_name": "lastname", "phone": "phone", "company_name": "company"},
+		[]string{"status", "consent"},
+	},
+}
+
+// leadStatuses has HubSpot's values for each status of the pact. An edit chooses the first.
+var leadStatuses = map[string][]string{
+	"new": {"NEW", "OPEN"}, "working": {"IN_PROGRESS", "ATTEMPTED_TO_CONTACT", "CONNECTED", "OPEN_DEAL"}, "disqualified": {"UNQUALIFIED", "BAD_TIMING"},
+}
+
+func findView(pact, record string) (view, error) {
+	if i := slices.IndexFunc(views, func(v view) bool { return v.record == record }); i >= 0 && pact == contactPact {
+		return views[i], nil
+	}
+	return view{}, fmt.Errorf("the simulator has no record type %s of the pact %s", record, pact)
+}
+
+func (v view) fields() []string { return append(slices.Sorted(maps.Keys(v.texts)), v.others...) }
+
+func (v view) shows(r *record) bool {
+	stage := r.get("lifecyclestage")
+	isLead := (stage == "lead" || stage == "marketingqualifiedlead") && r.get("hs_lead_status") != ""
+	return r.active() && isLead == (v.record == "lead")
+}
+
+// addressParts returns the parts of an address by property. Contacts have no second line.
+func (v view) addressParts(a *connectors.Address) map[string]*string {
+	parts := map[string]*string{"address": &a.Line1, "city": &a.City, "state": &a.Region, "zip": &a.PostalCode, "country": &a.Country}
+	if v.objectType == Companies {
+		parts["address2"] = &a.Line2
+	}
+	return parts
+}
+
+// Types implements simkit.Editor.
+func (a *Account) Types() (types []simkit.RecordType) {
+	for _, v := range views {
+		types = append(types, simkit.RecordType{Pact: contactPact, Record: v.record, Fields: v.fields()})
+	}
+	return types
+}
+
+// Rows implements simkit.Editor. A person is a contact, unless they have a lead status and a lead stage.
+func (a *Account) Rows(pact, record string) (rows []simkit.Row) {
+	v, err := findView(pact, record)
+	if err != nil {
+		return nil
+	}
+	for _, r := range a.types[v.objectType].records {
+		if !v.shows(r) {
+			continue
+		}
+		row := simkit.Row{Key: r.key(), Fields: map[string]value.Value{}}
+		for _, name := range v.fields() {
+			row.Fields[name] = a.show(v, r, name)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+func (a *Account) show(v view, r *record, field string) value.Value {
+	switch field {
+	case "address":
+		var address connectors.Address
+		for name, part := range v.addressParts(&address) {
+			*part = r.get(name)
+		}
+		return address.Value()
+	case "company":
+		if r.primary != nil {
+			return value.Text(text(r.primary.id))
+		}
+	case "consent":
+		if status := a.subscriber(r.get("email")).status(Marketing); status != notSpecified {
+			return value.Text(strings.ToLower(status))
+		}
+	case "status":
+		for status, local := range leadStatuses {
+			if slices.Contains(local, r.get("hs_lead_status")) {
+				return value.Text(status)
+			}
+		}
+	}
+	return schema.Text(r.get(v.texts[field]))
+}
+
+// properties converts the fields that are properties, and validates the others.
+func (a *Account) properties(v view, fields map[string]value.Value) (map[string]string, error) {
+	values := map[string]string{}
+	for name, field := range fields {
+		s, ok := field.AsText(), slices.Contains(v.fields(), name)
+		switch {
+		case !ok:
+		case name == "address":
+			var address connectors.Address
+			address, ok = connectors.AddressOf(field)
+			for property, part := range v.addressParts(&address) {
+				values[property] = *part
+			}
+		case name == "company":
+			ok = s == "" || a.find(a.types[Companies], s) != nil
+		case name == "consent":
+			ok = slices.Contains([]string{"", "subscribed", "unsubscribed"}, s)
+		case name == "status" && s == "converted":
+			values["lifecyclestage"] = "salesqualifiedlead"
+		case name == "status":
+			values["hs_lead_status"], ok = cmp.Or(leadStatuses[s]...), s == "" || leadStatuses[s] != nil
+		default:
+			values[v.texts[name]] = s
+		}
+		if !ok {
+			return nil, fmt.Errorf("a HubSpot %s has no field %s, or the value does not fit it", v.record, name)
+		}
+	}
+	return values, nil
+}
+
+// CreateRow implements simkit.Editor.
+func (a *Account) CreateRow(pact, record string, fields map[string]value.Value) (connectors.Key, error) {
+	v, err := findView(pact, record)
+	if err != nil {
+		return "", err
+	}
+	values, err := a.properties(v, fields)
+	if err != nil {
+		return "", err
+	}
+	if v.record == "lead" {
+		values["hs_lead_status"] = cmp.Or(values["hs_lead_status"], "NEW")
+	}
+	r, err := a.insert(a.types[v.objectType], input{Properties: values}, alice)
+	if err != nil {
+		return "", err
+	}
+	if fields["consent"].IsNull() { // the address keeps the status that it has
+		fields = maps.Clone(fields)
+		delete(fields, "consent")
+	}
+	return r.key(), a.setOthers(r, fields)
+}
+
+// EditRow implements simkit.Editor.
+func (a *Account) EditRow(pact, record string, key connectors.Key, fields map[string]value.Value) error {
+	v, err := findView(pact, record)
+	if err != nil {
+		return err
+	}
+	values, err := a.properties(v, fields)
+	if err != nil {
+		return err
+	}
+	r := a.find(a.types[v.objectType], string(key))
+	if err := a.edit(r, values, alice); err != nil {
+		return err
+	}
+	return a.setOthers(r, fields)
+}
+
+// setOthers sets the company and the consent. An opt-in is the contact's own, with a form. It undoes
+// any unsubscribe and records a legal basis, which modifies the contact.
+func (a *Account) setOthers(r *record, fields map[string]value.Value) error {
+	if v, ok := fields["company"]; ok && !v.IsNull() {
+		a.link(r, a.find(a.types[Companies], v.AsText()), true, alice)
+	} else if ok {
+		a.unlink(r, r.primary, alice)
+	}
+	v, ok := fields["consent"]
+	if !ok {
+		return nil
+	}
+	if r.get("email") == "" {
+		return errors.New("a contact without an e-mail address cannot have a subscription")
+	}
+	status := strings.ToUpper(v.AsText())
+	a.changePreferences(r.get("email"), func(s *subscriber) {
+		s.statuses[Marketing], s.optOutAll = status, s.optOutAll && status != subscribed
+	})
+	if status != unsubscribed {
+		basis := map[string]string{subscribed: "Freely given consent from contact"}[status]
+		a.update(r, map[string]string{"hs_legal_basis": basis}, alice)
+	}
+	return nil
+}

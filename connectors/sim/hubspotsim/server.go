@@ -1,0 +1,231 @@
+package hubspotsim
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+type object = map[string]any
+
+func text(n int64) string { return strconv.FormatInt(n, 10) }
+
+func number(s string) int64 {
+	n, _ := strconv.ParseInt(s, 10, 64) // zero for anything else
+	return n
+}
+
+// call is an authenticated request.
+type call struct {
+	*http.Request
+	source source
+	typ    *objectType // nil if the path has none
+}
+
+func (c *call) decode(out any) error {
+	if json.NewDecoder(c.Body).Decode(out) != nil {
+		return invalid("Invalid input JSON")
+	}
+	return nil
+}
+
+type apiError struct {
+	status int
+	body   object
+}
+
+func (e *apiError) Error() string { return fmt.Sprint(e.body["message"]) }
+
+func failure(status int, category, message string) *apiError {
+	return &apiError{status, object{"status": "error", "category": category, "message": message, "correlationId": "c0895ebf-0000-4000-8000-000000000000"}}
+}
+
+func invalid(message string) *apiError {
+	return failure(http.StatusBadRequest, "VALIDATION_ERROR", message)
+}
+
+func errNotFound() error {
+	return failure(http.StatusNotFound, "OBJECT_NOT_FOUND", "resource not found")
+}
+
+func asAPIError(err error) *apiError {
+	if e, ok := errors.AsType[*apiError](err); ok {
+		return e
+	}
+	return failure(http.StatusInternalServerError, "INTERNAL_ERROR", err.Error())
+}
+
+// handler returns the status and the JSON body of a response, or an *apiError.
+type handler func(*call) (int, any, error)
+
+func (a *Account) routes() {
+	const (
+		list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
+
+		objects      = "/crm/objects/2026-09/{type}"
+		associations = "/crm/associations/2026-09/{type}/{to}/batch"
+		preferences  = "/communication-preferences/2026-09"
+	)
+	for _, r := range []struct {
+		pattern string
+		kind    simkit.Kind
+		handler handler
+	}{
+		{"GET " + objects, list, a.list},
+		{"POST " + objects + "/search", list, a.search},
+		{"POST " + objects + "/batch/read", read, a.batchRead},
+		{"POST " + objects, write, a.createOne},
+		{"POST " + objects + "/batch/create", write, a.batchCreate},
+		{"PATCH " + objects + "/{id}", write, a.updateOne},
+		{"POST " + objects + "/batch/update", write, a.batchUpdate},
+		{"DELETE " + objects + "/{id}", write, a.deleteOne},
+		{"POST " + associations + "/read", read, a.readLinks},
+		{"POST " + associations + "/create", write, a.createLinks},
+		{"POST " + associations + "/archive", write, a.archiveLinks},
+		{"GET /crm/properties/2026-09/{type}", read, listProperties},
+		{"POST /crm/properties/2026-09/{type}", write, createProperty},
+		{"GET /crm/pipelines/2026-09/{type}", read, listPipelines},
+		{"GET /crm/owners/2026-09", read, func(*call) (int, any, error) { return http.StatusOK, object{"results": a.owners}, nil }},
+		{"GET " + preferences + "/definitions", read, a.listDefinitions},
+		{"GET " + preferences + "/statuses/{address}", read, a.readStatuses},
+		{"POST " + preferences + "/statuses/batch/read", read, a.batchReadStatuses},
+		{"POST " + preferences + "/statuses/{address}", write, a.writeStatus},
+		{"POST /oauth/v2/private-apps/get/access-token-info", read, describeToken},
+	} {
+		a.server.Handle(r.pattern, r.kind, func(w http.ResponseWriter, req *http.Request) {
+			status, body, err := a.serve(w.Header(), req, r.handler)
+			if err != nil {
+				status, body = asAPIError(err).status, asAPIError(err).body
+			}
+			if body == nil {
+				w.WriteHeader(status)
+				return
+			}
+			simkit.WriteJSON(w, status, body)
+		})
+	}
+	a.server.Handle("POST /oauth/2026-09/token", read, grantToken)
+}
+
+var apps = map[string]int64{syncToken: SyncApp, accessToken: SyncApp, otherToken: otherApp}
+
+func (a *Account) serve(header http.Header, r *http.Request, h handler) (int, any, error) {
+	token, isBearer := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if !isBearer || apps[token] == 0 {
+		return 0, nil, failure(http.StatusUnauthorized, "INVALID_AUTHENTICATION", "Authentication credentials not found.")
+	}
+	c := &call{r, source{kind: "INTEGRATION", id: text(apps[token])}, a.types[r.PathValue("type")]}
+	if err := a.limitApp(c, header); err != nil {
+		return 0, nil, err
+	}
+	if c.typ == nil && r.PathValue("type") != "" {
+		return 0, nil, invalid("Unable to infer object type from: " + r.PathValue("type"))
+	}
+	return h(c)
+}
+
+func describeToken(c *call) (int, any, error) {
+	var in struct{ TokenKey string }
+	if c.decode(&in) != nil || !strings.HasPrefix(in.TokenKey, "pat-") || apps[in.TokenKey] == 0 {
+		return 0, nil, errNotFound()
+	}
+	return http.StatusOK, object{"userId": aliceUser, "hubId": portalID, "appId": apps[in.TokenKey]}, nil
+}
+
+// grantToken accepts any authorization code, and the client's credentials only in the body.
+func grantToken(w http.ResponseWriter, r *http.Request) {
+	form := r.PostFormValue
+	switch {
+	case form("client_id") != ClientID || form("client_secret") != ClientSecret:
+		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "invalid_client", "status": "BAD_CLIENT_ID"})
+	case form("grant_type") == "authorization_code" && form("code") != "", form("grant_type") == "refresh_token" && form("refresh_token") == refreshToken:
+		simkit.WriteJSON(w, http.StatusOK, object{"token_type": "bearer", "access_token": accessToken, "refresh_token": refreshToken, "expires_in": 1800})
+	default:
+		simkit.WriteJSON(w, http.StatusBadRequest, object{"error": "invalid_grant", "status": "BAD_REFRESH_TOKEN"})
+	}
+}
+
+// window counts the calls in one period of a rate limit.
+type window struct {
+	used int
+	ends time.Time
+}
+
+// count charges a call to a limit and returns what is left. The error has no Retry-After.
+func (a *Account) count(policy, app string, total int, period time.Duration) (int, error) {
+	w, now := a.windows[policy+app], a.server.Now()
+	if w == nil || !w.ends.After(now) {
+		w = &window{ends: now.Add(period)}
+		a.windows[policy+app] = w
+	}
+	if w.used >= total {
+		e := failure(http.StatusTooManyRequests, "RATE_LIMITS", "You have reached your "+strings.ToLower(policy)+" limit.")
+		e.body["errorType"], e.body["policyName"] = "RATE_LIMIT", policy
+		return 0, e
+	}
+	w.used++
+	return total - w.used, nil
+}
+
+func (a *Account) limitApp(c *call, header http.Header) error {
+	if a.server.Quota < 0 {
+		return nil
+	}
+	const burst = 100
+	daily := cmp.Or(a.server.Quota*24, 250_000)
+	left, err := a.count("DAILY", "", daily, 24*time.Hour)
+	limits := map[string]int{"Daily": daily, "Daily-Remaining": left}
+	if err == nil && !strings.HasSuffix(c.URL.Path, "/search") {
+		left, err = a.count("TEN_SECONDLY_ROLLING", c.source.id, burst, 10*time.Second)
+		maps.Copy(limits, map[string]int{"Max": burst, "Remaining": left, "Interval-Milliseconds": 10_000})
+	}
+	for name, n := range limits {
+		header.Set("X-HubSpot-RateLimit-"+name, strconv.Itoa(n))
+	}
+	return err
+}
+
+func (a *Account) limitSearch() error {
+	if a.server.Quota < 0 {
+		return nil
+	}
+	_, err := a.count("SECONDLY", "", 5, time.Second)
+	return err
+}
+
+// SetUpWebhook implements simkit.WebhookAdmin. It subscribes to all events. secret stands for the
+// app's client secret.
+func (a *Account) SetUpWebhook(url, secret string) { a.webhookURL, a.webhookSecret = url, secret }
+
+// publish delivers one event with a v3 signature.
+func (a *Account) publish(r *record, event string, by source, more object) {
+	if a.webhookURL == "" || r.typ.name == notes {
+		return
+	}
+	e := object{
+		"eventId": a.lastChange.UnixMilli(), "portalId": portalID, "appId": SyncApp, "occurredAt": a.lastChange.UnixMilli(), "attemptNumber": 0,
+		"subscriptionType": r.typ.singular + "." + event, "changeSource": by.kind, "sourceId": by.id,
+	}
+	if maps.Copy(e, more); e["fromObjectId"] == nil {
+		e["objectId"] = r.id
+	}
+	body, _ := json.Marshal([]object{e}) // it has only texts, numbers and booleans
+	timestamp := text(a.server.Now().UnixMilli())
+	mac := hmac.New(sha256.New, []byte(a.webhookSecret))
+	mac.Write([]byte("POST" + a.webhookURL + string(body) + timestamp))
+	header := http.Header{}
+	header.Set("X-HubSpot-Signature-v3", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	header.Set("X-HubSpot-Request-Timestamp", timestamp)
+	a.server.Deliver(a.webhookURL, header, body)
+}

@@ -1,0 +1,180 @@
+// Package jirasim simulates Jira Cloud (REST API v3) and Jira Data Center 10
+// (REST API v2). It is not Jira. It follows Atlassian's documentation and
+// recordings of real sites, and package jirasimtest checks the Cloud variant
+// against the official description. The Data Center variant has no such check.
+//
+// # Data
+//
+// Project OPS has the statuses To Do, In Progress, In Review, On Hold and Done, with
+// transitions between all of them. On Cloud, project KAN is team-managed.
+// Project SUP is a service project with a strict workflow:
+// Open, In Progress, Resolved (which requires a resolution) and Closed. Both have
+// the issue types Task, Bug, Epic and Subtask, Jira's five priorities, components,
+// versions, and custom fields of the common types (see catalog.go).
+//
+// The accounts are sync and the company's simkit.People; only Cloud hides addresses.
+// All use the token "NAME-token". rules.go has the screens and automation rules. The sync
+// account is no administrator, and cannot see issues with the security level Confidential, or comments for
+// the group managers. Responses show times in New York time, while JQL dates are
+// in the users' zone, Europe/Berlin.
+//
+// # Jira Service Management
+//
+// [ServiceCloud] and [ServiceDataCenter] add the service project HELP, request
+// types, organizations, participants, approvals, two SLAs, and the part of the
+// service desk API that concerns them, comments and attachments. HELP has the
+// statuses of Atlassian's workflow for service requests, but can reopen any
+// request. The only customer is that of simkit.Portal, and an SLA never pauses.
+//
+// # JQL
+//
+// A query may use AND, OR, NOT, parentheses, ORDER BY, and the operators =, !=,
+// IN, NOT IN, IS [NOT] EMPTY, <, <=, >, >=, ~ and !~ on the fields that support
+// them. The only function is currentUser(). Text search compares whole words and
+// has no stemming. Anything else is rejected with status 400.
+//
+// # Not simulated
+//
+// OAuth, dynamic webhooks, webhook retries, permission schemes, moving and
+// archiving issues, rendered fields, time estimates, Data Center's Epic Link, and
+// the audit log, whose records of deleted issues have no documented form. The
+// wording of an error is Jira's only where a recording shows it.
+package jirasim
+
+import (
+	"time"
+	_ "time/tzdata" // the zones below must load on every machine
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// Keys of the projects.
+const (
+	Project       = "OPS"
+	StrictProject = "SUP"
+	// TeamProject is team-managed, and exists only on Cloud.
+	TeamProject = "KAN"
+	// CertifyProject is an empty project like the default one, for "entente connector certify".
+	CertifyProject = "ENTCERT"
+)
+
+// InternalRole is a project role to which all accounts belong.
+const InternalRole = "Developers"
+
+var (
+	siteZone = mustLoadZone("America/New_York")
+	userZone = mustLoadZone("Europe/Berlin")
+)
+
+func mustLoadZone(name string) *time.Location {
+	zone, err := time.LoadLocation(name)
+	if err != nil {
+		panic(err)
+	}
+	return zone
+}
+
+// Cloud returns the simulator of Jira Cloud. Its default rate limits are the
+// burst and per-issue limits of API tokens. A positive Config.Quota adds an
+// hourly quota.
+func Cloud() simkit.Definition { return definition("jira", "cloud", simkit.Example) }
+
+// TeamManaged returns [Cloud] with [TeamProject] as its default project.
+func TeamManaged() simkit.Definition {
+	d := Cloud()
+	d.Scope["project"] = TeamProject
+	return d
+}
+
+// DataCenter returns the simulator of Jira Data Center. It has a rate limit only
+// if Config.Quota is positive.
+func DataCenter() simkit.Definition { return definition("jira-datacenter", "datacenter", "initech") }
+
+func definition(name, deployment, company string) simkit.Definition {
+	cloud := deployment == "cloud"
+	auth := func(u *user) connectors.Auth {
+		if cloud {
+			return connectors.Auth{Method: connectors.AuthBasic, Username: u.email, Secret: connectors.NewSecret(u.token())}
+		}
+		return connectors.Auth{Method: connectors.AuthToken, Secret: connectors.NewSecret(u.token())}
+	}
+	return simkit.Definition{
+		Name: name, Connector: "jira", Company: company,
+		Options:  map[string]string{"deployment": deployment},
+		Scope:    map[string]string{"project": Project, "internal_role": InternalRole},
+		SyncAuth: auth(syncUser), UserAuth: auth(newUser(simkit.PeopleOf(company).User(), 1)),
+		Terms: simkit.Terms{
+			"status":   {"open": "To Do", "in_progress": "In Progress", "done": "Done"},
+			"priority": {"low": "Low", "normal": "Medium", "high": "High", "urgent": "Highest"},
+			"assignee": {simkit.Contractor.Email: simkit.Contractor.Login},
+			"labels":   {"help wanted": "help-wanted"},
+		},
+		New: func(server *simkit.Server) simkit.Tracker { return newSite(server, cloud).addCertifyProject() },
+	}
+}
+
+// Site is the state of one simulator, and its simkit.Tracker. Access it only
+// within Server.Use.
+type Site struct {
+	// PageSize, if positive, lowers the size of every page. Jira may return fewer
+	// results than requested at any time.
+	PageSize int
+	// DenyAgent takes the Jira Service Management license from the sync account.
+	DenyAgent bool
+
+	server  *simkit.Server
+	cloud   bool
+	apiPath string
+
+	users []*user
+	// person is the account of Definition.UserAuth and of the Tracker. customer is nil without a service desk.
+	person, customer *user
+
+	fields        []*field
+	projects      []*project
+	home          *project               // the default project
+	uploads       map[string]*attachment // temporary files, by ID
+	issues        []*issue               // oldest first
+	byRef         map[string]*issue      // by ID and by key
+	commentIssues map[int]*issue         // by comment ID
+	attachments   map[string]*attachment
+	links         map[string]*link
+	webhooks      []*webhook
+	counts        map[string]int // of the IDs handed out, by kind
+	usage         map[string]*usage
+}
+
+func newSite(server *simkit.Server, cloud bool) *Site {
+	s := &Site{
+		server: server, cloud: cloud, apiPath: "/rest/api/2", fields: fields, projects: newProjects(),
+		byRef: map[string]*issue{}, commentIssues: map[int]*issue{}, attachments: map[string]*attachment{},
+		links: map[string]*link{}, counts: map[string]int{}, usage: map[string]*usage{},
+	}
+	s.users = []*user{syncUser}
+	for i, p := range server.People().Staff {
+		s.users = append(s.users, newUser(p, i+1))
+	}
+	s.person, s.home = s.users[1], s.project(Project)
+	if cloud {
+		s.apiPath = "/rest/api/3"
+		s.addTeamProject()
+	}
+	s.registerRoutes()
+	return s
+}
+
+func (s *Site) addCertifyProject() *Site {
+	p := *s.home
+	p.id, p.key, p.name = "10009", CertifyProject, "Entente Certify"
+	if s.projects = append(s.projects, &p); p.deskID != "" {
+		s.addServiceDesk(&p)
+	}
+	return s
+}
+
+// nextID returns a new ID. As in Jira, each kind of entity counts separately.
+func (s *Site) nextID(kind string) int {
+	s.counts[kind]++
+	return 10100 + s.counts[kind]
+}

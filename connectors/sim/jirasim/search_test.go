@@ -1,0 +1,106 @@
+package jirasim_test
+
+import (
+	"fmt"
+	"net/url"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+func TestJQL(t *testing.T) {
+	c := cloud(t)
+	first := c.create("Disk is full", `,"labels":["a"],"priority":{"name":"High"},"customfield_10050":"sync-12"`)
+	c.advance(10 * time.Minute)
+	c.create("Full moon", `,"labels":["b"],"components":[{"name":"Network"}],"customfield_10055":{"value":"Major"}`)
+	c.advance(10 * time.Minute)
+	c.create("Other", `,"customfield_10052":3,"priority":{"name":"Low"}`)
+
+	for jql, want := range map[string]string{
+		`project = OPS`: "OPS-3 OPS-2 OPS-1",
+		`project = SUP`: "",
+		`project in (10000) ORDER BY updated ASC, key ASC`:   "OPS-1 OPS-2 OPS-3",
+		`type = Task AND status = "To Do" order by priority`: "OPS-1 OPS-2 OPS-3",
+		`id > ` + first: "OPS-3 OPS-2",
+		`key >= OPS-3 OR issue in (OPS-1, OPS-99)`:            "OPS-3 OPS-1",
+		`updated >= "2026-01-15 13:10"`:                       "OPS-3 OPS-2",
+		`created < '2026/01/15 13:10'`:                        "OPS-1",
+		fmt.Sprint("updated > ", start.UnixMilli()):           "OPS-3 OPS-2",
+		`updated >= -5m`:                                      "OPS-3",
+		`labels != a`:                                         "OPS-2",
+		`labels is EMPTY OR labels = a AND priority = Low`:    "OPS-3",
+		`NOT (component = Network OR priority not in (High))`: "OPS-1",
+		`cf[10050] ~ "\"sync-12\""`:                           "OPS-1",
+		`"External ID" ~ "sync-1"`:                            "",
+		`Severity = Major`:                                    "OPS-2",
+		`Cost >= 3 AND reporter = currentUser()`:              "OPS-3",
+		`summary ~ "ful*"`:                                    "OPS-2 OPS-1",
+	} {
+		if got := c.get("search/jql?fields=key&jql=" + url.QueryEscape(jql)).at("issues.*.key"); got != "["+want+"]" {
+			t.Errorf("%s: got %s, want [%s]", jql, got, want)
+		}
+	}
+	for _, jql := range []string{
+		``, `ORDER BY key`, `project = NOPE`, `nope = 1`, `project =`, `(project = OPS`, `project = OPS)`, `project = "OPS`,
+		`project = OPS AND`, `project = OPS ORDER BY nope`, `project in ()`, `cf[10050] = x`, `labels ~ a`, `status WAS Done`,
+		`updated >= "2026-01-15 13:10:00"`, `updated >= 2026-01-15 13:10`, `updated >= "1768478400000"`, `updated > startOfDay()`,
+		`issue.property[k].n = 1`, `summary ~ "a\-b"`,
+	} {
+		c.do(400, "GET search/jql?jql="+url.QueryEscape(jql), "")
+	}
+	c.do(410, "GET search?jql=project=OPS", "")
+	c.do(410, "POST search", `{"jql":"project = OPS"}`)
+	c.do(400, "POST search/jql", `{"jql":"project = OPS","startAt":1}`)
+	c.do(200, "POST search/approximate-count", `{"jql":"labels is not EMPTY"}`).want("count=2")
+}
+
+func TestSearchLag(t *testing.T) {
+	c := newClient(t, jirasim.Cloud(), simkit.Config{SearchLag: time.Minute})
+	id := c.create("old", "")
+	const search = "search/jql?jql=project=OPS&fields=summary"
+	c.get(search).want("issues=[]", "isLast=true")
+	c.advance(time.Minute)
+	c.do(204, "PUT issue/OPS-1", `{"fields":{"summary":"new"}}`)
+	c.get(search).want("issues.*.fields.summary=[old]")
+	c.get(search + "&reconcileIssues=" + id).want("issues.*.fields.summary=[new]")
+	c.do(200, "POST issue/bulkfetch", `{"issueIdsOrKeys":["OPS-1","OPS-9"]}`).want("issues.*.fields.summary=[new]", "issueErrors=[]")
+	c.advance(time.Minute)
+	c.get(search).want("issues.*.fields.summary=[new]")
+}
+
+func TestPaging(t *testing.T) {
+	c := cloud(t)
+	const total = 1050
+	c.sim.Use(func(tracker simkit.Tracker) {
+		for range total {
+			key, err := tracker.Create(map[string]string{"title": "t", "status": "Done"})
+			if err == nil {
+				err = tracker.Edit(key, map[string]string{"title": "u"})
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+	c.get("search/jql?jql=project=OPS&maxResults=5000").want("issues.#="+strconv.Itoa(total), "issues.0.key=<nil>")
+
+	search := "search/jql?fields=summary&maxResults=1000&jql=" + url.QueryEscape("project = OPS ORDER BY key")
+	page := c.get(search)
+	token := url.QueryEscape(page.at("nextPageToken"))
+	for seen := 100; seen < total; seen += 100 {
+		page = c.get(search + "&nextPageToken=" + url.QueryEscape(page.at("nextPageToken"))).want(fmt.Sprint("issues.0.key=OPS-", seen+1))
+	}
+	page.want("isLast=true", "nextPageToken=<nil>", "issues.#=50")
+	c.do(400, "GET search/jql?jql=project=OPS&nextPageToken="+token, "")
+	c.advance(8 * 24 * time.Hour)
+	c.do(400, "GET "+search+"&nextPageToken="+token, "")
+
+	c.configure(func(s *jirasim.Site) { s.PageSize = 1 })
+	const request = `{"issueIdsOrKeys":["OPS-2","OPS-1"],"fieldIds":["status"]`
+	page = c.do(200, "POST changelog/bulkfetch", request+`}`).want("issueChangeLogs.*.issueId=[10101]",
+		"issueChangeLogs.0.changeHistories.0.items.*.field=[status]", fmt.Sprint("issueChangeLogs.0.changeHistories.0.created=", start.UnixMilli()+1))
+	c.do(200, "POST changelog/bulkfetch", request+`,"nextPageToken":"`+page.at("nextPageToken")+`"}`).want("issueChangeLogs.*.issueId=[10102]", "nextPageToken=<nil>")
+}

@@ -1,0 +1,236 @@
+package jirasim
+
+import (
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors/markup"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// deskPath is the root of the service desk API.
+const deskPath = "/rest/servicedeskapi/"
+
+func (s *Site) routeServiceDesk() {
+	route := func(method, path string, kind simkit.Kind, h handler) {
+		s.server.Handle(method+" "+deskPath+path, kind, s.serve(withDeskErrors(authenticated(h))))
+	}
+	route("GET", "servicedesk", read, listDesks)
+	route("GET", "servicedesk/{desk}/requesttype", read, onDesk(listRequestTypes))
+	route("GET", "servicedesk/{desk}/organization", read, onDesk(listOrganizations))
+	route("POST", "servicedesk/{desk}/attachTemporaryFile", write, onDesk(attachTemporaryFiles))
+	route("POST", "request/{issue}/attachment", write, onRequest(attachToRequest))
+	route("GET", "request/{issue}/comment", read, onRequest(listRequestComments))
+	route("GET", "request/{issue}/sla", read, onRequest(listSLAs))
+	route("GET", "request/{issue}/approval", read, onRequest(listApprovals))
+	if s.cloud {
+		route("GET", "request/{issue}/comment/{id}/attachment", read, onRequest(listCommentFiles))
+	}
+}
+
+// withDeskErrors gives errors the form of the service desk API.
+func withDeskErrors(h handler) handler {
+	return func(c *call) (any, error) {
+		result, err := h(c)
+		if err != nil {
+			e := asAPIError(err)
+			return reply{e.status, object{"errorMessage": e.Error()}}, nil
+		}
+		return result, nil
+	}
+}
+
+// onDesk adapts a handler for the service desk that the path names.
+func onDesk(h func(*call, *project) (any, error)) handler {
+	return func(c *call) (any, error) {
+		p := find(c.projects, func(p *project) bool { return p.deskID == c.r.PathValue("desk") })
+		if p == nil {
+			return nil, fail(404, "The service desk does not exist.")
+		}
+		return h(c, p)
+	}
+}
+
+// onRequest is onIssue for the issues of a service project.
+func onRequest(h func(*call, *issue) (any, error)) handler {
+	return onIssue(func(c *call, is *issue) (any, error) {
+		if is.project.deskID == "" {
+			return nil, fail(404, "The request does not exist.")
+		}
+		return h(c, is)
+	})
+}
+
+// deskPage renders the page that the parameters start and limit select.
+func deskPage[T any](c *call, all []T, render func(T) object) object {
+	return deskWindow(c, all, c.number("start", 0), c.number("limit", 50), render)
+}
+
+func deskWindow[T any](c *call, all []T, start, limit int, render func(T) object) object {
+	if limit = min(limit, 100); c.PageSize > 0 {
+		limit = min(limit, c.PageSize)
+	}
+	page := window(all, start, limit)
+	return object{"size": len(page), "start": start, "limit": limit, "isLastPage": start+len(page) >= len(all), "values": each(page, render)}
+}
+
+func listDesks(c *call) (any, error) {
+	return deskPage(c, filter(c.projects, func(p *project) bool { return p.deskID != "" }), func(p *project) object {
+		return object{"id": p.deskID, "projectId": p.id, "projectName": p.name, "projectKey": p.key, "_links": c.render().deskLinks("servicedesk", p.deskID)}
+	}), nil
+}
+
+func listRequestTypes(c *call, p *project) (any, error) {
+	return deskPage(c, p.requestTypes, c.render().deskItemJSON), nil
+}
+
+func listOrganizations(c *call, p *project) (any, error) {
+	if !c.isAgent() {
+		return nil, fail(403, "You do not have permission to view the organizations of this service desk.")
+	}
+	return deskPage(c, p.organizations, c.render().deskItemJSON), nil
+}
+
+func (s *session) isAgent() bool { return s.user != syncUser || !s.DenyAgent }
+
+func listSLAs(c *call, is *issue) (any, error) {
+	return deskPage(c, []*field{resolutionSLA, responseSLA}, func(f *field) object { return c.render().slaJSON(is, f) }), nil
+}
+
+func listApprovals(c *call, is *issue) (any, error) {
+	return deskPage(c, is.approvals, c.render().approvalJSON), nil
+}
+
+func (r renderer) deskUserJSON(u *user) object {
+	o := r.userJSON(u)
+	o["_links"] = object{"jiraRest": o["self"]}
+	delete(o, "self")
+	delete(o, "accountType")
+	return o
+}
+
+// deskFileJSON renders an attachment. Its ID appears only in links.
+func (r renderer) deskFileJSON(a *attachment) object {
+	return object{
+		"filename": a.name, "author": r.deskUserJSON(a.author), "created": dateJSON(a.created), "size": len(a.content), "mimeType": a.media,
+		"_links": object{"jiraRest": r.base + "/rest/api/2/attachment/" + a.id, "content": r.attachmentJSON(a)["content"]},
+	}
+}
+
+// commentFiles returns the attachments that were added with a comment and still exist.
+func (s *session) commentFiles(n *note) []*attachment {
+	return filter(n.files, func(a *attachment) bool { return s.attachments[a.id] != nil })
+}
+
+// deskCommentJSON renders a comment. This API has wiki markup on Cloud too.
+func (c *call) deskCommentJSON(n *note) object {
+	id, body := strconv.Itoa(n.id), n.body.source
+	if c.cloud {
+		var err error
+		if body, err = convertMarkup(body, markup.ADF, markup.Wiki); err != nil {
+			body = n.body.plain
+		}
+	}
+	o := object{
+		"id": id, "body": body, "public": !n.internal(), "author": c.render().deskUserJSON(n.author), "created": dateJSON(n.created),
+		"_links": c.render().deskLinks("request", strconv.Itoa(n.issue.id), "comment", id),
+	}
+	if c.cloud && slices.Contains(c.list("expand"), "attachment") {
+		o["attachments"] = deskWindow(c, c.commentFiles(n), 0, 50, c.render().deskFileJSON)
+	}
+	return o
+}
+
+func listRequestComments(c *call, is *issue) (any, error) {
+	list := filter(c.visibleNotes(is.comments), func(n *note) bool {
+		if n.internal() {
+			return c.query.Get("internal") != "false"
+		}
+		return c.query.Get("public") != "false"
+	})
+	return deskPage(c, list, c.deskCommentJSON), nil
+}
+
+func listCommentFiles(c *call, is *issue) (any, error) {
+	n, err := comments.note(c, is)
+	if err != nil {
+		return nil, err
+	}
+	return deskPage(c, c.commentFiles(n), c.render().deskFileJSON), nil
+}
+
+func attachTemporaryFiles(c *call, _ *project) (any, error) {
+	if c.r.Header.Get("X-Atlassian-Token") != "no-check" {
+		return nil, fail(403, "XSRF check failed")
+	}
+	files, err := c.readFiles()
+	if err != nil {
+		return nil, err
+	}
+	return created(object{"temporaryAttachments": each(files, func(a *attachment) object {
+		id := "temp" + strconv.Itoa(c.nextID("upload"))
+		c.uploads[id] = a
+		return object{"temporaryAttachmentId": id, "fileName": a.name}
+	})}), nil
+}
+
+// attachToRequest attaches temporary files. It always adds a comment that refers to
+// them, and customers see the files if they see that comment.
+func attachToRequest(c *call, is *issue) (any, error) {
+	var req struct {
+		IDs               []string `json:"temporaryAttachmentIds"`
+		Public            *bool    `json:"public"`
+		AdditionalComment struct{ Body string }
+	}
+	if err := c.decodeStrict(&req); err != nil {
+		return nil, err
+	}
+	files := each(req.IDs, func(id string) *attachment { return c.uploads[id] })
+	switch {
+	case len(files) == 0 || slices.Contains(files, nil):
+		return nil, fail(400, "The temporary attachments could not be found.")
+	case req.Public == nil:
+		return nil, fail(400, "The field 'public' is required.")
+	case *req.Public && !c.isAgent():
+		return nil, fail(403, "You do not have permission to create public attachments.")
+	}
+	body, err := c.fileCommentBody(req.AdditionalComment.Body, files)
+	if err != nil {
+		return nil, err
+	}
+	for i, a := range files {
+		delete(c.uploads, req.IDs[i])
+		c.attach(is, a)
+	}
+	n := &note{body: body, files: files, properties: object{publicCommentProperty: object{"internal": !*req.Public}}}
+	c.saveNote(comments, is, n)
+	return created(object{"comment": c.deskCommentJSON(n), "attachments": deskWindow(c, files, 0, 50, c.render().deskFileJSON)}), nil
+}
+
+// fileCommentBody returns a text followed by references to files. On Cloud they are
+// media nodes, whose IDs are not those of the attachments.
+func (s *session) fileCommentBody(text string, files []*attachment) (richText, error) {
+	if !s.cloud {
+		for _, a := range files {
+			if strings.HasPrefix(a.media, "image/") {
+				text += "\n\n!" + a.name + "|thumbnail!"
+			} else {
+				text += fmt.Sprintf("\n\n[^%s] _(%.1f kB)_", a.name, float64(len(a.content))/1000)
+			}
+		}
+		return s.parseRich(strings.TrimSpace(text))
+	}
+	var content []any
+	if text != "" {
+		content = append(content, object{"type": "paragraph", "content": []any{object{"type": "text", "text": text}}})
+	}
+	content = append(content, object{"type": "mediaGroup", "content": each(files, func(*attachment) any {
+		return object{"type": "media", "attrs": object{"type": "file", "id": rand.Text(), "collection": ""}}
+	})})
+	source, err := json.Marshal(object{"type": "doc", "version": 1, "content": content})
+	return richText{string(source), text}, err
+}

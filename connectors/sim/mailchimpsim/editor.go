@@ -1,0 +1,294 @@
+package mailchimpsim
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/schema"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+type values = map[string]value.Value
+
+const (
+	pactName   = "contact"
+	leadPrefix = "Lead: "
+)
+
+var (
+	mergeTags        = map[string]string{"first_name": "FNAME", "last_name": "LNAME", "phone": "PHONE"}
+	campaignStatuses = map[string]string{"planned": "save", "active": "sending", "completed": "sent"}
+	activityStatuses = map[string][]string{"sent": nil, "opened": {"open"}, "clicked": {"open", "click"}, "bounced": {"bounce"}}
+)
+
+// Types implements simkit.Editor.
+//
+// A lead is a member with a tag such as "Lead: new". A converted lead is a contact too. A change of
+// consent is the person's own, so the API cannot undo an unsubscribe. As in Mailchimp, only the
+// address of a subscribed member can change.
+func (a *Account) Types() []simkit.RecordType {
+	return []simkit.RecordType{
+		{Pact: pactName, Record: "contact", Fields: []string{"email", "first_name", "last_name", "phone", "address", "consent", "tags"}},
+		{Pact: pactName, Record: "lead", Fields: []string{"email", "first_name", "last_name", "phone", "status", "consent"}},
+		{Pact: pactName, Record: "campaign", Fields: []string{"name", "status"}, ReadOnly: true},
+		{Pact: pactName, Record: "membership", Fields: []string{"campaign", "contact", "lead", "status"}, ReadOnly: true},
+	}
+}
+
+func (m *member) leadStatus() string {
+	for _, tag := range m.tags {
+		if status, ok := strings.CutPrefix(tag, leadPrefix); ok {
+			return status
+		}
+	}
+	return ""
+}
+
+func (m *member) isContact() bool { return m.leadStatus() == "" || m.leadStatus() == "converted" }
+
+func isLeadTag(tag string) bool { return strings.HasPrefix(tag, leadPrefix) }
+
+// Rows implements simkit.Editor.
+func (a *Account) Rows(pact, record string) (rows []simkit.Row) {
+	if pact != pactName {
+		return nil
+	}
+	for _, m := range a.audiences[DefaultAudience].members {
+		if m.status != archived && (record == "contact" && m.isContact() || record == "lead" && m.leadStatus() != "") {
+			rows = append(rows, simkit.Row{Key: connectors.Key(m.contactID()), Fields: m.row(record)})
+		}
+	}
+	for _, c := range a.campaigns {
+		if record == "campaign" {
+			fields := values{"name": schema.Text(c.title)}
+			for status, local := range campaignStatuses {
+				if local == c.status {
+					fields["status"] = value.Text(status)
+				}
+			}
+			rows = append(rows, simkit.Row{Key: connectors.Key(c.id()), Fields: fields})
+		}
+		for _, r := range c.recipients {
+			if record == "membership" {
+				rows = append(rows, c.row(r))
+			}
+		}
+	}
+	return rows
+}
+
+func (m *member) row(record string) values {
+	fields := values{"email": value.Text(strings.ToLower(m.email)), "consent": value.Null()}
+	if m.status != transactional && m.status != cleaned {
+		fields["consent"] = value.Text(m.status)
+	}
+	for name, tag := range mergeTags {
+		text, _ := m.merges[tag].(string)
+		fields[name] = schema.Text(text)
+	}
+	if record == "lead" {
+		fields["status"] = value.Text(m.leadStatus())
+		return fields
+	}
+	parts, _ := m.merges["ADDRESS"].(object)
+	part := func(name string) string {
+		text, _ := parts[name].(string)
+		return text
+	}
+	fields["address"] = connectors.Address{
+		Line1: part("addr1"), Line2: part("addr2"), City: part("city"), Region: part("state"), PostalCode: part("zip"), Country: part("country"),
+	}.Value()
+	fields["tags"] = connectors.SetOf(slices.DeleteFunc(slices.Clone(m.tags), isLeadTag))
+	return fields
+}
+
+func (c *campaign) row(r *recipient) simkit.Row {
+	fields := values{"campaign": value.Text(c.id()), "contact": value.Null(), "lead": value.Text(r.member.contactID())}
+	if r.member.isContact() {
+		fields["contact"], fields["lead"] = fields["lead"], fields["contact"]
+	}
+	for status, actions := range activityStatuses {
+		if slices.Equal(actions, r.actions) {
+			fields["status"] = value.Text(status)
+		}
+	}
+	return simkit.Row{Key: connectors.Key(c.id() + "/" + r.member.contactID()), Fields: fields}
+}
+
+func (a *Account) checkFields(pact, record string, fields values) error {
+	i := slices.IndexFunc(a.Types(), func(t simkit.RecordType) bool { return t.Pact == pact && t.Record == record })
+	if i < 0 {
+		return fmt.Errorf("the audience has no record type %s of the pact %s", record, pact)
+	}
+	for name := range fields {
+		if !slices.Contains(a.Types()[i].Fields, name) {
+			return fmt.Errorf("a %s has no field %q", record, name)
+		}
+	}
+	return nil
+}
+
+// CreateRow implements simkit.Editor. A membership sends its campaign to one more member.
+func (a *Account) CreateRow(pact, record string, fields values) (connectors.Key, error) {
+	if err := a.checkFields(pact, record, fields); err != nil {
+		return "", err
+	}
+	list := a.audiences[DefaultAudience]
+	switch record {
+	case "campaign":
+		c := &campaign{audience: list, webID: a.nextID(), status: "save"}
+		if err := a.editCampaign(c, fields); err != nil {
+			return "", err
+		}
+		a.campaigns = append(a.campaigns, c)
+		return connectors.Key(c.id()), nil
+	case "membership":
+		c, m := a.findCampaign(fields["campaign"].AsText()), list.find(fields["contact"].AsText()+fields["lead"].AsText())
+		if c == nil || m == nil || slices.ContainsFunc(c.recipients, func(r *recipient) bool { return r.member == m }) {
+			return "", errors.New("a membership needs a campaign, and either a contact or a lead who is not in it yet")
+		}
+		r := &recipient{member: m}
+		if err := r.edit(fields); err != nil {
+			return "", err
+		}
+		if c.recipients = append(c.recipients, r); c.sent.IsZero() {
+			c.sent = a.now()
+		}
+		return c.row(r).Key, nil
+	}
+	in := inputOf(fields)
+	if in.Status == nil {
+		in.Status = new(transactional)
+	}
+	m, err := a.add(list, in)
+	if err != nil {
+		return "", err
+	}
+	if record == "lead" {
+		m.setTag(leadPrefix+"new", true)
+	}
+	m.editTags(fields)
+	return connectors.Key(m.contactID()), nil
+}
+
+// EditRow implements simkit.Editor.
+func (a *Account) EditRow(pact, record string, key connectors.Key, fields values) error {
+	if err := a.checkFields(pact, record, fields); err != nil {
+		return err
+	}
+	if m := a.audiences[DefaultAudience].find(string(key)); m != nil {
+		if err := a.change(m, inputOf(fields)); err != nil {
+			return err
+		}
+		m.editTags(fields)
+		return nil
+	}
+	for _, c := range a.campaigns {
+		if c.id() == string(key) {
+			return a.editCampaign(c, fields)
+		}
+		for _, r := range c.recipients {
+			if c.row(r).Key == key {
+				return r.edit(fields)
+			}
+		}
+	}
+	return notFound()
+}
+
+func inputOf(fields values) input {
+	in := input{Merges: object{}, byPerson: true}
+	for name, v := range fields {
+		switch address, _ := connectors.AddressOf(v); {
+		case name == "email":
+			in.Email = new(v.AsText())
+		case name == "consent" && v.IsNull():
+			in.Status = new(transactional)
+		case name == "consent":
+			in.Status = new(v.AsText())
+		case name == "address" && v.IsNull():
+			in.Merges["ADDRESS"] = ""
+		case name == "address":
+			in.Merges["ADDRESS"] = object{
+				"addr1": address.Line1, "addr2": address.Line2, "city": address.City, "state": address.Region, "zip": address.PostalCode, "country": address.Country,
+			}
+		case mergeTags[name] != "":
+			in.Merges[mergeTags[name]] = v.AsText()
+		}
+	}
+	return in
+}
+
+func (m *member) editTags(fields values) {
+	if tags, set := fields["tags"]; set {
+		m.tags = append(slices.DeleteFunc(m.tags, func(tag string) bool { return !isLeadTag(tag) }), connectors.Elements(tags)...)
+	}
+	if status := fields["status"].AsText(); status != "" {
+		m.tags = append(slices.DeleteFunc(m.tags, isLeadTag), leadPrefix+status)
+	}
+}
+
+func (a *Account) editCampaign(c *campaign, fields values) error {
+	if status := fields["status"].AsText(); status != "" {
+		if campaignStatuses[status] == "" {
+			return fmt.Errorf("a campaign has no status %q", status)
+		}
+		c.status = campaignStatuses[status]
+		a.notify(c.audience, "campaign", url.Values{"data[id]": {c.id()}, "data[status]": {c.status}})
+	}
+	if name, set := fields["name"]; set {
+		c.title = name.AsText()
+	}
+	return nil
+}
+
+func (r *recipient) edit(fields values) error {
+	if status := fields["status"].AsText(); status != "" {
+		actions, ok := activityStatuses[status]
+		if !ok {
+			return fmt.Errorf("a membership has no status %q", status)
+		}
+		r.actions = actions
+	}
+	return nil
+}
+
+// Clean marks a member of the default audience as cleaned, as a hard bounce does.
+func (a *Account) Clean(key connectors.Key) error {
+	m := a.audiences[DefaultAudience].find(string(key))
+	if m == nil {
+		return notFound()
+	}
+	return a.change(m, input{Status: new(cleaned), byPerson: true})
+}
+
+// DeletePermanently erases a member of the default audience. Only the person can add the address again.
+func (a *Account) DeletePermanently(key connectors.Key) error {
+	list := a.audiences[DefaultAudience]
+	m := list.find(string(key))
+	if m == nil {
+		return notFound()
+	}
+	list.forget(m)
+	return nil
+}
+
+func (l *audience) forget(m *member) {
+	l.forgotten[hash(m.email)] = true
+	l.members = slices.DeleteFunc(l.members, func(other *member) bool { return other == m })
+}
+
+// Archive archives a member of the default audience.
+func (a *Account) Archive(key connectors.Key) error {
+	m := a.audiences[DefaultAudience].find(string(key))
+	if m == nil {
+		return notFound()
+	}
+	m.status, m.changed = archived, a.now()
+	return nil
+}

@@ -1,0 +1,264 @@
+package woocommercesim
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+const timeLayout = "2006-01-02T15:04:05"
+
+func (s *Store) routes() {
+	handle := func(method, path string, kind simkit.Kind, h func(http.Header, *http.Request) (any, *apiError)) {
+		s.server.Handle(method+" /wp-json/wc/v3/"+path, kind, func(w http.ResponseWriter, r *http.Request) {
+			var body any
+			e := authenticate(r)
+			if e == nil {
+				body, e = h(w.Header(), r)
+			}
+			switch {
+			case e != nil:
+				data := document{"status": e.status}
+				maps.Copy(data, e.data)
+				simkit.WriteJSON(w, e.status, document{"code": e.code, "message": e.message, "data": data})
+			case method == http.MethodPost:
+				simkit.WriteJSON(w, http.StatusCreated, body)
+			default:
+				simkit.WriteJSON(w, http.StatusOK, body)
+			}
+		})
+	}
+	handle(http.MethodGet, "data/currencies/current", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
+		return document{"code": storeCurrency, "name": "United States (US) dollar", "symbol": "&#36;"}, nil
+	})
+	handle(http.MethodGet, "settings/products/woocommerce_weight_unit", simkit.KindRead, func(http.Header, *http.Request) (any, *apiError) {
+		return document{"id": "woocommerce_weight_unit", "value": WeightUnit}, nil
+	})
+	handle(http.MethodGet, "products/{parent}/variations", simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) {
+		q := r.URL.Query()
+		q.Set("parent", r.PathValue("parent"))
+		return s.list(variations, h, q)
+	})
+	for _, kind := range []string{categories, globalAttributes} {
+		handle(http.MethodGet, kind, simkit.KindRead, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
+		handle(http.MethodPost, kind, simkit.KindWrite, func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) })
+	}
+	s.amountRoutes(handle)
+	for _, kind := range []string{products, variations, customers, orders, webhooks} {
+		handle(http.MethodGet, kind, simkit.KindList, func(h http.Header, r *http.Request) (any, *apiError) { return s.list(kind, h, r.URL.Query()) })
+		path := kind
+		if kind == variations {
+			path = "products/{parent}/variations"
+		}
+		one := func(_ http.Header, r *http.Request) (any, *apiError) { return s.serve(kind, r) }
+		handle(http.MethodPost, path, simkit.KindWrite, one)
+		handle(http.MethodGet, path+"/{id}", simkit.KindRead, one)
+		handle(http.MethodPut, path+"/{id}", simkit.KindWrite, one)
+		if kind == products || kind == orders || kind == webhooks {
+			handle(http.MethodDelete, path+"/{id}", simkit.KindWrite, one)
+		}
+	}
+}
+
+// authenticate prefers the credentials in the query. A request without a known key is a visitor's.
+func authenticate(r *http.Request) *apiError {
+	key, secret, _ := r.BasicAuth()
+	if q := r.URL.Query(); q.Has("consumer_key") {
+		key, secret = q.Get("consumer_key"), q.Get("consumer_secret")
+	}
+	switch {
+	case key != syncKey && key != userKey:
+		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_cannot_view", message: "Visitors cannot view this resource."}
+	case secret != consumerSecret:
+		return &apiError{status: http.StatusUnauthorized, code: "woocommerce_rest_authentication_error", message: "The consumer secret is invalid."}
+	}
+	return nil
+}
+
+// serve handles a request for one entity.
+func (s *Store) serve(kind string, r *http.Request) (any, *apiError) {
+	parent := number(r.PathValue("parent"))
+	e := s.byID[number(r.PathValue("id"))]
+	if r.Method == http.MethodPost {
+		e = newEntity(kind, parent)
+	}
+	if e == nil || e.kind != kind || e.parent != parent || kind == variations && (s.byID[parent] == nil || s.byID[parent].kind != products) {
+		err := reject("woocommerce_rest_invalid_id", "Invalid ID.")
+		if r.Method != http.MethodPut {
+			err.status = http.StatusNotFound
+		}
+		return nil, err
+	}
+	switch r.Method {
+	case http.MethodDelete:
+		if kind == webhooks {
+			if r.URL.Query().Get("force") != "true" {
+				return nil, &apiError{status: http.StatusNotImplemented, code: "woocommerce_rest_trash_not_supported", message: "Webhooks have no trash."}
+			}
+			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e })
+			delete(s.byID, e.id)
+			break
+		}
+		if r.URL.Query().Get("force") == "true" {
+			doc := s.render(e, r.URL.Query())
+			s.entities = slices.DeleteFunc(s.entities, func(other *entity) bool { return other == e || other.parent == e.id })
+			maps.DeleteFunc(s.byID, func(_ int64, other *entity) bool { return other == e || other.parent == e.id })
+			return doc, nil
+		}
+		if e.text("status") == "trash" {
+			return nil, &apiError{status: http.StatusGone, code: "woocommerce_rest_already_trashed", message: "It has already been deleted."}
+		}
+		for _, other := range s.entities {
+			if other == e || other.parent == e.id {
+				other.members["status"] = "trash"
+				s.commit(other)
+			}
+		}
+	case http.MethodPost, http.MethodPut:
+		var body document
+		decoder := json.NewDecoder(r.Body)
+		decoder.UseNumber()
+		if decoder.Decode(&body) != nil {
+			return nil, reject("rest_invalid_json", "Invalid JSON body passed.")
+		}
+		if err := checkRequest(e, body); err != nil {
+			return nil, err
+		}
+		if err := s.save(e, body); err != nil {
+			return nil, err
+		}
+	}
+	return s.render(e, r.URL.Query()), nil
+}
+
+// list returns one page. It can order only by id.
+func (s *Store) list(kind string, h http.Header, q url.Values) (any, *apiError) {
+	size := int(number(cmp.Or(q.Get("per_page"), "10")))
+	if size < 1 || size > 100 {
+		return nil, invalidParameter("per_page")
+	}
+	if q.Has("include") {
+		s.server.CountAs(simkit.KindRead)
+	}
+	filter, err := parseFilter(q)
+	if err != nil {
+		return nil, err
+	}
+	var found []*entity
+	for _, e := range s.entities {
+		if e.kind == kind && filter(e) {
+			found = append(found, e)
+		}
+	}
+	if q.Get("order") != "asc" {
+		slices.Reverse(found)
+	}
+	h.Set("X-WP-Total", strconv.Itoa(len(found)))
+	h.Set("X-WP-TotalPages", strconv.Itoa((len(found)+size-1)/size))
+	offset := max(0, cmp.Or(int(number(q.Get("offset"))), (int(number(q.Get("page")))-1)*size))
+	page := []document{}
+	for _, e := range found[min(offset, len(found)):][:min(size, max(0, len(found)-offset))] {
+		page = append(page, s.render(e, q))
+	}
+	return page, nil
+}
+
+func parseFilter(q url.Values) (func(*entity) bool, *apiError) {
+	zone := storeZone
+	if q.Get("dates_are_gmt") == "true" {
+		zone = time.UTC
+	}
+	times := map[string]time.Time{}
+	for _, name := range []string{"after", "modified_after"} {
+		t, err := time.ParseInLocation(timeLayout, q.Get(name), zone)
+		if err != nil && q.Has(name) {
+			return nil, invalidParameter(name)
+		}
+		times[name] = t
+	}
+	status, include, product := cmp.Or(q.Get("status"), "any"), strings.Split(q.Get("include"), ","), number(q.Get("product"))
+	return func(e *entity) bool {
+		return (e.kind == customers || e.created.After(times["after"]) && e.modified.After(times["modified_after"])) &&
+			(status == e.text("status") || status == "any" && e.text("status") != "trash") &&
+			(!q.Has("parent") || e.parent == number(q.Get("parent"))) &&
+			(!q.Has("include") || slices.Contains(include, text(e.id))) &&
+			(product == 0 || slices.ContainsFunc(e.lines, func(l *line) bool { return l.product == product }))
+	}, nil
+}
+
+// storeZone is not UTC, so that a client notices if it confuses the two.
+var storeZone = time.FixedZone("store", -5*60*60)
+
+func (s *Store) render(e *entity, q url.Values) document {
+	doc := maps.Clone(e.members)
+	doc["id"], doc["meta_data"] = e.id, append(metadata{}, e.meta...)
+	date := func(name string, t time.Time) {
+		if doc[name], doc[name+"_gmt"] = nil, nil; !t.IsZero() {
+			doc[name], doc[name+"_gmt"] = t.In(storeZone).Format(timeLayout), t.Format(timeLayout)
+		}
+	}
+	date("date_created", e.created)
+	date("date_modified", e.modified)
+	switch e.kind {
+	case products, variations:
+		date("date_on_sale_from", e.sale[0])
+		date("date_on_sale_to", e.sale[1])
+		s.renderProduct(e, doc)
+	case orders:
+		date("date_paid", e.paid)
+		date("date_completed", e.completed)
+		s.renderOrder(e, doc, int(min(number(cmp.Or(q.Get("dp"), "2")), 8)))
+	case webhooks:
+		delete(doc, "secret")
+	}
+	if q.Has("_fields") {
+		fields := strings.Split(q.Get("_fields"), ",")
+		maps.DeleteFunc(doc, func(name string, _ any) bool { return !slices.Contains(fields, name) })
+	}
+	return doc
+}
+
+func (s *Store) variationIDs(product *entity) []int64 {
+	ids := []int64{}
+	for _, e := range s.entities {
+		if e.kind == variations && e.parent == product.id && e.text("status") != "trash" {
+			ids = append(ids, e.id)
+		}
+	}
+	return ids
+}
+
+// deliver sends the webhooks for an event.
+func (s *Store) deliver(e *entity, event string) {
+	resource := map[string]string{products: "product", variations: "product", customers: "customer", orders: "order"}[e.kind]
+	topic := resource + "." + event
+	for _, hook := range s.entities {
+		if hook.kind != webhooks || hook.text("topic") != topic || hook.text("status") != "active" {
+			continue
+		}
+		doc := document{"id": e.id}
+		if event != "deleted" {
+			doc = s.render(e, nil)
+		}
+		body, _ := json.Marshal(doc) // it was decoded from JSON
+		mac := hmac.New(sha256.New, []byte(hook.text("secret")))
+		mac.Write(body)
+		header := http.Header{}
+		header.Set("X-WC-Webhook-Topic", topic)
+		header.Set("X-WC-Webhook-Resource", resource)
+		header.Set("X-WC-Webhook-Event", event)
+		header.Set("X-WC-Webhook-Signature", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+		s.server.Deliver(hook.text("delivery_url"), header, body)
+	}
+}

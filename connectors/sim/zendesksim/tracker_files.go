@@ -1,0 +1,29 @@
+package zendesksim
+
+import (
+	"crypto/rand"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// AttachFile implements simkit.FileKeeper. A file is part of a public reply.
+func (a *Account) AttachFile(key connectors.Key, f simkit.File) error {
+	stored := &file{id: a.newID(), token: rand.Text(), name: f.Name, media: "application/octet-stream", content: f.Content}
+	a.files[stored.token] = stored
+	return a.change(key, update{comment: &comment{html: paragraph("See the attached file."), public: true, files: []*file{stored}}})
+}
+
+// Files implements simkit.FileKeeper.
+func (a *Account) Files(key connectors.Key) (files []simkit.File) {
+	t, err := a.ticket(string(key))
+	if err != nil {
+		return nil
+	}
+	for _, c := range t.comments() {
+		for _, f := range c.files {
+			files = append(files, simkit.File{Name: f.name, Content: f.content})
+		}
+	}
+	return files
+}

@@ -1,0 +1,34 @@
+package pact_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+func TestViewsAndPrecedence(t *testing.T) {
+	ref := func(to crdt.Type) []pact.Field { return []pact.Field{{Name: "ref", Type: pact.TypeRef, To: to}} }
+	p := &pact.Pact{Name: "shop", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "order", Fields: ref("contact"), Related: []pact.RecordType{
+		{Name: "company", Fields: ref("contact")},
+		{Name: "contact", Fields: ref("company")},
+		{Name: "folder", Fields: []pact.Field{{Name: "ref", Type: pact.TypeRef, Readers: []crdt.Site{"acme"}}}},
+	}}
+	if err := p.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for _, view := range p.Views() {
+		f, _ := view.Field("ref")
+		if got, want := view.Precedes(view.Target(f)), view.Record == "order"; got != want {
+			t.Errorf("%s precedes %s: %t, want %t", view.Target(f), view.Record, got, want)
+		}
+		if !bytes.Equal(view.Encode(), p.Encode()) || view.Scopes()[0].Name != "folder.ref" {
+			t.Errorf("the view for %s has another encoding, or the scopes %v", view.Record, view.Scopes())
+		}
+	}
+	p.Fields[0].To = "invoice"
+	if p.Validate() == nil {
+		t.Error("a reference to an unknown type is valid")
+	}
+}
