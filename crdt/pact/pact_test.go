@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/wire"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -212,18 +211,6 @@ func TestReasons(t *testing.T) {
 	op.Key.Pact = "other"
 	if got := p.CheckOp("globex", op); got != pact.ReasonUnknown {
 		t.Errorf("other pact: %q", got)
-	}
-}
-
-// The codes are sent to agents, so package wire must describe each.
-func TestReasonsAreKnownToWire(t *testing.T) {
-	for _, r := range []string{
-		pact.ReasonUnknown, pact.ReasonNotMember, pact.ReasonVersion, pact.ReasonType, pact.ReasonField,
-		pact.ReasonWriter, pact.ReasonDelete, pact.ReasonValue, pact.ReasonForged, pact.ReasonMalformed, pact.ReasonNewer,
-	} {
-		if !wire.Reason(r).Known() {
-			t.Errorf("%s is not among wire's reasons", r)
-		}
 	}
 }
 

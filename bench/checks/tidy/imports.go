@@ -53,7 +53,7 @@ func Layers() [][]string {
 			"agent/internal/core/creates", "agent/internal/core/published", "agent/internal/core/erasure", "agent/internal/core/pipeline", "agent/internal/core/dryrun", "agent/internal/core/jobs", "agent/internal/core/pauses", "agent/internal/core/disclosure", "agent/core/hubsync",
 			"agent/internal/core/operator",
 		},
-		{"crdt/value", "crdt/value/literal", "crdt", "crdt/hlc", "crdt/seal", "crdt/sign", "crdt/crdttest"},
+		{"crdt/value", "crdt/value/literal", "crdt", "crdt/hlc", "crdt/seal", "crdt/sign", "crdt/pact", "crdt/quota", "crdt/crdttest"},
 		{
 			"connectors/markup/internal/scan", "connectors/markup/internal/urls", "connectors/markup/internal/tree", "connectors/markup/internal/inert",
 			"connectors/markup/internal/patch", "connectors/markup/internal/linemarkup", "connectors/markup/internal/wiki", "connectors/markup/internal/textile",
@@ -86,7 +86,7 @@ func Restrictions() []Restriction {
 		{"cel.dev/cel-go", []string{"agent/internal/binding/expr", "connectors/rest/internal/template"}},
 		{"go.yaml.in/yaml/v3", []string{"proto/platform/yamlfile"}},
 		{"github.com/yuin/goldmark", []string{"connectors/markup", "connectors/sim/githubsim"}},
-		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify"}},
+		{"github.com/vektah/gqlparser", []string{"connectors/github", "connectors/shopify", "connectors/sim/githubsim", "connectors/sim/shopifysim"}},
 		{"github.com/pkg/sftp", []string{"connectors/csv"}},
 		{"github.com/emersion/go-webdav", []string{"connectors/caldav"}},
 		{"github.com/emersion/go-ical", []string{"connectors/caldav"}},
@@ -103,8 +103,8 @@ func Restrictions() []Restriction {
 		{"google.golang.org/protobuf", []string{"proto/wire", "proto/ledger", "proto/entente", "proto/adminrpc", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
 		{"connectrpc.com/connect", []string{"proto/adminrpc", "proto/entente", "agent", "hub", "cmd", "bench"}},
 		{"github.com/coder/websocket", []string{"proto/hubdial", "hub/internal/gateway"}},
-		{"google.golang.org/grpc", []string{"proto/wire", "proto/hubdial", "proto/entente", "hub", "agent", "cmd", "bench", "connectors/salesforce", "connectors/external"}},
-		{"github.com/linkedin/goavro/v2", []string{"connectors/salesforce"}},
+		{"google.golang.org/grpc", []string{"proto/wire", "proto/hubdial", "proto/entente", "hub", "agent", "cmd", "bench", "connectors/salesforce", "connectors/sim/salesforcesim", "connectors/external"}},
+		{"github.com/linkedin/goavro/v2", []string{"connectors/salesforce", "connectors/sim/salesforcesim"}},
 		{"pgregory.net/rapid", []string{"bench"}},
 		{"testing", []string{"connectors/kit/contract", "bench"}},
 	}
@@ -159,7 +159,7 @@ func areaAllows(from, to string) bool {
 func layersAllow(from, to string) bool {
 	for _, layers := range Layers() {
 		i, j := slices.Index(layers, from), slices.Index(layers, to)
-		if i >= 0 && j > i && !strings.HasPrefix(to, from+"/") {
+		if i >= 0 && j > i && !within(to, from) {
 			return false
 		}
 	}

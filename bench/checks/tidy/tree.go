@@ -102,8 +102,10 @@ func (t *Tree) parse(p string) error {
 	return nil
 }
 
-// within reports whether dir is root or below it.
-func within(dir, root string) bool { return dir == root || strings.HasPrefix(dir, root+"/") }
+// within reports whether dir is root or below it. The rules for agent/core also hold for agent/internal/core.
+func within(dir, root string) bool {
+	return strings.HasPrefix(dir+"/", root+"/") || strings.HasPrefix(strings.Replace(dir, "/internal/", "/", 1)+"/", root+"/")
+}
 
 func withinAny(dir string, roots []string) bool {
 	for _, r := range roots {

@@ -81,7 +81,7 @@ func TestAllowedFieldsExist(t *testing.T) {
 func TestLogMessagesAreConstant(t *testing.T) {
 	computed := regexp.MustCompile(`[lL]og(ger)?(\(\))?\.(Debug|Info|Warn|Error)\((fmt\.|[a-zA-Z][\w.]*(\(\))?[,)]).*`)
 	for _, dir := range []string{"agent", "connectors", "cmd"} {
-		err := filepath.WalkDir(filepath.Join("..", "..", "..", dir), func(path string, _ fs.DirEntry, err error) error {
+		err := filepath.WalkDir(filepath.Join("..", "..", "..", "..", dir), func(path string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
