@@ -63,7 +63,7 @@ func TestEveryCodeIsExplained(t *testing.T) {
 // Connectors are left out, because they report only error classes.
 func usedCodes(t *testing.T) map[string]string {
 	t.Helper()
-	dirs := []string{"agent", "hub", "proto", "cmd"}
+	dirs := []string{"agent", "hub", "proto", "cmd", "crdt/pact", "crdt/quota"}
 	used := search(t, codeLiteral, dirs...)
 	maps.DeleteFunc(used, func(code, _ string) bool { return notCode.MatchString(code) })
 	for prefix, file := range search(t, composed, dirs...) {
