@@ -100,7 +100,7 @@ func (s *site) outbox() (all []outbox.Entry) {
 // isCheckpoint reports whether an op only replaces the checkpoint in a link register.
 func isCheckpoint(e outbox.Entry) bool {
 	_, _, link := e.Op.Key.Field.LinkOf()
-	return link && e.Op.Evidence.Class == crdt.EvidenceCommit
+	return link && e.Op.Evidence.Class == crdt.EvidenceCheckpoint
 }
 
 // register returns the hub's register for a field of a local record.

@@ -72,7 +72,7 @@ func Ops() *rapid.Generator[crdt.Op] {
 			PactVersion: rapid.Uint32().Draw(t, "pact version"),
 			Binding:     rapid.Uint32().Draw(t, "binding"),
 			Evidence: crdt.Evidence{
-				Class:             crdt.EvidenceClass(rapid.IntRange(1, 4).Draw(t, "evidence")),
+				Class:             crdt.EvidenceClass(rapid.IntRange(1, 5).Draw(t, "evidence")),
 				UncertaintyMillis: rapid.Uint32().Draw(t, "uncertainty"),
 			},
 			Value: crdt.Plain(value.Text(rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "text"))),

@@ -38,7 +38,7 @@ func decodeOps(pact crdt.Pact, changes []byte, limit int) ([]crdt.Op, error) {
 			return nil, Errorf(ReasonOpMalformed, "op %d belongs to pact %q instead of %s", i, o.Key.Pact, pact)
 		case o.Key.Type == "", o.Key.Field == "":
 			return nil, Errorf(ReasonOpMalformed, "op %d has no type or field", i)
-		case o.Evidence.Class > crdt.EvidencePoll:
+		case o.Evidence.Class > crdt.EvidenceCheckpoint:
 			return nil, Errorf(ReasonOpMalformed, "op %d: unknown evidence class %d", i, o.Evidence.Class)
 		}
 	}

@@ -125,7 +125,7 @@ func emit(t *txn.Txn, system string, carrier crdt.RecordID, batch value.Value) e
 	}
 	_, _, err = ops.Emit(t, ops.Spec{
 		Key: key, Value: batch, Private: true, System: system, Base: version.Base(), Above: old.Op.Stamp,
-		When: history.EditTime{At: time.UnixMilli(1), Class: crdt.EvidenceCommit}, // the hub never refuses the lowest stamp
+		When: history.EditTime{At: time.UnixMilli(1), Class: crdt.EvidenceCheckpoint}, // the hub never refuses the lowest stamp
 	})
 	return err
 }

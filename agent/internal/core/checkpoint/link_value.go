@@ -122,9 +122,9 @@ func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
 }
 
 // IsCheckpointOp reports whether an op only replaces or amends checkpoints. Other sites cannot
-// open its value, so it is marked by its evidence class; every other link op has EvidencePoll.
+// open its value, so it carries a mark.
 func IsCheckpointOp(op *crdt.Op) bool {
-	return op.Evidence.Class == crdt.EvidenceCommit && op.Key.Field.IsPrivate()
+	return op.Evidence.Class == crdt.EvidenceCheckpoint && op.Key.Field.IsPrivate()
 }
 
 // IsBookkeeping reports whether an op stays out of the journal and of plans, because it is no event of

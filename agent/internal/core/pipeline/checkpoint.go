@@ -132,7 +132,7 @@ func publishCheckpoint(t *txn.Txn, rc *record.Context, old *record.Published, c 
 	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
 	_, err := record.Overwrite(t, link, ops.Spec{
 		Key: link.Op.Key, Value: c.LinkValue(checkpoint.LinkOf(rc.Shadow)), Private: true, System: rc.System,
-		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
+		When: history.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCheckpoint},
 	})
 	return err
 }
