@@ -65,24 +65,33 @@ func (o *Op) proof() *Proof {
 // A change omits the digests of the ops that it contains. If one of them was modified after it was
 // signed, none of the decoded ops of that change will verify.
 func AppendChanges(b []byte, ops []Op) []byte {
+	pointers := make([]*Op, 0, 2*ChangeOpsMax) // usually on the stack
+	for i := range ops {
+		pointers = append(pointers, &ops[i])
+	}
+	return AppendChangesOf(b, pointers)
+}
+
+// AppendChangesOf is AppendChanges for ops that are not in one slice.
+func AppendChangesOf(b []byte, ops []*Op) []byte {
 	var previous *Op
 	for len(ops) > 0 {
 		n := 1
-		for n < len(ops) && SameChange(&ops[n-1], &ops[n]) {
+		for n < len(ops) && SameChange(ops[n-1], ops[n]) {
 			n++
 		}
 		b = appendChange(b, ops[:n], previous)
-		previous, ops = &ops[0], ops[n:]
+		previous, ops = ops[0], ops[n:]
 	}
 	return b
 }
 
 // EncodeOp returns the result of AppendChanges for one op.
-func EncodeOp(o *Op) []byte { return AppendChanges(nil, []Op{*o}) }
+func EncodeOp(o *Op) []byte { return AppendChangesOf(nil, []*Op{o}) }
 
 // appendChange appends one change. previous is an op of the change before it, or nil.
-func appendChange(b []byte, ops []Op, previous *Op) []byte {
-	first := &ops[0]
+func appendChange(b []byte, ops []*Op, previous *Op) []byte {
+	first := ops[0]
 	if previous != nil && sameSource(previous, first) {
 		b = append(b, ChangeFormat, 0)
 	} else {
@@ -96,8 +105,8 @@ func appendChange(b []byte, ops []Op, previous *Op) []byte {
 	b = append(b, first.Key.Record[:]...)
 	b = binary.AppendUvarint(b, uint64(len(ops)))
 	before := new(Op)
-	for i := range ops {
-		b, before = appendChangeOp(b, &ops[i], before), &ops[i]
+	for _, o := range ops {
+		b, before = appendChangeOp(b, o, before), o
 	}
 	return appendProof(b, ops, previous)
 }
@@ -133,7 +142,7 @@ func appendChangeOp(b []byte, o, before *Op) []byte {
 
 // appendProof appends the proof of a change. Consecutive changes are usually neighbors in one tree, so
 // it omits the last 32-byte blocks of the branch that equal those of the previous change.
-func appendProof(b []byte, ops []Op, previous *Op) []byte {
+func appendProof(b []byte, ops []*Op, previous *Op) []byte {
 	p := ops[0].proof()
 	if p == nil {
 		return append(b, 0)

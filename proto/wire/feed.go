@@ -18,10 +18,10 @@ func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {
 	if n := len(b.Entries); n > MaxFeedEntries {
 		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, MaxFeedEntries)
 	}
-	ops, size := make([]crdt.Op, len(b.Entries)), 0
+	ops, size := make([]*crdt.Op, len(b.Entries)), 0
 	for i := range b.Entries {
 		e := &b.Entries[i]
-		ops[i], size = e.Register.Op, size+len(e.Register.Op.Value)
+		ops[i], size = &e.Register.Op, size+len(e.Register.Op.Value)
 		if i > 0 && e.follows(&b.Entries[i-1]) {
 			m.Runs[len(m.Runs)-1].Following++
 		} else {
@@ -31,7 +31,7 @@ func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {
 	if size > MaxFeedBytes && len(ops) > 1 {
 		return nil, Errorf(ReasonOversize, "feed batch has %d bytes, limit %d", size, MaxFeedBytes)
 	}
-	m.Changes = crdt.AppendChanges(make([]byte, 0, size+len(ops)*opOverheadBytes), ops)
+	m.Changes = crdt.AppendChangesOf(make([]byte, 0, size+len(ops)*opOverheadBytes), ops)
 	return m, nil
 }
 

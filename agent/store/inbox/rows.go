@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"reflect"
 	"slices"
-	"sort"
+	"sync"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -22,10 +22,13 @@ func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
 }
 
+// stackRegisters is the number of registers up to which the temporary lists of a row need no allocation.
+const stackRegisters = 48
+
 func encodeRecord(r recordRow) *agentv1.RecordRegisters {
-	inOrder := make([]*crdt.Register, len(r.registers)) // the ops of each change become adjacent
-	for i := range inOrder {
-		inOrder[i] = &r.registers[i]
+	inOrder := make([]*crdt.Register, 0, stackRegisters) // the ops of each change become adjacent
+	for i := range r.registers {
+		inOrder = append(inOrder, &r.registers[i])
 	}
 	slices.SortStableFunc(inOrder, func(a, b *crdt.Register) int {
 		if a.Op.Author != b.Op.Author {
@@ -34,40 +37,65 @@ func encodeRecord(r recordRow) *agentv1.RecordRegisters {
 		return cmp.Compare(a.Op.Seq, b.Op.Seq)
 	})
 	m := &agentv1.RecordRegisters{Spilled: r.spilled, Erased: r.erased}
-	ops := make([]crdt.Op, len(inOrder))
+	ops := make([]*crdt.Op, 0, stackRegisters)
 	var expected crdt.Position
 	for i, next := range inOrder {
-		if ops[i] = next.Op; i > 0 && next.Origin == expected {
+		if ops = append(ops, &next.Op); i > 0 && next.Origin == expected {
 			m.Origins[len(m.Origins)-1].Following++
 		} else {
 			m.Origins = append(m.Origins, &agentv1.RecordRegisters_Origins{Epoch: uint64(next.Origin.Epoch), Offset: uint64(next.Origin.Offset)})
 		}
 		expected = crdt.Position{Epoch: next.Origin.Epoch, Offset: next.Origin.Offset + 1}
 	}
-	m.Changes = crdt.AppendChanges(make([]byte, 0, r.size()), ops)
+	m.Changes = crdt.AppendChangesOf(make([]byte, 0, r.size()), ops)
 	return m
 }
 
+// opBuffers holds lists of zero ops for decodeRecord.
+var opBuffers = sync.Pool{New: func() any { return new([]crdt.Op) }}
+
 func decodeRecord(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {
-	ops := d.Changes(m.Changes)
-	r := recordRow{registers: make([]crdt.Register, 0, len(ops)+1), spilled: m.Spilled, erased: m.Erased}
-	for _, run := range m.Origins {
-		if int(run.Following) >= len(ops) {
+	buffer := opBuffers.Get().(*[]crdt.Op)
+	ops := d.AppendOps((*buffer)[:0], m.Changes)
+	r := recordRow{registers: toRegisters(ops, decodeOrigins(d, m.Origins, len(ops))), spilled: m.Spilled, erased: m.Erased}
+	clear(ops)
+	*buffer = ops
+	opBuffers.Put(buffer)
+	return r
+}
+
+// decodeOrigins returns the origins of n registers, or nil if runs has another number of them.
+func decodeOrigins(d *table.Decoder, runs []*agentv1.RecordRegisters_Origins, n int) []crdt.Position {
+	origins := make([]crdt.Position, 0, n)
+	for _, run := range runs {
+		if int(run.Following) >= n-len(origins) {
 			d.Fail("more origins than registers")
-			return r
+			return nil
 		}
 		for i := range 1 + uint64(run.Following) {
-			origin := crdt.Position{Epoch: crdt.Epoch(run.Epoch), Offset: crdt.Offset(run.Offset + i)}
-			r.registers, ops = append(r.registers, crdt.DecodedRegister(&ops[0], origin)), ops[1:]
+			origins = append(origins, crdt.Position{Epoch: crdt.Epoch(run.Epoch), Offset: crdt.Offset(run.Offset + i)})
 		}
 	}
-	if len(ops) > 0 {
+	if len(origins) < n {
 		d.Fail("fewer origins than registers")
+		return nil
 	}
-	sort.Slice(r.registers, func(i, j int) bool {
-		return compareFields(r.registers[i].Op.Key.Field, r.registers[j].Op.Key.Field) < 0
-	})
-	return r
+	return origins
+}
+
+// toRegisters returns a register for each origin and the decoded op with the same index, ordered by
+// compareFields. It sorts the indexes, because registers are expensive to move.
+func toRegisters(ops []crdt.Op, origins []crdt.Position) []crdt.Register {
+	order := make([]int, 0, stackRegisters)
+	for i := range origins {
+		order = append(order, i)
+	}
+	slices.SortFunc(order, func(a, b int) int { return compareFields(ops[a].Key.Field, ops[b].Key.Field) })
+	registers := make([]crdt.Register, len(order), len(order)+1)
+	for at, i := range order {
+		registers[at] = crdt.DecodedRegister(&ops[i], origins[i])
+	}
+	return registers
 }
 
 func decodeSpilled(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {

@@ -52,7 +52,7 @@ func decodeState(d *table.Decoder, m *agentv1.OutboxState) State {
 
 func encodePage(p page) *agentv1.OutboxPage {
 	m := &agentv1.OutboxPage{Entries: make([]*agentv1.OutboxEntry, 0, pageSize)}
-	entries, ops, size := make([]agentv1.OutboxEntry, pageSize), make([]crdt.Op, 0, pageSize), 0
+	entries, ops, size := make([]agentv1.OutboxEntry, pageSize), make([]*crdt.Op, 0, pageSize), 0
 	for i := range p {
 		s, e := &p[i], &entries[i]
 		if s.Position == 0 {
@@ -66,9 +66,9 @@ func encodePage(p page) *agentv1.OutboxPage {
 		if s.Rebase != nil {
 			e.Rebase = table.EncodeBase(*s.Rebase)
 		}
-		m.Entries, ops, size = append(m.Entries, e), append(ops, s.Op), size+int(quota.Size(&s.Op))
+		m.Entries, ops, size = append(m.Entries, e), append(ops, &s.Op), size+int(quota.Size(&s.Op))
 	}
-	m.Changes = crdt.AppendChanges(make([]byte, 0, size), ops)
+	m.Changes = crdt.AppendChangesOf(make([]byte, 0, size), ops)
 	return m
 }
 

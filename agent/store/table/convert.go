@@ -113,8 +113,11 @@ func (d *Decoder) Base(m *agentv1.Base) crdt.Base {
 
 // Changes decodes the result of [crdt.AppendChanges]. A newer format gives [store.ErrNewer]. The ops'
 // values alias b.
-func (d *Decoder) Changes(b []byte) []crdt.Op {
-	ops, err := crdt.DecodeChanges(nil, b)
+func (d *Decoder) Changes(b []byte) []crdt.Op { return d.AppendOps(nil, b) }
+
+// AppendOps is like Changes, but appends to ops. It returns nil if b is invalid.
+func (d *Decoder) AppendOps(ops []crdt.Op, b []byte) []crdt.Op {
+	ops, err := crdt.DecodeChanges(ops, b)
 	if errors.Is(err, crdt.ErrNewer) {
 		d.err = fmt.Errorf("%w: %w", store.ErrNewer, err)
 	} else if err != nil {
