@@ -37,21 +37,16 @@ func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, done bool,
 // matchOpenCreate returns the open create that may have made an unlinked record. waits is true while
 // the result of that create is outstanding.
 func matchOpenCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, waits bool, err error) {
-	open, err := intents.List(t.Tx, rc.System)
+	open, err := listPossibleIntents(t, rc)
 	if err != nil {
 		return nil, false, err
 	}
 	var candidates []*plan.Intent
-	named, hasKey := t.CorrelatedID(rc.Pact, rc.Rec.Correlation)
 	for _, in := range open {
 		if in.Kind != connectors.WriteCreate || in.Key != "" {
 			continue
 		}
-		if rc.Sys.Capabilities.Correlation {
-			if !hasKey || named != in.Record {
-				continue
-			}
-		} else if !rc.Rec.CreatedBy.Self || in.MayExist && !matchesCreate(rc, in) {
+		if !rc.Sys.Capabilities.Correlation && in.MayExist && !matchesCreate(rc, in) {
 			continue // any other create is the only open one: see hasOpenKeylessCreate
 		}
 		if foreign, err := isForeignTo(t, rc, in); err != nil {
@@ -69,6 +64,25 @@ func matchOpenCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, waits bo
 		return nil, false, nil // HoldPossibleDuplicate handles it
 	}
 	return own, false, nil
+}
+
+// listPossibleIntents returns the open intents among which the create of an unlinked record must be.
+func listPossibleIntents(t *txn.Txn, rc *record.Context) ([]*plan.Intent, error) {
+	if !rc.Sys.Capabilities.Correlation {
+		if !rc.Rec.CreatedBy.Self {
+			return nil, nil
+		}
+		return intents.List(t.Tx, rc.System)
+	}
+	named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation)
+	if !ok {
+		return nil, nil
+	}
+	in, err := intents.Load(t, rc.System, named)
+	if in == nil {
+		return nil, err
+	}
+	return []*plan.Intent{in}, err
 }
 
 // matchLateCreate looks for an unconfirmed create that made an unlinked record. open is the
