@@ -17,8 +17,9 @@ const (
 	pageRecordsMax   = 256
 	pageTemplatesMax = 128
 	pageLinesMax     = 2048
-	// recentTemplates is how many templates a new line is compared with.
-	recentTemplates = 32
+	// recentTemplates is how many templates a new line is compared with. If the lines of one record need
+	// more, the next record finds none of them.
+	recentTemplates = pageTemplatesMax
 
 	idBytes = len(crdt.RecordID{})
 	// lineNumbers is the length of a line in agentv1.JournalLines.Numbers.
@@ -99,6 +100,9 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 		return
 	}
 	p.counts[at]++
+	if cap(p.numbers)-len(p.numbers) < lineNumbers {
+		p.numbers = slices.Grow(p.numbers, max(len(p.numbers), lineNumbers)) // append grows a large slice by only a quarter
+	}
 	p.numbers = append(p.numbers,
 		uint64(at), uint64(p.templateOf(l)), uint64(l.Op.Seq), uint64(l.Base.Seq), uint64(l.Stamp), uint64(l.Evidence.UncertaintyMillis), l.Intent)
 }
