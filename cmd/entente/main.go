@@ -6,10 +6,12 @@ import (
 	"runtime"
 
 	"github.com/entente-sync/entente/cmd/entente/cli"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/internal/interrupt"
 )
 
 func main() {
 	runtime.MemProfileRate = 4 << 20 // sampling at the default rate costs a busy agent 1% of its CPU time
+	cmdutil.TuneGRPCBuffers()
 	os.Exit(cli.Run(interrupt.Context, os.Args[1:], cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
 }

@@ -7,6 +7,9 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
+
+	"google.golang.org/grpc/experimental"
+	"google.golang.org/grpc/mem"
 )
 
 // Most of a hub's memory contains no pointers, so frequent collections are cheap. With 500,000
@@ -47,6 +50,12 @@ func TuneMemory(ctx context.Context) { newMemoryTuner(tuneHubGC).run(ctx, tuneIn
 
 // TuneAgentMemory is like TuneMemory, but spends more memory while the process is busy.
 func TuneAgentMemory(ctx context.Context) { newMemoryTuner(tuneAgentGC).run(ctx, tuneInterval) }
+
+// TuneGRPCBuffers gives gRPC's buffer pool the sizes of batches. By default, it takes and clears 1 MiB for
+// any message above 32 KiB. It must be called before the process uses gRPC.
+func TuneGRPCBuffers() {
+	experimental.SetDefaultBufferPool(mem.NewTieredBufferPool(256, 4<<10, 16<<10, 32<<10, 64<<10, 128<<10, 256<<10, 512<<10, 1<<20))
+}
 
 func tuneHubGC(live uint64) { debug.SetGCPercent(hubGCPercent(live)) }
 
