@@ -45,7 +45,7 @@ var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"PactNotice":          {"code"},
 
 	"ListMembersResponse":     {"hub_id", "node", "leader"},
-	"Member":                  {"name", "node_address", "agent_address", "software_version", "replaces"},
+	"Member":                  {"name", "node_address", "agent_address", "software_version"},
 	"HubPact":                 {"pact", "members"},
 	"ListPactDigestsResponse": {"hub_id", "node", "epoch"},
 	"HubPactDigest":           {"pact", "digest"},
