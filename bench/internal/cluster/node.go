@@ -46,6 +46,7 @@ const (
 	portAgents  = 7101
 	portNodes   = 7102
 	portMetrics = 7103
+	portClosed  = 7104 // nothing listens here
 )
 
 func (n *Node) prepare() error {
@@ -83,7 +84,9 @@ func (n *Node) configure() error {
 	line("metrics: %q", n.address(portMetrics))
 	line("cluster:\n  ca: ca\n  name: %s\n  nodes:", n.Name)
 	for _, other := range n.cluster.Nodes {
-		nodes := other.address(portNodes)
+		// A node announces its own entry, and the others dial that address too. If it worked, they
+		// would bypass their proxies.
+		nodes := other.address(portClosed)
 		if l := n.peerProxies[other.index]; l != nil {
 			nodes = l.Address()
 		}
