@@ -178,8 +178,6 @@ func (l *loader) rule(n yamlfile.Node, f *pact.Field, in *fieldFile) *mapping.Ru
 	}
 	if (f.Type == pact.TypePerson) != (in.MatchBy == "email") {
 		n.Fail("binding.invalid", "use match_by: email on person fields only", "match_by: email is required for a person field and not allowed for others")
-		if f.Type == pact.TypePerson {
-		}
 		return nil
 	}
 	if !l.people(r, in) || !l.defaultValue(n, r, in) || !l.format(n, r, in) {

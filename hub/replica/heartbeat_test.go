@@ -36,7 +36,9 @@ func TestHeartbeatFastPathDivergesLogs(t *testing.T) {
 	})
 	t.Run("with the fast path", func(t *testing.T) {
 		for range tries {
-			wrap := func(tr *transport.Transport) peerTransport { return fastPath{tr, make(chan raft.RPC), t.Context().Done()} }
+			wrap := func(tr *transport.Transport) peerTransport {
+				return fastPath{tr, make(chan raft.RPC), t.Context().Done()}
+			}
 			if found := deposeOldLeader(t, wrap); len(found) > 0 {
 				t.Logf("found as expected: %v", found)
 				return

@@ -21,11 +21,11 @@ const (
 // LockIDBytes is the length of LockRequest.Id.
 const LockIDBytes = 16
 
-// The messages of LockService in sync.proto, which specifies the rules.
-type (
-	LockRequest  = syncv1.LockRequest
-	LockResponse = syncv1.LockResponse
-)
+// LockRequest is the request of LockService in sync.proto, which specifies the rules.
+type LockRequest = syncv1.LockRequest
+
+// LockResponse is the response to a LockRequest.
+type LockResponse = syncv1.LockResponse
 
 // LockServer is the hub's side of the locks. Errors are as for Server.
 type LockServer interface {

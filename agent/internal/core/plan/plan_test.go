@@ -239,8 +239,11 @@ func TestCapturePlan(t *testing.T) {
 			s.Fields["title"].Unsealable = &model.Problem{Code: CodeKeyMissing}
 		}}, "hold title " + CodeKeyMissing},
 
-		{"the brake stops the second edit", given{edited("stock", value.Int(7)), edited("title", scanner), oneLeft},
-			"emit stock=2; hold title " + model.BrakeChangeOut.Code()},
+		{
+			"the brake stops the second edit",
+			given{edited("stock", value.Int(7)), edited("title", scanner), oneLeft},
+			"emit stock=2; hold title " + model.BrakeChangeOut.Code(),
+		},
 		{"a released edit passes the brake", given{edited("stock", value.Int(7)), edited("title", scanner), oneLeft, func(s *State) {
 			s.Fields["title"].Pass = &Pass{Kind: model.BrakeChangeOut}
 		}}, "emit stock=2; emit title=scanner"},
@@ -352,8 +355,11 @@ func TestCompare(t *testing.T) {
 		{"a local delta", given{edited("stock", value.Int(3))}, []Difference{{"stock", ReasonEdited, ""}}},
 		{"another site's delta", given{sold(9)}, []Difference{{"stock", ReasonOutdated, ""}}},
 		{"no mapping", given{edited("title", value.Text("bad"))}, []Difference{{"title", ReasonHeld, "value.unmapped"}}},
-		{"an edit that is not sent", given{edited("title", scanner), bound(sameNames{oneWay: true})},
-			[]Difference{{"title", ReasonKept, string(shadow.UnsharedOneWay)}}},
+		{
+			"an edit that is not sent",
+			given{edited("title", scanner), bound(sameNames{oneWay: true})},
+			[]Difference{{"title", ReasonKept, string(shadow.UnsharedOneWay)}},
+		},
 	} {
 		if got, p := Compare(syncedRecord(row.changes...), nil); !slices.Equal(got, row.want) || len(p.Actions) > 0 || p.Shadow != nil {
 			t.Errorf("%s: got %v and %+v, want %v and an empty plan", row.name, got, p, row.want)
