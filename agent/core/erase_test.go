@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/erasure"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -413,6 +414,29 @@ func TestOrdinaryDeletesShareOnePurgeADay(t *testing.T) {
 		w.wantRecordsAtHub(2)
 		if purges != 1 {
 			t.Errorf("synced deletes: %t: %d purges", synced, purges)
+		}
+	}
+}
+
+func TestErasureOfRowThatForeignKeysMayName(t *testing.T) {
+	w, acme, globex := newDatabases(t, 1, "order line")
+	acme.put("order id=1 name=a", "order id=2 name=b", "line order=1 id=1 name=x")
+	w.settle()
+	for _, key := range []connectors.Key{"1", "2"} {
+		at := crdt.Key{Pact: "ops", Type: "order"}
+		acme.view(func(tx store.Tx) (err error) {
+			at.Record, _, err = shadow.ByKey(tx, "order", key)
+			return err
+		})
+		if r := acme.runCommand(event.EraseCommand{NowMillis: acme.clock(), Record: at, DeleteLocal: true}); r.Refusal.Code != "" {
+			t.Fatalf("erase: %+v", r)
+		}
+	}
+	w.runWithPurges()
+	for _, db := range []*database{acme, globex} {
+		db.wantRows("line id=1 name=x order=1", "order id=1 name=a")
+		if alerts := db.alertingHolds(); len(alerts) != 1 || db.refused > 0 {
+			t.Errorf("%s has the holds %v and %d refused writes, want one task for the order with a line", db.name, alerts, db.refused)
 		}
 	}
 }

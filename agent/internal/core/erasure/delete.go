@@ -15,7 +15,6 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/internal/core/refs"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -39,7 +38,7 @@ func (e *erasure) deleteOrAsk(t *txn.Txn, rc *record.Context, c *localCopy) erro
 	if reason != "" {
 		return e.openTask(t, c, reason)
 	}
-	switch referrer, more, err := refs.FindReferrer(t, &record.Context{System: rc.System, Shadow: &shadow.Record{Key: rc.Rec.Key}}); {
+	switch referrer, more, err := refs.FindReferrer(t, rc); {
 	case err != nil:
 		return err
 	case more:

@@ -58,7 +58,7 @@ func orderedTargets(t *txn.Txn, system string, r mappedRef, local map[string]val
 // therefore must not be deleted yet. It returns "" if there is none. more reports that it stopped
 // early, and must be called again in a later step.
 func FindReferrer(t *txn.Txn, rc *record.Context) (description string, more bool, err error) {
-	description, more, err = findReferrerOf(t, localPlace(rc.System, rc.Shadow.Key))
+	description, more, err = findReferrerOf(t, localPlace(rc.System, rc.Rec.Key))
 	if row, ok := keyPlace(t, rc); ok && err == nil && description == "" && !more {
 		return findReferrerOf(t, row)
 	}
