@@ -63,6 +63,9 @@ var (
 	// agent/internal/store/undone
 	Undos = define[agentv1.Undo]('u', "undos", number("number"))
 
+	// agent/internal/store/verified
+	VerifyResults = define[agentv1.VerifyResult](0x90, "verify results", system)
+
 	// agent/core/txn
 	Identity   = define[agentv1.Identity]('a', "identity")
 	ErasedKeys = define[agentv1.ErasedKey]('4', "erased keys", system, id("key hash"))
