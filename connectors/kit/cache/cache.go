@@ -23,6 +23,7 @@ type Value[T any] struct {
 	value    T
 	loadedAt time.Time     // zero if there is no valid value
 	loading  chan struct{} // closed when the load in progress ends; nil if none
+	outdated bool          // Invalidate was called during that load
 }
 
 // Get returns the cached value, or calls load if it is missing or expired. Only
@@ -44,7 +45,7 @@ func (v *Value[T]) GetFresh(ctx context.Context, maxAge time.Duration, load func
 		}
 		wait := v.loading
 		if wait == nil {
-			v.loading = make(chan struct{})
+			v.loading, v.outdated = make(chan struct{}), false
 			v.mu.Unlock()
 			return v.load(ctx, load)
 		}
@@ -63,7 +64,10 @@ func (v *Value[T]) load(ctx context.Context, load func(context.Context) (T, erro
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if err == nil {
-		v.value, v.loadedAt = value, v.now()
+		v.value = value
+		if !v.outdated {
+			v.loadedAt = v.now()
+		}
 	}
 	close(v.loading)
 	v.loading = nil
@@ -77,11 +81,12 @@ func (v *Value[T]) Peek() T {
 	return v.value
 }
 
-// Invalidate makes the next Get load the value again.
+// Invalidate makes the next Get load the value again. A load that is in progress does not count, because it may
+// have read the old value.
 func (v *Value[T]) Invalidate() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.loadedAt = time.Time{}
+	v.loadedAt, v.outdated = time.Time{}, true
 }
 
 func (v *Value[T]) now() time.Time {

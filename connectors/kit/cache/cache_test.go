@@ -50,6 +50,19 @@ func TestValue(t *testing.T) {
 	})
 }
 
+func TestInvalidateDuringALoad(t *testing.T) {
+	v := Value[string]{TTL: time.Hour}
+	_, _ = v.Get(t.Context(), func(context.Context) (string, error) {
+		v.Invalidate()
+		return "old", nil
+	})
+	for _, loaded := range []string{"new", "newer"} {
+		if got, err := v.Get(t.Context(), func(context.Context) (string, error) { return loaded, nil }); got != "new" || err != nil {
+			t.Errorf("got %q, %v", got, err)
+		}
+	}
+}
+
 func TestMap(t *testing.T) {
 	m := Map[int, string]{TTL: time.Hour}
 	for key := range maxEntries + 1 {
