@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
@@ -64,6 +65,7 @@ type decoder struct {
 	begin    *pglogrepl.BeginMessage // of the current transaction, or nil
 	skipping bool
 	targets  map[uint32][]target // by relation
+	lastTime time.Time           // of the last change
 
 	// These buffers are reused for each message.
 	before, after tuple
@@ -230,8 +232,21 @@ func tupleKey(indexes []int, t, old tuple) connectors.Key {
 	return sqlkit.JoinKey(parts)
 }
 
+// maxCommitDelay limits how long a transaction is assumed to take from reading the clock to logging its commit.
+const maxCommitDelay = 10 * time.Second
+
+// commitTime returns the time of the current transaction. Concurrent commits can be logged out of the order of their
+// times. The later one then gets the time of the earlier one, because a record whose time goes back looks restored.
+func (d *decoder) commitTime() time.Time {
+	at := d.begin.CommitTime.UTC()
+	if back := d.lastTime.Sub(at); back < 0 || back > maxCommitDelay {
+		d.lastTime = at
+	}
+	return d.lastTime
+}
+
 // add adds a change that ends at a step of the current transaction.
 func (d *decoder) add(table, step int, c change) {
-	c.xid, c.At = d.begin.Xid, d.begin.CommitTime.UTC()
+	c.xid, c.At = d.begin.Xid, d.commitTime()
 	d.changes = append(d.changes, decoded{c, table, position{LSN: d.position.LSN, N: step}})
 }

@@ -186,3 +186,21 @@ func TestKeepaliveInsideATransaction(t *testing.T) {
 		t.Errorf("position %v", d.position)
 	}
 }
+
+// Two transactions that change different child rows of a record do not wait for each other. If the record's time went
+// back, the agent would take the edit for a restore.
+func TestCommitTimesFollowTheLog(t *testing.T) {
+	d, start := &decoder{}, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, c := range []struct{ committed, want time.Duration }{
+		{0, 0},
+		{-2 * time.Millisecond, 0},
+		{time.Second, time.Second},
+		{-time.Hour, -time.Hour}, // the clock was corrected
+	} {
+		d.begin = &pglogrepl.BeginMessage{CommitTime: start.Add(c.committed)}
+		d.add(0, 2, change{})
+		if got := d.changes[len(d.changes)-1].At.Sub(start); got != c.want {
+			t.Errorf("a commit at %v has the time %v, want %v", c.committed, got, c.want)
+		}
+	}
+}
