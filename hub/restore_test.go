@@ -6,13 +6,16 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"filippo.io/age"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -23,7 +26,12 @@ import (
 // new epoch, and the hub accepts writes.
 func TestRestoreDrill(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Start(t, 3, tickets(), nil)
+	var logs *syncBuffer // of the nodes that start after the restore
+	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) {
+		if logs != nil {
+			cfg.Log = slog.New(slog.NewTextHandler(logs, nil))
+		}
+	})
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 200); err != nil {
 		t.Fatal(err)
@@ -64,6 +72,7 @@ func TestRestoreDrill(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	logs = &syncBuffer{}
 	c.Restart(first)
 	for _, n := range c.Nodes() {
 		if n != first {
@@ -80,6 +89,9 @@ func TestRestoreDrill(t *testing.T) {
 		t.Errorf("lineage %+v, want %+v", info.Lineage, fork)
 	}
 	checkAcceptsMissingOps(t, c)
+	if text := logs.String(); strings.Contains(text, "level=ERROR") {
+		t.Errorf("the log has error lines:\n%s", text)
+	}
 	if _, err := backup.Restore(from, backup.RestoreOptions{Dir: first.Dir}); err == nil || errors.Is(err, os.ErrNotExist) {
 		t.Errorf("restored over a running node: %v", err)
 	}

@@ -67,8 +67,13 @@ func slogLevel(level hclog.Level, msg string, args []any) slog.Level {
 		return slog.LevelDebug // the library logs every step at its info level
 	}
 	for _, arg := range args {
-		if err, ok := arg.(error); ok && (errors.Is(err, raft.ErrTransportShutdown) || errors.Is(err, raft.ErrRaftShutdown)) {
+		switch err, _ := arg.(error); {
+		case errors.Is(err, raft.ErrTransportShutdown), errors.Is(err, raft.ErrRaftShutdown):
 			return slog.LevelDebug // this node is shutting down
+		case msg == "failed to get log" && errors.Is(err, raft.ErrLogNotFound):
+			// A follower needs entries from before the checkpoint, as after a restore, and gets a snapshot
+			// instead. Where a missing entry is a fault, the library panics.
+			return slog.LevelDebug
 		}
 	}
 	if routine, ok := routineLevels[msg]; ok {
