@@ -152,7 +152,7 @@ type Sizes struct {
 	Segment     int   // one preallocated log file
 	MemTable    int64 // the store's memtable
 	// Reserve is the free space needed to accept ops; below half of it, nothing is stored. Zero
-	// derives it from the volume size. Ballast is the size of a placeholder file that is truncated
+	// derives it from the store's size. Ballast is the size of a placeholder file that is truncated
 	// to free space if the volume fills up anyway. Negative values disable either.
 	Reserve, Ballast int64
 }

@@ -149,7 +149,7 @@ func TestDiskFillsUp(t *testing.T) {
 	hubtest.Eventually(t, "full disk", func() bool {
 		fillVolume(t, dir, math.MaxInt64)
 		info, err := os.Stat(ballast)
-		return err == nil && info.Size() < 12<<20 && node.Hub().Status().DiskLevel == disk.LevelReadOnly
+		return err == nil && info.Size() < 12<<20 && node.Hub().Status().Disk.Level == disk.LevelReadOnly
 	})
 	fillVolume(t, dir, math.MaxInt64) // take the space that the ballast released
 	if reason := b.publish(); reason != wire.ReasonHubDiskLow {

@@ -27,7 +27,7 @@ type storageFile struct {
 	TrailingLogBytes int64  `yaml:"trailing_log_bytes" doc:"bytes of Raft log to keep before a checkpoint, for slow nodes; default 64 MiB"`
 	SegmentBytes     int64  `yaml:"segment_bytes" doc:"size of one Raft log file; default 64 MiB"`
 	MemTableBytes    int64  `yaml:"memtable_bytes" doc:"size of the store's memtable; default 16 MiB"`
-	ReserveBytes     int64  `yaml:"reserve_bytes" doc:"free disk space below which ops are rejected; the default depends on the volume's size"`
+	ReserveBytes     int64  `yaml:"reserve_bytes" doc:"free disk space below which ops are rejected; default 768 MiB plus a tenth of the data, at most 10 GiB"`
 	BallastBytes     *int64 `yaml:"ballast_bytes" doc:"size of a file that is deleted if the volume fills up anyway; 0 disables it; default 256 MiB"` // a pointer, because 0 differs from unset
 }
 

@@ -64,7 +64,7 @@ func TestFullDisksRefuseOps(t *testing.T) {
 		s.free.Store(1 << 20)
 	}
 	eventually(t, "read-only nodes", func() bool {
-		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().DiskLevel != disk.LevelReadOnly })
+		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().Disk.Level != disk.LevelReadOnly })
 	})
 	refused := func(r *Replica) bool {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
@@ -106,7 +106,7 @@ func TestReadOnlyFollower(t *testing.T) {
 		full = c.running()[1]
 	}
 	spaces[full.cfg.Node].free.Store(10 << 20)
-	eventually(t, "a read-only follower", func() bool { return full.Status().DiskLevel == disk.LevelReadOnly })
+	eventually(t, "a read-only follower", func() bool { return full.Status().Disk.Level == disk.LevelReadOnly })
 	last, err := full.log.LastIndex()
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +150,7 @@ func TestMembershipCommandsOnLowDisks(t *testing.T) {
 		s.free.Store(80 << 20)
 	}
 	eventually(t, "low nodes", func() bool {
-		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().DiskLevel != disk.LevelLow })
+		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().Disk.Level != disk.LevelLow })
 	})
 	eventually(t, "refusal of ops", func() bool {
 		_, err := c.leader().ProposeAsync(publishBatch(1, 1))

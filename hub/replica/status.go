@@ -20,8 +20,7 @@ type Status struct {
 	Stalled      time.Duration // on the leader: how long entries have been pending without a commit
 	LogBytes     int64         // size of the entries in the log
 	Checkpoint   uint64        // log index of the newest checkpoint
-	DiskLevel    disk.Level
-	FreeBytes    int64  // see disk.Volume.FreeBytes
+	Disk         disk.Usage
 	DiskStalled  bool   // a write has exceeded Config.DiskStall
 	Stopped      error  // the fatal error that stopped the replica, or nil
 	Disputed     bool   // see ErrDisputed
@@ -43,7 +42,7 @@ func (r *Replica) Status() Status {
 		CommitIndex: r.raft.CommitIndex(), AppliedIndex: r.state.Index(),
 		Stalled: r.progress.stalledFor(r.cfg.Now()), LogBytes: r.log.Bytes(),
 		Checkpoint: r.fsm.Store.Index(), Stopped: r.latch.Err(),
-		DiskLevel: r.volume.Level(), FreeBytes: r.volume.FreeBytes(), DiskStalled: r.diskStalled.Load(),
+		Disk: r.volume.Usage(), DiskStalled: r.diskStalled.Load(),
 	}
 	s.PortRefusals = r.transport.Refusals()
 	r.auditor.mu.Lock()

@@ -72,8 +72,8 @@ func (c nodeCollector) samples(s replica.Status) []sample {
 
 		{"hub_checkpoint_index", float64(s.Checkpoint), "Index of the last log entry in the state on disk."},
 		{"hub_store_bytes", float64(dirSize(c.src.Dir)), "Size of the files in the data directory."},
-		{"hub_disk_free_bytes", float64(s.FreeBytes), "Free space on the data volume, or 0 if it is not monitored."},
-		{"hub_disk_space_level", float64(s.DiskLevel), "0: enough free space. 1: low, ops are rejected. 2: full, nothing is stored."},
+		{"hub_disk_free_bytes", float64(s.Disk.FreeBytes), "Free space on the data volume, or 0 if it is not monitored."},
+		{"hub_disk_space_level", float64(s.Disk.Level), "0: enough free space. 1: low, ops are rejected. 2: full, nothing is stored."},
 		{"hub_disk_stalled", flag(s.DiskStalled), "1 while a disk write is blocked."},
 
 		{"hub_backup_interval_seconds", c.src.Backups.Interval().Seconds(), "Interval of scheduled backups, or 0 without a schedule."},

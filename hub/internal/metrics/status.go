@@ -18,7 +18,7 @@ var diskLevels = map[disk.Level]adminv1.NodeStatus_DiskLevel{
 func (s Sources) Status(now time.Time) *adminv1.NodeStatus {
 	replica := s.Replica.Status()
 	status := &adminv1.NodeStatus{
-		Disputed: replica.Disputed, StoredBytes: dirSize(s.Dir), FreeBytes: replica.FreeBytes, DiskLevel: diskLevels[replica.DiskLevel], Backups: s.backupStatus(),
+		Disputed: replica.Disputed, StoredBytes: dirSize(s.Dir), FreeBytes: replica.Disk.FreeBytes, DiskLevel: diskLevels[replica.Disk.Level], Backups: s.backupStatus(),
 	}
 	if issuer := s.Issuer(); issuer != nil {
 		status.IssuerExpireTime = timestamppb.New(issuer.NotAfter)

@@ -16,7 +16,7 @@ import (
 const (
 	fileBallast = "ballast"
 
-	reserveDivisor       = 10 // the default reserve is a tenth of the volume
+	reserveDivisor       = 10 // the default reserve grows by a tenth of the store's size
 	maxDefaultReserve    = 10 << 30
 	defaultMemTableBytes = 16 << 20 // the default of hub/store
 	hysteresisDivisor    = 10       // returning to a better level takes an extra tenth of the reserve
@@ -35,15 +35,16 @@ type Volume struct {
 	log        *slog.Logger
 	reserve    int64 // configured; 0 selects the default, negative disables monitoring
 	memTable   int64 // size of one Badger memtable
-	minReserve int64 // lower bound of the default reserve
+	minReserve int64 // the default reserve of an empty store
 	segment    int64 // size of one log file
 	ballast    int64 // configured size of the ballast
 
 	mu          sync.Mutex   // serializes measure
 	ballastSize atomic.Int64 // current size of the ballast
-	free        atomic.Int64 // see FreeBytes
+	free        atomic.Int64 // see Usage.FreeBytes
 	level       atomic.Int32
 	lastReserve atomic.Int64 // reserve at the last measurement
+	lastState   atomic.Int64 // size of the store at the last measurement
 	written     atomic.Int64 // bytes written since the last measurement
 }
 
@@ -51,8 +52,8 @@ type Volume struct {
 type Options struct {
 	// Dir is the node's data directory.
 	Dir string
-	// ReserveBytes is the free space below which the level is LevelLow. Zero selects a
-	// tenth of the volume, at most 10 GiB. Negative disables monitoring.
+	// ReserveBytes is the free space below which the level is LevelLow. Zero selects one that
+	// follows the size of the store. Negative disables monitoring.
 	ReserveBytes int64
 	// BallastBytes is the size of the ballast file. Zero or negative means none.
 	BallastBytes int64
@@ -94,7 +95,7 @@ func (v *Volume) Open() error {
 	if total == 0 {
 		return nil // a volume of unknown size is not monitored
 	}
-	need := min(v.startBytes(), v.reserveFor(total)/2)
+	need := min(v.startBytes(), v.reserveFor(v.StateBytes())/2)
 	if free < need && v.ballastSize.Load() > 0 {
 		v.shrinkBallast(0)
 		if free, _, err = v.space(v.dir); err != nil {
@@ -123,7 +124,8 @@ func (v *Volume) measure(restoreBallast bool) {
 	if err != nil || total == 0 {
 		return // keep the previous level
 	}
-	reserve := v.reserveFor(total)
+	state := v.StateBytes()
+	reserve := v.reserveFor(state)
 	if keep := v.flushBytes(); free < reserve/2 && v.ballastSize.Load() > keep && free < v.startBytes() {
 		v.shrinkBallast(keep)
 		if free, _, err = v.space(v.dir); err != nil {
@@ -139,6 +141,7 @@ func (v *Volume) measure(restoreBallast bool) {
 	}
 	free -= max(0, v.ballast-v.ballastSize.Load())
 	v.free.Store(free)
+	v.lastState.Store(state)
 	v.lastReserve.Store(reserve)
 	v.setLevel(levelFor(Level(v.level.Load()), free, reserve))
 }
@@ -166,17 +169,36 @@ func levelFor(current Level, free, reserve int64) Level {
 	return LevelOK
 }
 
-// reserveFor returns the reserve for a volume of the given size.
-func (v *Volume) reserveFor(total int64) int64 {
+// reserveFor returns the reserve for a store of the given size. The size of the volume says nothing
+// about what the node needs: room for its own writes, and for compactions that are still due. Badger's
+// levels grow tenfold, so about a tenth of the store is waiting to be merged into the last one.
+func (v *Volume) reserveFor(stateBytes int64) int64 {
 	if v.reserve > 0 {
 		return v.reserve
 	}
-	return max(min(total/reserveDivisor, maxDefaultReserve), v.minReserve)
+	return max(min(v.minReserve+stateBytes/reserveDivisor, maxDefaultReserve), v.minReserve)
 }
 
-// FreeBytes returns the free space at the last measurement, less the space needed to
-// restore the ballast. It is 0 if the volume is not monitored.
-func (v *Volume) FreeBytes() int64 { return v.free.Load() }
+// Usage is a measurement of a Volume. It is zero if the volume is not monitored.
+type Usage struct {
+	Level Level
+	// FreeBytes is the free space, less the space needed to restore the ballast.
+	FreeBytes int64
+	// ReserveBytes is the free space below which the level is LevelLow.
+	ReserveBytes int64
+	// StateBytes is the size of the store.
+	StateBytes int64
+}
+
+// String compares the free space with what the node needs in order to return to LevelOK.
+func (u Usage) String() string {
+	return fmt.Sprintf("%d MiB are free, and the node needs %d MiB", u.FreeBytes>>20, (u.ReserveBytes+u.ReserveBytes/hysteresisDivisor)>>20)
+}
+
+// Usage returns the last measurement.
+func (v *Volume) Usage() Usage {
+	return Usage{Level: v.Level(), FreeBytes: max(0, v.free.Load()), ReserveBytes: v.lastReserve.Load(), StateBytes: v.lastState.Load()}
+}
 
 // Level returns the level at the last measurement.
 func (v *Volume) Level() Level { return Level(v.level.Load()) }
@@ -186,7 +208,7 @@ func (v *Volume) CheckAdmit() error {
 	if v.Level() == LevelOK {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d are required", ErrLow, v.free.Load(), v.lastReserve.Load())
+	return v.lowError()
 }
 
 // CheckStore returns ErrLow if no commands may be written.
@@ -194,8 +216,10 @@ func (v *Volume) CheckStore() error {
 	if v.Level() < LevelReadOnly {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d are required", ErrLow, v.free.Load(), v.lastReserve.Load()/2)
+	return v.lowError()
 }
+
+func (v *Volume) lowError() error { return fmt.Errorf("%w: %s", ErrLow, v.Usage()) }
 
 // RecordWrite counts written bytes, and measures again after each sixteenth of the reserve.
 func (v *Volume) RecordWrite(bytes int64) {

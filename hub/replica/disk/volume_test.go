@@ -50,14 +50,24 @@ func TestLevelHasHysteresis(t *testing.T) {
 	}
 }
 
-// The default reserve is a tenth of the volume, with a lower and an upper bound.
+// The default reserve follows the size of the store, with a lower and an upper bound.
 func TestDefaultReserve(t *testing.T) {
 	o := Options{MemTableBytes: 16 << 20, SegmentBytes: 64 << 20, CheckpointBytes: 64 << 20}
 	const gib = int64(1) << 30
-	for total, want := range map[int64]int64{1 * gib: 768 << 20, 50 * gib: 5 * gib, 4000 * gib: 10 * gib} {
-		if got := NewVolume(o).reserveFor(total); got != want {
-			t.Errorf("reserve of a %d GiB volume is %d bytes, want %d", total/gib, got, want)
+	for state, want := range map[int64]int64{0: 768 << 20, 50 * gib: 5*gib + 768<<20, 4000 * gib: 10 * gib} {
+		if got := NewVolume(o).reserveFor(state); got != want {
+			t.Errorf("reserve of a %d GiB store is %d bytes, want %d", state/gib, got, want)
 		}
+	}
+}
+
+func TestNewNodeRunsOnALargeVolumeThatIsMostlyUsed(t *testing.T) {
+	v := NewVolume(Options{
+		Dir: t.TempDir(), SegmentBytes: 64 << 20, CheckpointBytes: 64 << 20, Log: slog.New(slog.DiscardHandler),
+		Space: func(string) (int64, int64, error) { return 2e9, 252e9, nil },
+	})
+	if err := errors.Join(v.Open(), v.CheckAdmit()); err != nil {
+		t.Fatal(err)
 	}
 }
 
