@@ -154,7 +154,7 @@ type Target struct {
 var ErrNoBinding = errors.New("no ready binding")
 
 const bindingComment = `# The ready binding of %s for the built-in %s pact. It assumes the product's default
-# settings; "entente agent check" compares it with your system. Other members never see this file.
+# settings; "entente doctor" compares it with your system. Other members never see this file.
 `
 
 const accountComment = `# The ready binding of %s for the built-in %s pact, generated from your account.

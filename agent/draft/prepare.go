@@ -94,7 +94,7 @@ func (d *Source) followBindings(p *pact.Pact, choices map[crdt.Type]tables.Choic
 		}
 		choices[h.RecordIn(p)] = tables.Choice{Scope: h.Scope()}
 		file, text := h.Source()
-		if b, _ := binding.Load(file, text, p); b != nil { // agent check reports the findings
+		if b, _ := binding.Load(file, text, p); b != nil { // doctor reports the findings
 			choices[h.RecordIn(p)] = tables.ChoiceOf(b)
 		}
 	}

@@ -67,9 +67,9 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	west.Entente("hub", "erase", "tickets", "--yes")
 	await(t, acme, "pact.hub_used", "pact", "move", "tickets", "--hub", "default", "--yes")
 	for _, agent := range []*deploytest.Server{acme, globex} {
-		out := agent.Entente("agent", "check")
+		out := agent.Entente("doctor")
 		if got := strings.Count(out, "reachable, protocol"); got != 2 {
-			t.Errorf("entente agent check reached %d hubs:\n%s", got, out)
+			t.Errorf("entente doctor reached %d hubs:\n%s", got, out)
 		}
 	}
 

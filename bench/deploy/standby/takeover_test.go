@@ -79,7 +79,6 @@ func TestBrakeStaysEngagedAfterTakeover(t *testing.T) {
 func TestStandbyReportsAnotherBindingAndCanBeChecked(t *testing.T) {
 	s := start(t, timeout, deploytest.Binding)
 	active, standby := s.roles()
-	standby.Entente("agent", "check")
 	standby.Entente("doctor")
 	standby.Entente("agent", "monitor", "--format", "nagios")
 	changed := strings.Replace(deploytest.Binding, "create_out: none", "create_out: 500", 1)

@@ -67,7 +67,7 @@ func TestDatabaseCopy(t *testing.T) {
 			}
 			writeOnBothSides(t, tables, a, b)
 			for _, s := range []*site{a, b} {
-				s.entente("agent", "check")
+				s.entente("doctor")
 			}
 		})
 	}

@@ -95,6 +95,6 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string) {
 		}
 		return nil
 	})
-	crm.entente("agent", "check")
-	db.entente("agent", "check")
+	crm.entente("doctor")
+	db.entente("doctor")
 }

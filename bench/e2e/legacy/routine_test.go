@@ -109,7 +109,7 @@ func TestRoutineWork(t *testing.T) {
 
 	for _, site := range []*page.Terminal{acme, globex} {
 		site.Await("entente holds", "no holds")
-		if out := site.Await("entente agent check", "checks passed"); strings.Contains(out, "binding update") || !strings.Contains(out, "trigger sell") {
+		if out := site.Await("entente doctor", " 0 failed"); strings.Contains(out, "binding update") || !strings.Contains(out, "trigger sell") {
 			t.Errorf("the check reports drift, or does not list the trigger:\n%s", out)
 		}
 	}

@@ -10,10 +10,10 @@ func TestCopyDatabaseTutorial(t *testing.T) {
 	p.Run(nil)
 	for _, site := range []string{"acme", "globex"} {
 		p.Terminal(site).Await("entente holds", "no holds")
-		p.Terminal(site).Await("entente agent check", "checks passed")
+		p.Terminal(site).Await("entente doctor", " 0 failed")
 	}
 	// A habit after a restore makes Acme continue among Globex's ids.
-	p.Terminal("acme").Await(`psql shop -c "SELECT setval('customers_id_seq', max(id)) FROM customers" && entente agent check`,
+	p.Terminal("acme").Await(`psql shop -c "SELECT setval('customers_id_seq', max(id)) FROM customers" && entente doctor`,
 		"the ids of customers.id can collide with those of another site")
 }
 

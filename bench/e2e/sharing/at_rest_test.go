@@ -75,7 +75,7 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 	globex.awaitTicket("Outage")
 	w.await("the encryption of a changed token", func() bool { return acme.read("secrets/jira") != token })
 	acme.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")
-	acme.Entente("agent", "check")
+	acme.Entente("doctor")
 	acme.stop()
 	if found := acme.filesWithSecrets(token); len(found) > 0 {
 		t.Errorf("after syncing, secrets in %q", found)

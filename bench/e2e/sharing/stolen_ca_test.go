@@ -128,6 +128,6 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	n1.write("data/node.crt", string(authority.EncodeCertificate(asNode.Certificates[0].Leaf))+string(authority.EncodeCertificate(stolen.Certificate())))
 	w.must(os.Remove(filepath.Join(n1.Dir, "data", "data", authority.RevocationsFile)))
 	n1.Start()
-	acme.mustRefuse("ca.revoked", "agent", "check")
+	acme.mustRefuse("ca.revoked", "doctor", "--check", "creds")
 	acme.mustRefuse("ca.revoked", "agent", "init", token, "--dir", t.TempDir())
 }

@@ -22,11 +22,14 @@ func newDoctor() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose an agent or hub node",
-		Long: "Diagnose an agent or hub node, and show who must fix each problem. The checks cover the configuration, DNS and\n" +
-			"connectivity (net), proxies (proxy), certificates (tls), clocks (clock), the store and disk space (store),\n" +
-			"credentials (creds), the pacts (pact), and the state of the running agent (sync). Nothing is changed, and\n" +
-			"the agent or node need not be running.\n" +
-			"The exit code is 2 if the configuration is invalid, and 3 for any other failure.",
+		Long: `Diagnose an agent or hub node, and show who must fix each problem. Run it before the first sync, and whenever
+something fails. Nothing is changed, and the agent or node need not be running.
+
+The checks cover the configuration, DNS and connectivity (net), proxies (proxy), certificates (tls), clocks (clock),
+the store and disk space (store), credentials and permissions (creds), whether each binding fits its system
+(binding), the pacts (pact), and the state of the agent's process (sync).
+
+The exit code is 2 if the configuration is invalid or only a binding does not fit, and 3 for any other failure.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			for _, check := range checks {
@@ -64,8 +67,14 @@ func reportDoctor(c *cobra.Command, strict bool, findings []doctor.Finding) erro
 		Summary: fmt.Sprintf("%d ok, %s, %d failed, %d skipped", count[doctor.OK], render.Count(count[doctor.Warning], "warning"), count[doctor.Failed], count[doctor.Skipped]),
 		Result:  findings,
 	}
+	if slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Code == doctor.CodeStopped }) {
+		result.Summary = "THE AGENT IS NOT RUNNING; " + result.Summary
+	}
 	exit := render.ExitEnvironment
-	if findings[0].State == doctor.Failed { // the first finding is about the configuration file
+	outsideFiles := func(f doctor.Finding) bool {
+		return f.State == doctor.Failed && f.Check != "config" && f.Check != "binding"
+	}
+	if count[doctor.Failed] > 0 && !slices.ContainsFunc(findings, outsideFiles) {
 		exit = render.ExitInvalid
 	}
 	if i := slices.IndexFunc(findings, func(f doctor.Finding) bool { return f.State == doctor.Failed }); i >= 0 {
@@ -73,11 +82,11 @@ func reportDoctor(c *cobra.Command, strict bool, findings []doctor.Finding) erro
 	}
 	return render.Report(c, result, exit, func(w io.Writer) error {
 		ok, failed, arrow := render.Marks(w)
-		marks := map[doctor.State]string{doctor.OK: ok, doctor.Warning: "!", doctor.Failed: failed, doctor.Skipped: "-"}
+		marks := map[doctor.State]string{doctor.OK: ok, doctor.Note: "i", doctor.Warning: "!", doctor.Failed: failed, doctor.Skipped: "-"}
 		for _, f := range findings {
-			fmt.Fprintf(w, "%-2s %-6s %s: %s\n", marks[f.State], f.Check, f.Subject, render.Printable(f.Message))
+			fmt.Fprintf(w, "%-2s %-7s %s: %s\n", marks[f.State], f.Check, f.Subject, render.Printable(f.Message))
 			if f.Next != "" {
-				fmt.Fprintf(w, "          %s %s: %s\n", arrow, f.Who, render.LinkDocs(f.Next))
+				fmt.Fprintf(w, "           %s %s: %s\n", arrow, f.Who, render.LinkDocs(f.Next))
 			}
 		}
 		return nil

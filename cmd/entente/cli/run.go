@@ -81,7 +81,7 @@ func newRoot(streams Streams) *cobra.Command {
 // addCommands builds the command tree.
 func addCommands(root *cobra.Command) {
 	agent := agentcmd.NewAgent()
-	agent.AddCommand(newCheck(), newHealth("agent", cmdutil.AgentFile))
+	agent.AddCommand(newHealth("agent", cmdutil.AgentFile))
 	hub := hubcmd.New()
 	hub.AddCommand(hubcmd.NewCert(), newHealth("hub node", cmdutil.HubFile))
 	binding := agentcmd.NewBinding()

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -55,16 +56,20 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 		d.checkSystemEndpoint(ctx, "connection "+conn.Name, a.Envs[conn.Name])
 	}
 	if d.wants("pact") {
-		d.reportPacts(CheckPacts(ctx, a))
+		d.checkOwnPacts(ctx, a)
 	}
-	if d.wants("clock") || d.wants("creds") || d.wants("pact") {
-		d.reportPeers(check.All(ctx, &a.Config))
+	if d.wants("clock") || d.wants("creds") || d.wants("binding") || d.wants("pact") {
+		peers := check.All(ctx, &a.Config)
+		for i, s := range a.Config.Systems { // their results come first
+			peers[i].Warnings = append(peers[i].Warnings, a.ChainWarnings[s.Name]...)
+		}
+		d.reportPeers(peers)
 	}
 	if d.wants("store") {
 		d.checkAgentStore(ctx, &a.Config)
 	}
 	if d.wants("sync") {
-		d.checkRunningAgent(ctx, a.Config.AdminSocket)
+		d.checkRunningAgent(ctx, &a.Config)
 	}
 }
 
@@ -73,7 +78,7 @@ func (d *doctor) checkSystemEndpoint(ctx context.Context, subject string, env co
 	u, err := url.Parse(env.URL)
 	proxy := env.Network.Proxy
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || proxy != nil && proxy.Scheme != "http" {
-		d.add("net", subject, Skipped, whoUser, "entente agent check", "only the connector can test this kind of URL or proxy")
+		d.add("net", subject, Skipped, whoUser, "", "only the connector can test this kind of URL or proxy, in the check creds")
 		return
 	}
 	e := &endpoint{subject: subject, address: hostPort(u), who: whoSystem, plainHTTP: u.Scheme == "http", proxied: true, proxy: proxy}
@@ -97,25 +102,49 @@ func (d *doctor) reportPeers(all []check.Result) {
 		if d.wants("pact") && who == whoHub {
 			d.checkPacts(result)
 		}
-		if !d.wants("creds") {
-			continue
+		if d.wants("creds") {
+			d.reportAccess(result, who)
 		}
-		switch {
-		case result.Skipped:
-			d.add("creds", result.Subject, Skipped, whoUser, "check again once it has a binding", "%s", result.Message)
-		case result.PactMismatch:
-			d.add("creds", result.Subject, OK, "", "", "accepts the agent's certificate")
-		case result.OK:
-			d.add("creds", result.Subject, OK, "", "", "%s", result.Message)
-		default:
-			d.add("creds", result.Subject, Failed, who, result.Next, "%s", result.Message)
+		if d.wants("binding") && who == whoSystem {
+			d.reportBinding(result)
 		}
+	}
+}
+
+// reportAccess reports whether a system or hub node accepts the agent.
+func (d *doctor) reportAccess(result *check.Result, who string) {
+	switch {
+	case result.Skipped:
+		d.add("creds", result.Subject, Skipped, whoUser, "check again once it has a binding", "%s", result.Message)
+	case result.PactMismatch:
+		d.add("creds", result.Subject, OK, "", "", "accepts the agent's certificate")
+	case result.OK || result.Err == nil && who == whoSystem:
+		d.add("creds", result.Subject, OK, "", "", "%s", result.Message)
+	default:
+		d.add("creds", result.Subject, Failed, who, result.Next, "%s", result.Message)
+	}
+	if who == whoHub {
 		for _, warning := range result.Warnings {
 			d.add("creds", result.Subject, Warning, who, "enable it, or remove the setting from the agent's file", "%s", warning)
 		}
-		for _, f := range result.Findings {
-			d.add("creds", result.Subject, Warning, whoUser, "entente agent check", "%s:%d: %s", f.File, f.Line, f.Message)
+	}
+}
+
+// reportBinding reports where a binding does not fit its system.
+func (d *doctor) reportBinding(result *check.Result) {
+	for _, f := range result.Findings {
+		state := Failed
+		if f.Warning {
+			state = Warning
 		}
+		d.add("binding", result.Subject, state, whoUser, cmp.Or(f.Suggestion, "correct the binding"), "%s:%d:%d: %s: %s", f.File, f.Line, f.Column, f.Code, f.Message)
+		d.setCode(f.Code)
+	}
+	for _, warning := range result.Warnings {
+		d.add("binding", result.Subject, Warning, whoUser, "", "%s", warning)
+	}
+	for _, note := range result.Notes {
+		d.add("binding", result.Subject, Note, "", "", "%s", note)
 	}
 }
 
@@ -177,10 +206,10 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 
 // checkRunningAgent reports the problems of the agent's process, if it is running. The process may
 // still use a configuration that has since been corrected.
-func (d *doctor) checkRunningAgent(ctx context.Context, socket string) {
-	status, err := admin.NewClient(socket).Status(ctx)
+func (d *doctor) checkRunningAgent(ctx context.Context, c *agent.Config) {
+	status, err := admin.NewClient(c.AdminSocket).Status(ctx)
 	if err != nil {
-		d.add("sync", "agent", Skipped, whoUser, "entente agent run", "is not running")
+		d.reportStopped(c)
 		return
 	}
 	if status.Ready {
@@ -197,6 +226,17 @@ func (d *doctor) checkRunningAgent(ctx context.Context, socket string) {
 	for _, problem := range slices.Concat(status.Problems, status.Notices) {
 		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem.Message)
 	}
+}
+
+// reportStopped reports an agent that does not respond. That is expected before its first start.
+func (d *doctor) reportStopped(c *agent.Config) {
+	if _, err := store.FormatOf(filepath.Join(c.Dir, "store")); errors.Is(err, os.ErrNotExist) {
+		d.add("sync", "agent", Warning, whoUser, "entente agent run", "has not been started yet, so nothing syncs")
+	} else {
+		d.add("sync", "agent", Failed, whoUser, "start its service, or run entente agent run; its log says why it stopped",
+			"is not running, so nothing syncs: nothing responds on %s", c.AdminSocket)
+	}
+	d.setCode(CodeStopped)
 }
 
 // checkFreeSpace checks the volume of dir, or of its nearest existing parent.

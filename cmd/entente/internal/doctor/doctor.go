@@ -1,5 +1,5 @@
 // Package doctor diagnoses an agent or hub node. Run checks its configuration, network,
-// certificates, clocks, store and credentials, and reports who must fix each problem. It changes
+// certificates, clocks, store, credentials and bindings, and reports who must fix each problem. It changes
 // nothing and works whether or not the process is running.
 package doctor
 
@@ -22,7 +22,7 @@ import (
 )
 
 // Checks are the checks that can be selected. The configuration is always checked.
-var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "pact", "sync"}
+var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "binding", "pact", "sync"}
 
 // networkTimeout limits the checks of one endpoint.
 const networkTimeout = 10 * time.Second
@@ -33,6 +33,7 @@ type State string
 // The outcomes of a check.
 const (
 	OK      State = "ok"
+	Note    State = "note"    // a limitation that needs no action
 	Warning State = "warning" // works, but needs attention
 	Failed  State = "failed"
 	Skipped State = "skipped" // could not be checked; the message gives the reason
@@ -46,11 +47,15 @@ const (
 	whoSystem  = "the system's administrator"
 )
 
+// CodeStopped is the code of the finding about an agent that is not running.
+const CodeStopped = "admin.not_running"
+
 // Finding is the result of one check of one subject.
 type Finding struct {
 	Check   string `json:"check"`
 	Subject string `json:"subject"`
 	State   State  `json:"state"`
+	Code    string `json:"code,omitempty"` // for entente explain
 	Message string `json:"message"`
 	Next    string `json:"next,omitempty"` // the remedy; empty if the state is OK
 	Who     string `json:"who,omitempty"`  // the party that must act
@@ -77,13 +82,16 @@ func (d *doctor) wants(check string) bool {
 }
 
 func (d *doctor) add(check, subject string, state State, who, next, format string, args ...any) {
-	if state == OK {
+	if state == OK || state == Note {
 		who, next = "", ""
 	}
 	d.findings = append(d.findings, Finding{
 		Check: check, Subject: subject, State: state, Message: fmt.Sprintf(format, args...), Next: next, Who: who, Redacted: redact(format, args),
 	})
 }
+
+// setCode sets the code of the finding that was added last.
+func (d *doctor) setCode(code string) { d.findings[len(d.findings)-1].Code = code }
 
 // redact formats a message with only the numbers, durations, dates and kinds of path among args.
 func redact(format string, args []any) string {

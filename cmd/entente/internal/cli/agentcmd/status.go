@@ -181,7 +181,7 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 			line("system %s: last failed call at %s: %s: %s", system.System, rfc3339(f.At), f.Code, f.Message)
 		}
 		for _, field := range system.MissingFields {
-			line("system %s: field %q is missing or hidden and is not synced; run entente agent check", system.System, field)
+			line("system %s: field %q is missing or hidden and is not synced; run entente doctor", system.System, field)
 		}
 		for _, warning := range system.Warnings {
 			line("system %s: %s", system.System, warning)

@@ -240,7 +240,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 		_, err := c.OutOrStdout().Write(out.Text)
 		return err
 	}
-	next := "entente agent check -f " + render.Quote(f.agent)
+	next := "entente doctor -f " + render.Quote(f.agent)
 	switch {
 	case out.IsDatabase && !slices.ContainsFunc(out.Matches, func(m scaffold.Match) bool { return !m.Certain }):
 		if proposed != nil {

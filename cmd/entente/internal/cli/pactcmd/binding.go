@@ -55,7 +55,7 @@ func (f *bindingFlags) prepare(s *session, terms *pact.Pact, invited []*adminv1.
 func (f *bindingFlags) writeSends(w io.Writer, b *authoring.NewBinding) {
 	if b == nil {
 		fmt.Fprintln(w, "Your binding decides what leaves your site. It also sends the existing records in its scope.")
-		fmt.Fprintln(w, "Your system may e-mail its users for each record and comment that is copied into it; entente agent check tells you.")
+		fmt.Fprintln(w, "Your system may e-mail its users for each record and comment that is copied into it; entente doctor tells you.")
 		return
 	}
 	fmt.Fprintf(w, "From %s, your binding will send:\n", f.From)
