@@ -188,7 +188,7 @@ func TestFeedWaitsForNewerPactVersion(t *testing.T) {
 	s.hub.append(s.op(s.keys("globex"), "globex", title.Sibling(crdt.FieldLifecycle), crdt.Lifecycle{}.Value()))
 	s.hub.append(s.op(s.keys("globex"), "globex", title, value.Text("second"), func(op *crdt.Op) { op.PactVersion = 2 }))
 	a.waitFor("a problem that names the version", func(status *adminv1.AgentStatus) bool {
-		return slices.ContainsFunc(status.Problems, func(p *adminv1.AgentProblem) bool { return strings.Contains(p.Message, "version 2") })
+		return slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return strings.Contains(p.Message, "version 2") })
 	})
 	s.waitForTitle("first")
 	a.stop()

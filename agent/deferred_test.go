@@ -44,7 +44,7 @@ func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
 	s.save("crm", bindingOf("crm"))
 	s.reload("wiki", bindingOf("wiki"))
 	s.waitFor("the reason", func(status *adminv1.AgentStatus) bool {
-		return slices.ContainsFunc(status.Problems, func(p *adminv1.AgentProblem) bool {
+		return slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool {
 			return p.Subject == "wiki" && strings.Contains(p.Message, systems.CodeUnloaded) && strings.Contains(p.Message, "the program is broken")
 		})
 	})

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -46,7 +47,7 @@ func TestHostileHeadsRaiseAlarms(t *testing.T) {
 	wantAlarm := func(text string) {
 		t.Helper()
 		status := a.waitUntilIdle(0)
-		if p := status.Problems; len(p) != 1 || p[0].Kind != adminv1.AgentProblem_KIND_FEED_ALARM || !strings.Contains(p[0].Message, text) {
+		if p := status.Problems; len(p) != 1 || p[0].Code != admin.CodeFeedAlarm || !strings.Contains(p[0].Message, text) {
 			t.Errorf("got the problems %v, want an alarm with %q", p, text)
 		}
 		a.wantMetrics(`entente_agent_feed_alarms{pact="tickets"} 1`)

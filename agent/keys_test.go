@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
@@ -36,7 +37,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 	waitForProblem := func(parts ...string) {
 		a.waitFor(parts[0], func(s *adminv1.AgentStatus) bool {
 			for _, p := range s.Problems {
-				if p.Kind == adminv1.AgentProblem_KIND_KEY_MISSING && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(p.Message, part) }) {
+				if p.Code == admin.CodeKeyMissing && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(p.Message, part) }) {
 					return true
 				}
 			}

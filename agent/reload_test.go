@@ -221,7 +221,7 @@ func (s *site) waitForValues(system, field string, want ...string) {
 func (s *site) waitForLine(text string) *adminv1.AgentStatus {
 	s.t.Helper()
 	return s.waitFor(text, func(status *adminv1.AgentStatus) bool {
-		return slices.ContainsFunc(slices.Concat(status.Problems, status.Notices), func(p *adminv1.AgentProblem) bool { return strings.Contains(p.Message, text) })
+		return slices.ContainsFunc(slices.Concat(status.Problems, status.Notices), func(p *adminv1.Problem) bool { return strings.Contains(p.Message, text) })
 	})
 }
 

@@ -26,7 +26,7 @@ func TestReseedIsShownInStatusReadinessAndMetrics(t *testing.T) {
 	s := a.waitFor("a deferred reseed", func(s *adminv1.AgentStatus) bool {
 		return strings.Contains(admin.ProblemText(s), "the hub defers the upload: "+string(wire.ReasonMemberOutdated))
 	})
-	if p := s.Pacts[0]; !p.Reseeding || p.ReseedRemaining != 2 || p.ReseedAccepted != 0 || s.Problems[0].Kind != adminv1.AgentProblem_KIND_RESEEDING {
+	if p := s.Pacts[0]; !p.Reseeding || p.ReseedRemaining != 2 || p.ReseedAccepted != 0 || s.Problems[0].Code != admin.CodeReseeding {
 		t.Errorf("status = %v", s)
 	}
 	a.wantMetrics(`entente_agent_reseeding{pact="tickets"} 1`, `entente_agent_reseed_remaining_registers{pact="tickets"} 2`)

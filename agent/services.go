@@ -71,7 +71,7 @@ func (a *Agent) buildServices() {
 }
 
 // notices returns the notices of the status.
-func (a *Agent) notices() (all []*adminv1.AgentProblem) {
+func (a *Agent) notices() (all []*adminv1.Problem) {
 	if a.config.Hooks.Notices != nil {
 		all = a.config.Hooks.Notices()
 	}
@@ -92,8 +92,8 @@ func (a *Agent) notices() (all []*adminv1.AgentProblem) {
 	return append(all, a.webhooks.Notices()...)
 }
 
-func pactNotice(name crdt.Pact, message string) *adminv1.AgentProblem {
-	return &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_PACT_NOTICE, Subject: string(name), Message: message}
+func pactNotice(name crdt.Pact, message string) *adminv1.Problem {
+	return &adminv1.Problem{Code: admin.CodePactNotice, Subject: string(name), Message: message}
 }
 
 // serviceHooks implements bindings.Agent, editor.Agent and records.Agent.
@@ -103,5 +103,5 @@ type serviceHooks struct {
 }
 
 func (h serviceHooks) Go(task func(context.Context) error) { h.agent.spawn(task) }
-func (h serviceHooks) Problems() []*adminv1.AgentProblem   { return h.agent.status.Problems() }
+func (h serviceHooks) Problems() []*adminv1.Problem        { return h.agent.status.Problems() }
 func (h serviceHooks) HubConnected(name crdt.Pact) bool    { return h.agent.hubs.isConnected(name) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/internal/core/erasure"
 	"github.com/entente-sync/entente/agent/monitor"
@@ -57,7 +58,7 @@ func (p *Pair) PurgeStandby(db *store.Badger) error {
 }
 
 // StandbyStatus returns the status of a copy that runs no agent. It is ready if it could take over.
-func (p *Pair) StandbyStatus(notices []*adminv1.AgentProblem) *adminv1.AgentStatus {
+func (p *Pair) StandbyStatus(notices []*adminv1.Problem) *adminv1.AgentStatus {
 	c, last := p.config(), p.last.Load()
 	status := &adminv1.AgentStatus{
 		Site: string(c.Site), Agent: string(c.Name), Software: c.Software, ConfigFile: c.File,
@@ -65,14 +66,14 @@ func (p *Pair) StandbyStatus(notices []*adminv1.AgentProblem) *adminv1.AgentStat
 	}
 	if last.err != nil {
 		status.Hub.Error = last.err.Error()
-		status.Problems = []*adminv1.AgentProblem{{
-			Kind: adminv1.AgentProblem_KIND_HUB_DISCONNECTED, Message: fmt.Sprintf("this standby cannot take over, because it cannot reach the hub's leader: %v", last.err),
+		status.Problems = []*adminv1.Problem{{
+			Code: admin.CodeHubDisconnected, Message: fmt.Sprintf("this standby cannot take over, because it cannot reach the hub's leader: %v", last.err),
 		}}
 	}
 	status.Problems = append(status.Problems, p.checks.Load().problems()...)
 	status.Ready = len(status.Problems) == 0
 	for _, line := range p.differences() {
-		status.Notices = append(status.Notices, &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_COPIES_DIFFER, Message: line})
+		status.Notices = append(status.Notices, &adminv1.Problem{Code: admin.CodeCopiesDiffer, Message: line})
 	}
 	return status
 }

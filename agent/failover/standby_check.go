@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/connectors"
@@ -78,19 +79,19 @@ func (c *connectionChecks) results() map[string]error {
 	return maps.Clone(c.last)
 }
 
-func (c *connectionChecks) problems() (all []*adminv1.AgentProblem) {
+func (c *connectionChecks) problems() (all []*adminv1.Problem) {
 	results := c.results()
 	for _, name := range slices.Sorted(maps.Keys(results)) {
 		err := results[name]
 		if err == nil {
 			continue
 		}
-		kind, next := adminv1.AgentProblem_KIND_POLL_FAILED, "it is checked again every minute"
+		kind, next := admin.CodePollFailed, "it is checked again every minute"
 		if isRejection(err) {
-			kind, next = adminv1.AgentProblem_KIND_AUTH_FAILED, "correct its secret file or permissions, and run entente agent reload here"
+			kind, next = admin.CodeAuthFailed, "correct its secret file or permissions, and run entente agent reload here"
 		}
-		all = append(all, &adminv1.AgentProblem{
-			Kind: kind, Subject: name, Message: fmt.Sprintf("%s: this standby cannot use connection %s: %v; %s", codeCheckFailed, name, err, next),
+		all = append(all, &adminv1.Problem{
+			Code: kind, Subject: name, Message: fmt.Sprintf("%s: this standby cannot use connection %s: %v; %s", codeCheckFailed, name, err, next),
 		})
 	}
 	return all

@@ -15,8 +15,8 @@ import (
 
 // Source provides the state of an agent. It is implemented by status.Service.
 type Source interface {
-	LivenessProblems() []*adminv1.AgentProblem
-	Problems() []*adminv1.AgentProblem
+	LivenessProblems() []*adminv1.Problem
+	Problems() []*adminv1.Problem
 	Pauses() ([]*adminv1.Pause, error)
 }
 
@@ -57,7 +57,7 @@ func WriteHealth(w http.ResponseWriter, problems []string, notes ...string) {
 	fmt.Fprintln(w, strings.Join(lines, "\n"))
 }
 
-func messages(problems []*adminv1.AgentProblem) (lines []string) {
+func messages(problems []*adminv1.Problem) (lines []string) {
 	for _, p := range problems {
 		lines = append(lines, p.Message)
 	}

@@ -129,7 +129,7 @@ type Hooks struct {
 	// Metrics is the collector that Open or the supervisor has registered with Metrics.
 	Metrics *monitor.Metrics
 	// Notices returns the supervisor's notices for the status. It may be nil.
-	Notices func() []*adminv1.AgentProblem
+	Notices func() []*adminv1.Problem
 	// IsOver is supervisor.PactSource.IsOver. It may be nil.
 	IsOver func(crdt.Pact) bool
 	// Problems is supervisor.PactSource.Problems. It may be nil.

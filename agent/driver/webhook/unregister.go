@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -113,11 +114,11 @@ func (s *Service) deleteUnneeded(ctx context.Context) (delay time.Duration, fail
 }
 
 // Notices returns a notice for each webhook that may still exist although no binding needs it.
-func (s *Service) Notices() (notices []*adminv1.AgentProblem) {
-	add := func(kind adminv1.AgentProblem_Kind, pact, format string, args ...any) {
-		notices = append(notices, &adminv1.AgentProblem{Kind: kind, Subject: pact, Message: fmt.Sprintf(format, args...)})
+func (s *Service) Notices() (notices []*adminv1.Problem) {
+	add := func(kind string, pact, format string, args ...any) {
+		notices = append(notices, &adminv1.Problem{Code: kind, Subject: pact, Message: fmt.Sprintf(format, args...)})
 	}
-	const left = adminv1.AgentProblem_KIND_WEBHOOK_LEFT
+	const left = admin.CodeWebhookLeft
 	all, err := s.unneeded()
 	if err != nil {
 		add(left, "", codeLeft+": a webhook's file is damaged; check the webhooks in that system, and delete the file: %v", err)
@@ -137,7 +138,7 @@ func (s *Service) Notices() (notices []*adminv1.AgentProblem) {
 			add(left, sub.Pact, codeLeft+": connection %s: the webhook to %s could not be deleted: %v; "+
 				"the agent retries, or you can delete it at %s and then delete the file %s", sub.Connection, sub.URL, failure, sub.Address, path)
 		default:
-			add(adminv1.AgentProblem_KIND_WEBHOOK_DELETING, sub.Pact, "connection %s: a webhook is being deleted; keep the agent running until entente status no longer shows this", sub.Connection)
+			add(admin.CodeWebhookDeleting, sub.Pact, "connection %s: a webhook is being deleted; keep the agent running until entente status no longer shows this", sub.Connection)
 		}
 	}
 	return notices

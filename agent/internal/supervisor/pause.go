@@ -56,7 +56,7 @@ func (s *Supervisor) pause(ctx context.Context, cause error) {
 func pausedStatus(c *spec.Config, problem string) *adminv1.AgentStatus {
 	status := &adminv1.AgentStatus{
 		Site: string(c.Site), Agent: string(c.Name), Software: c.Software, DiskFull: true, Hub: &adminv1.UplinkStatus{},
-		Problems: []*adminv1.AgentProblem{{Kind: adminv1.AgentProblem_KIND_DISK_FULL, Message: problem}},
+		Problems: []*adminv1.Problem{{Code: admin.CodeDiskFull, Message: problem}},
 	}
 	for _, p := range c.Pacts {
 		status.Pacts = append(status.Pacts, &adminv1.PactStatus{Pact: string(p.Name), Version: p.Version})

@@ -549,12 +549,12 @@ func (s *Supervisor) applyPacts(ctx context.Context) {
 }
 
 // notices returns the supervisor's lines for the status.
-func (s *Supervisor) notices() (all []*adminv1.AgentProblem) {
+func (s *Supervisor) notices() (all []*adminv1.Problem) {
 	if line := s.rejected.Load(); line != nil {
-		all = append(all, &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_CONFIG_REJECTED, Message: *line})
+		all = append(all, &adminv1.Problem{Code: admin.CodeConfigRejected, Message: *line})
 	}
 	for _, line := range s.config.Pacts.Notices() {
-		all = append(all, &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_PACT_NOTICE, Message: line})
+		all = append(all, &adminv1.Problem{Code: admin.CodePactNotice, Message: line})
 	}
 	return all
 }

@@ -3,6 +3,7 @@ package systems
 import (
 	"fmt"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -80,7 +81,7 @@ type stoppedSystem struct {
 
 // Problems describes the stopped systems. A pact that is not active can end without the agent being
 // rebuilt, so that is checked on each call.
-func (set *Set) Problems() (all []*adminv1.AgentProblem) {
+func (set *Set) Problems() (all []*adminv1.Problem) {
 	for _, s := range set.stopped {
 		if u := set.unloaded[s.name]; u != nil {
 			s.why = *u.why.Load()
@@ -88,7 +89,7 @@ func (set *Set) Problems() (all []*adminv1.AgentProblem) {
 		if h := s.header; set.config.Hooks.IsOver != nil && set.config.Hooks.IsOver(h.Pact()) {
 			s.why = fmt.Sprintf(spec.CodeWaiting+": this agent no longer takes part in pact %s; remove %s", h.Pact(), h.File())
 		}
-		all = append(all, &adminv1.AgentProblem{Kind: adminv1.AgentProblem_KIND_SYSTEM_STOPPED, Subject: s.name, Message: "system " + s.name + " is stopped: " + s.why})
+		all = append(all, &adminv1.Problem{Code: admin.CodeSystemStopped, Subject: s.name, Message: "system " + s.name + " is stopped: " + s.why})
 	}
 	return all
 }

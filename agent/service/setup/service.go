@@ -177,7 +177,7 @@ func (s *Service) checkUnchanged(text []byte) error {
 }
 
 // reload returns the stopped systems. It finishes even if the caller has left.
-func (s *Service) reload(ctx context.Context) ([]*adminv1.AgentProblem, error) {
+func (s *Service) reload(ctx context.Context) ([]*adminv1.Problem, error) {
 	resp, err := s.config.Reload(context.WithoutCancel(ctx))
 	if err != nil {
 		return nil, err

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
@@ -224,10 +225,10 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 func TestReferenceWithoutBindingStopsOnlyItsSystem(t *testing.T) {
 	t.Parallel()
 	s := startShop(t, startHub(t), "acme", documents[:2]...).Status()
-	if !slices.ContainsFunc(s.Problems, func(p *adminv1.AgentProblem) bool {
+	if !slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool {
 		return p.Subject == "order" && strings.Contains(p.Message, "lines refers to records of type product")
-	}) || slices.ContainsFunc(s.Problems, func(p *adminv1.AgentProblem) bool {
-		return p.Kind == adminv1.AgentProblem_KIND_SYSTEM_STOPPED && p.Subject != "order"
+	}) || slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool {
+		return p.Code == admin.CodeSystemStopped && p.Subject != "order"
 	}) {
 		t.Errorf("problems = %v", s.Problems)
 	}

@@ -40,7 +40,7 @@ type Agent interface {
 	// that the agent has not loaded.
 	Apply(ctx context.Context, b *binding.Binding, reason, planHash string) (uint64, error)
 	// Problems returns the reasons why the agent is not ready.
-	Problems() []*adminv1.AgentProblem
+	Problems() []*adminv1.Problem
 }
 
 // Service implements adminv1.BindingServiceHandler.

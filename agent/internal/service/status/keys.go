@@ -3,6 +3,7 @@ package status
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/service"
@@ -17,13 +18,13 @@ const maxKeyWaits = 1000
 
 // keyProblem reports that the agent lacks an encryption key of a pact, or returns nil. A short wait
 // is normal after a key rotation.
-func (s *Service) keyProblem(name crdt.Pact) *adminv1.AgentProblem {
-	const kind, remedy = adminv1.AgentProblem_KIND_KEY_MISSING, "check that the other members' agents are running"
+func (s *Service) keyProblem(name crdt.Pact) *adminv1.Problem {
+	const kind, remedy = admin.CodeKeyMissing, "check that the other members' agents are running"
 	if !s.Env.Keyring().HasCurrentKeys(name) {
 		return problemf(kind, string(name), "pact %s: %s: this agent has no current encryption key, so nothing syncs until one arrives; %s",
 			name, txn.CodeKeyMissing, remedy)
 	}
-	problem, err := service.Read(s.Env, func(tx store.Tx) (*adminv1.AgentProblem, error) {
+	problem, err := service.Read(s.Env, func(tx store.Tx) (*adminv1.Problem, error) {
 		waits, err := inbox.ListKeyWaits(tx, name, "", maxKeyWaits)
 		if err != nil {
 			return nil, err

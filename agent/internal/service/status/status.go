@@ -26,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/driver/poller"
 	"github.com/entente-sync/entente/agent/internal/driver/presence"
 	"github.com/entente-sync/entente/agent/internal/driver/writer"
+	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/agent/internal/lag"
 	"github.com/entente-sync/entente/agent/internal/notes"
 	"github.com/entente-sync/entente/agent/service"
@@ -65,11 +66,11 @@ type Service struct {
 	Connections       []Connection
 	Systems           []*System
 	// Stopped describes the systems that have a binding but do not run.
-	Stopped func() []*adminv1.AgentProblem
+	Stopped func() []*adminv1.Problem
 	// StoppedSystems is AgentStatus.StoppedSystems.
 	StoppedSystems []*adminv1.SystemStatus
 	// Notices returns AgentStatus.Notices.
-	Notices func() []*adminv1.AgentProblem
+	Notices func() []*adminv1.Problem
 	// PactProblems, if not nil, returns a line for each pact that should be active and is not.
 	PactProblems func() []string
 	// EarlierSteps counts the steps of the engines that this process ran before Engine.
@@ -148,9 +149,6 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 			}
 			one.Hub = hub.Name
 			status.Pacts = append(status.Pacts, one)
-			for _, alarm := range one.Alarms {
-				status.Problems = append(status.Problems, problemf(adminv1.AgentProblem_KIND_FEED_ALARM, one.Pact, "pact %s: %s: %s", one.Pact, alarm.Code, alarm.Message))
-			}
 		}
 		for _, system := range s.Systems {
 			one, err := s.systemStatus(tx, system)
@@ -177,6 +175,7 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 		for _, n := range status.HoldsByCode {
 			status.Holds += n
 		}
+		status.Problems = append(status.Problems, health.Problems(&health.Facts{Now: s.Env.Now(), Status: status})...)
 		return err
 	})
 }

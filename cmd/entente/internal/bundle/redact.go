@@ -24,7 +24,7 @@ const mask = "***"
 var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"AgentStatus":         {"site", "agent", "software", "holds_by_code"},
 	"PartnerStatus":       {"site"},
-	"AgentProblem":        {"subject"},
+	"Problem":             {"code", "subject", "pacts"},
 	"UplinkStatus":        {"id", "epoch", "name"},
 	"PactStatus":          {"pact", "digest", "hub"},
 	"MemberStorage":       {"site"},

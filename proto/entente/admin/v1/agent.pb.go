@@ -23,116 +23,6 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type AgentProblem_Kind int32
-
-const (
-	AgentProblem_KIND_UNSPECIFIED      AgentProblem_Kind = 0
-	AgentProblem_KIND_ENGINE_FAILED    AgentProblem_Kind = 1
-	AgentProblem_KIND_ENGINE_STALLED   AgentProblem_Kind = 2
-	AgentProblem_KIND_DISK_FULL        AgentProblem_Kind = 3
-	AgentProblem_KIND_HUB_DISCONNECTED AgentProblem_Kind = 4
-	AgentProblem_KIND_HUB_SILENT       AgentProblem_Kind = 5
-	AgentProblem_KIND_PACT_REFUSED     AgentProblem_Kind = 6
-	AgentProblem_KIND_RESEEDING        AgentProblem_Kind = 7
-	AgentProblem_KIND_OPS_DELAYED      AgentProblem_Kind = 8
-	AgentProblem_KIND_FEED_BEHIND      AgentProblem_Kind = 9
-	AgentProblem_KIND_AUTH_FAILED      AgentProblem_Kind = 10
-	AgentProblem_KIND_POLL_FAILED      AgentProblem_Kind = 11
-	AgentProblem_KIND_POLL_OVERDUE     AgentProblem_Kind = 12
-	AgentProblem_KIND_KEY_MISSING      AgentProblem_Kind = 20
-	// The system's pact is not active, or its binding does not fit the active version.
-	AgentProblem_KIND_SYSTEM_STOPPED AgentProblem_Kind = 13
-	// A notice: the files on disk are invalid, and the previous configuration is running.
-	AgentProblem_KIND_CONFIG_REJECTED AgentProblem_Kind = 14
-	// A notice about the agent's pacts, such as that it has none.
-	AgentProblem_KIND_PACT_NOTICE AgentProblem_Kind = 15
-	// One of PactStatus.alarms. Syncing continues.
-	AgentProblem_KIND_FEED_ALARM AgentProblem_Kind = 25
-	// A notice: a binding or login of this standby does not match the active copy.
-	AgentProblem_KIND_COPIES_DIFFER AgentProblem_Kind = 40
-	// A notice: the agent is deleting a webhook that no binding needs. The subject is its last pact.
-	AgentProblem_KIND_WEBHOOK_DELETING AgentProblem_Kind = 50
-	// A notice: such a webhook was created by hand, or its deletion has failed and is retried.
-	AgentProblem_KIND_WEBHOOK_LEFT AgentProblem_Kind = 51
-)
-
-// Enum value maps for AgentProblem_Kind.
-var (
-	AgentProblem_Kind_name = map[int32]string{
-		0:  "KIND_UNSPECIFIED",
-		1:  "KIND_ENGINE_FAILED",
-		2:  "KIND_ENGINE_STALLED",
-		3:  "KIND_DISK_FULL",
-		4:  "KIND_HUB_DISCONNECTED",
-		5:  "KIND_HUB_SILENT",
-		6:  "KIND_PACT_REFUSED",
-		7:  "KIND_RESEEDING",
-		8:  "KIND_OPS_DELAYED",
-		9:  "KIND_FEED_BEHIND",
-		10: "KIND_AUTH_FAILED",
-		11: "KIND_POLL_FAILED",
-		12: "KIND_POLL_OVERDUE",
-		20: "KIND_KEY_MISSING",
-		13: "KIND_SYSTEM_STOPPED",
-		14: "KIND_CONFIG_REJECTED",
-		15: "KIND_PACT_NOTICE",
-		25: "KIND_FEED_ALARM",
-		40: "KIND_COPIES_DIFFER",
-		50: "KIND_WEBHOOK_DELETING",
-		51: "KIND_WEBHOOK_LEFT",
-	}
-	AgentProblem_Kind_value = map[string]int32{
-		"KIND_UNSPECIFIED":      0,
-		"KIND_ENGINE_FAILED":    1,
-		"KIND_ENGINE_STALLED":   2,
-		"KIND_DISK_FULL":        3,
-		"KIND_HUB_DISCONNECTED": 4,
-		"KIND_HUB_SILENT":       5,
-		"KIND_PACT_REFUSED":     6,
-		"KIND_RESEEDING":        7,
-		"KIND_OPS_DELAYED":      8,
-		"KIND_FEED_BEHIND":      9,
-		"KIND_AUTH_FAILED":      10,
-		"KIND_POLL_FAILED":      11,
-		"KIND_POLL_OVERDUE":     12,
-		"KIND_KEY_MISSING":      20,
-		"KIND_SYSTEM_STOPPED":   13,
-		"KIND_CONFIG_REJECTED":  14,
-		"KIND_PACT_NOTICE":      15,
-		"KIND_FEED_ALARM":       25,
-		"KIND_COPIES_DIFFER":    40,
-		"KIND_WEBHOOK_DELETING": 50,
-		"KIND_WEBHOOK_LEFT":     51,
-	}
-)
-
-func (x AgentProblem_Kind) Enum() *AgentProblem_Kind {
-	p := new(AgentProblem_Kind)
-	*p = x
-	return p
-}
-
-func (x AgentProblem_Kind) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (AgentProblem_Kind) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_proto_enumTypes[0].Descriptor()
-}
-
-func (AgentProblem_Kind) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_proto_enumTypes[0]
-}
-
-func (x AgentProblem_Kind) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use AgentProblem_Kind.Descriptor instead.
-func (AgentProblem_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7, 0}
-}
-
 // The outcome of the last attempt to register.
 type WebhookRegistration_State int32
 
@@ -170,11 +60,11 @@ func (x WebhookRegistration_State) String() string {
 }
 
 func (WebhookRegistration_State) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_proto_enumTypes[1].Descriptor()
+	return file_entente_admin_v1_agent_proto_enumTypes[0].Descriptor()
 }
 
 func (WebhookRegistration_State) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_proto_enumTypes[1]
+	return &file_entente_admin_v1_agent_proto_enumTypes[0]
 }
 
 func (x WebhookRegistration_State) Number() protoreflect.EnumNumber {
@@ -183,7 +73,7 @@ func (x WebhookRegistration_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WebhookRegistration_State.Descriptor instead.
 func (WebhookRegistration_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21, 0}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20, 0}
 }
 
 type ReloadConfigRequest struct {
@@ -227,7 +117,7 @@ type ReloadConfigResponse struct {
 	// Why the files were rejected. If there are any, the previous configuration keeps running.
 	Findings []*ConfigFinding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
 	// The systems that have a binding but do not run, such as one that waits for its pact.
-	Stopped       []*AgentProblem `protobuf:"bytes,2,rep,name=stopped,proto3" json:"stopped,omitempty"`
+	Stopped       []*Problem `protobuf:"bytes,2,rep,name=stopped,proto3" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,7 +159,7 @@ func (x *ReloadConfigResponse) GetFindings() []*ConfigFinding {
 	return nil
 }
 
-func (x *ReloadConfigResponse) GetStopped() []*AgentProblem {
+func (x *ReloadConfigResponse) GetStopped() []*Problem {
 	if x != nil {
 		return x.Stopped
 	}
@@ -458,9 +348,10 @@ type AgentStatus struct {
 	Incarnation uint64                 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	// The agent's version.
 	Software string `protobuf:"bytes,4,opt,name=software,proto3" json:"software,omitempty"`
-	// True if there are no problems other than alarms.
-	Ready    bool            `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
-	Problems []*AgentProblem `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
+	// True if no problem is blocking.
+	Ready bool `protobuf:"varint,5,opt,name=ready,proto3" json:"ready,omitempty"`
+	// The most severe first.
+	Problems []*Problem `protobuf:"bytes,6,rep,name=problems,proto3" json:"problems,omitempty"`
 	// The first hub.
 	Hub         *UplinkStatus       `protobuf:"bytes,7,opt,name=hub,proto3" json:"hub,omitempty"`
 	Pacts       []*PactStatus       `protobuf:"bytes,8,rep,name=pacts,proto3" json:"pacts,omitempty"`
@@ -477,7 +368,7 @@ type AgentStatus struct {
 	// The absolute path of the agent's configuration file, if it has one.
 	ConfigFile string `protobuf:"bytes,14,opt,name=config_file,json=configFile,proto3" json:"config_file,omitempty"`
 	// Facts for the operator that do not keep edits from syncing, such as a rejected file.
-	Notices []*AgentProblem `protobuf:"bytes,20,rep,name=notices,proto3" json:"notices,omitempty"`
+	Notices []*Problem `protobuf:"bytes,20,rep,name=notices,proto3" json:"notices,omitempty"`
 	// The holds that need an operator, by code.
 	HoldsByCode map[string]uint32 `protobuf:"bytes,30,rep,name=holds_by_code,json=holdsByCode,proto3" json:"holds_by_code,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The systems that have a binding but do not run. Only system and pact are set.
@@ -559,7 +450,7 @@ func (x *AgentStatus) GetReady() bool {
 	return false
 }
 
-func (x *AgentStatus) GetProblems() []*AgentProblem {
+func (x *AgentStatus) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
@@ -629,7 +520,7 @@ func (x *AgentStatus) GetConfigFile() string {
 	return ""
 }
 
-func (x *AgentStatus) GetNotices() []*AgentProblem {
+func (x *AgentStatus) GetNotices() []*Problem {
 	if x != nil {
 		return x.Notices
 	}
@@ -750,69 +641,6 @@ func (x *FailoverStatus) GetStandbyCopy() string {
 	return ""
 }
 
-// AgentProblem is a reason why edits cannot sync now, an alarm, or one of AgentStatus.notices.
-type AgentProblem struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Kind  AgentProblem_Kind      `protobuf:"varint,1,opt,name=kind,proto3,enum=entente.admin.v1.AgentProblem_Kind" json:"kind,omitempty"`
-	// The name of the affected pact, connection, system or further hub, if any.
-	Subject string `protobuf:"bytes,2,opt,name=subject,proto3" json:"subject,omitempty"`
-	// The line that /readyz prints for the problem.
-	Message       string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *AgentProblem) Reset() {
-	*x = AgentProblem{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *AgentProblem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*AgentProblem) ProtoMessage() {}
-
-func (x *AgentProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use AgentProblem.ProtoReflect.Descriptor instead.
-func (*AgentProblem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *AgentProblem) GetKind() AgentProblem_Kind {
-	if x != nil {
-		return x.Kind
-	}
-	return AgentProblem_KIND_UNSPECIFIED
-}
-
-func (x *AgentProblem) GetSubject() string {
-	if x != nil {
-		return x.Subject
-	}
-	return ""
-}
-
-func (x *AgentProblem) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
 // UplinkStatus is the state of the agent's session with the hub.
 type UplinkStatus struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -838,7 +666,7 @@ type UplinkStatus struct {
 
 func (x *UplinkStatus) Reset() {
 	*x = UplinkStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +678,7 @@ func (x *UplinkStatus) String() string {
 func (*UplinkStatus) ProtoMessage() {}
 
 func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +691,7 @@ func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UplinkStatus.ProtoReflect.Descriptor instead.
 func (*UplinkStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *UplinkStatus) GetConnected() bool {
@@ -978,7 +806,7 @@ type PactStatus struct {
 
 func (x *PactStatus) Reset() {
 	*x = PactStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +818,7 @@ func (x *PactStatus) String() string {
 func (*PactStatus) ProtoMessage() {}
 
 func (x *PactStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +831,7 @@ func (x *PactStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactStatus.ProtoReflect.Descriptor instead.
 func (*PactStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PactStatus) GetPact() string {
@@ -1156,7 +984,7 @@ type PartnerStatus struct {
 
 func (x *PartnerStatus) Reset() {
 	*x = PartnerStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1168,7 +996,7 @@ func (x *PartnerStatus) String() string {
 func (*PartnerStatus) ProtoMessage() {}
 
 func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1181,7 +1009,7 @@ func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerStatus.ProtoReflect.Descriptor instead.
 func (*PartnerStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PartnerStatus) GetSite() string {
@@ -1237,7 +1065,7 @@ type MemberStorage struct {
 
 func (x *MemberStorage) Reset() {
 	*x = MemberStorage{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1077,7 @@ func (x *MemberStorage) String() string {
 func (*MemberStorage) ProtoMessage() {}
 
 func (x *MemberStorage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1090,7 @@ func (x *MemberStorage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStorage.ProtoReflect.Descriptor instead.
 func (*MemberStorage) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *MemberStorage) GetSite() string {
@@ -1315,7 +1143,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1155,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1168,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PartnerHead) GetPartner() string {
@@ -1382,7 +1210,7 @@ type FeedAlarm struct {
 
 func (x *FeedAlarm) Reset() {
 	*x = FeedAlarm{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1394,7 +1222,7 @@ func (x *FeedAlarm) String() string {
 func (*FeedAlarm) ProtoMessage() {}
 
 func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1407,7 +1235,7 @@ func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedAlarm.ProtoReflect.Descriptor instead.
 func (*FeedAlarm) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FeedAlarm) GetCode() string {
@@ -1501,7 +1329,7 @@ type SystemStatus struct {
 
 func (x *SystemStatus) Reset() {
 	*x = SystemStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1513,7 +1341,7 @@ func (x *SystemStatus) String() string {
 func (*SystemStatus) ProtoMessage() {}
 
 func (x *SystemStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1526,7 +1354,7 @@ func (x *SystemStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemStatus.ProtoReflect.Descriptor instead.
 func (*SystemStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SystemStatus) GetSystem() string {
@@ -1747,7 +1575,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1759,7 +1587,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1772,7 +1600,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *JobProgress) GetRunning() bool {
@@ -1818,7 +1646,7 @@ type AmbiguousWrite struct {
 
 func (x *AmbiguousWrite) Reset() {
 	*x = AmbiguousWrite{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +1658,7 @@ func (x *AmbiguousWrite) String() string {
 func (*AmbiguousWrite) ProtoMessage() {}
 
 func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +1671,7 @@ func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AmbiguousWrite.ProtoReflect.Descriptor instead.
 func (*AmbiguousWrite) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *AmbiguousWrite) GetRecord() string {
@@ -1890,7 +1718,7 @@ type ConnectionStatus struct {
 
 func (x *ConnectionStatus) Reset() {
 	*x = ConnectionStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1902,7 +1730,7 @@ func (x *ConnectionStatus) String() string {
 func (*ConnectionStatus) ProtoMessage() {}
 
 func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1915,7 +1743,7 @@ func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionStatus.ProtoReflect.Descriptor instead.
 func (*ConnectionStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ConnectionStatus) GetConnection() string {
@@ -1958,7 +1786,7 @@ type ConnectionQuota struct {
 
 func (x *ConnectionQuota) Reset() {
 	*x = ConnectionQuota{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1970,7 +1798,7 @@ func (x *ConnectionQuota) String() string {
 func (*ConnectionQuota) ProtoMessage() {}
 
 func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1983,7 +1811,7 @@ func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionQuota.ProtoReflect.Descriptor instead.
 func (*ConnectionQuota) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ConnectionQuota) GetLimit() int64 {
@@ -2020,7 +1848,7 @@ type CallFailure struct {
 
 func (x *CallFailure) Reset() {
 	*x = CallFailure{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2032,7 +1860,7 @@ func (x *CallFailure) String() string {
 func (*CallFailure) ProtoMessage() {}
 
 func (x *CallFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2045,7 +1873,7 @@ func (x *CallFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFailure.ProtoReflect.Descriptor instead.
 func (*CallFailure) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CallFailure) GetAt() *timestamppb.Timestamp {
@@ -2090,7 +1918,7 @@ type WebhookStatus struct {
 
 func (x *WebhookStatus) Reset() {
 	*x = WebhookStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +1930,7 @@ func (x *WebhookStatus) String() string {
 func (*WebhookStatus) ProtoMessage() {}
 
 func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +1943,7 @@ func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookStatus.ProtoReflect.Descriptor instead.
 func (*WebhookStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WebhookStatus) GetUrl() string {
@@ -2181,7 +2009,7 @@ type WebhookRegistration struct {
 
 func (x *WebhookRegistration) Reset() {
 	*x = WebhookRegistration{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2021,7 @@ func (x *WebhookRegistration) String() string {
 func (*WebhookRegistration) ProtoMessage() {}
 
 func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2034,7 @@ func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRegistration.ProtoReflect.Descriptor instead.
 func (*WebhookRegistration) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WebhookRegistration) GetSystem() string {
@@ -2251,7 +2079,7 @@ type WebhookRelayStatus struct {
 
 func (x *WebhookRelayStatus) Reset() {
 	*x = WebhookRelayStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2263,7 +2091,7 @@ func (x *WebhookRelayStatus) String() string {
 func (*WebhookRelayStatus) ProtoMessage() {}
 
 func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2276,7 +2104,7 @@ func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRelayStatus.ProtoReflect.Descriptor instead.
 func (*WebhookRelayStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *WebhookRelayStatus) GetConnected() uint32 {
@@ -2308,7 +2136,7 @@ type PollSystemsRequest struct {
 
 func (x *PollSystemsRequest) Reset() {
 	*x = PollSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2320,7 +2148,7 @@ func (x *PollSystemsRequest) String() string {
 func (*PollSystemsRequest) ProtoMessage() {}
 
 func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2333,7 +2161,7 @@ func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PollSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 type PollSystemsResponse struct {
@@ -2344,7 +2172,7 @@ type PollSystemsResponse struct {
 
 func (x *PollSystemsResponse) Reset() {
 	*x = PollSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2356,7 +2184,7 @@ func (x *PollSystemsResponse) String() string {
 func (*PollSystemsResponse) ProtoMessage() {}
 
 func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2369,7 +2197,7 @@ func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PollSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 // Pause describes a paused system.
@@ -2392,7 +2220,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2232,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2245,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Pause) GetSite() string {
@@ -2490,7 +2318,7 @@ type PauseSystemsRequest struct {
 
 func (x *PauseSystemsRequest) Reset() {
 	*x = PauseSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2502,7 +2330,7 @@ func (x *PauseSystemsRequest) String() string {
 func (*PauseSystemsRequest) ProtoMessage() {}
 
 func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2515,7 +2343,7 @@ func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PauseSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PauseSystemsRequest) GetName() string {
@@ -2556,7 +2384,7 @@ type PauseSystemsResponse struct {
 
 func (x *PauseSystemsResponse) Reset() {
 	*x = PauseSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2568,7 +2396,7 @@ func (x *PauseSystemsResponse) String() string {
 func (*PauseSystemsResponse) ProtoMessage() {}
 
 func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2581,7 +2409,7 @@ func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PauseSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PauseSystemsResponse) GetPauses() []*Pause {
@@ -2602,7 +2430,7 @@ type ResumeSystemsRequest struct {
 
 func (x *ResumeSystemsRequest) Reset() {
 	*x = ResumeSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2442,7 @@ func (x *ResumeSystemsRequest) String() string {
 func (*ResumeSystemsRequest) ProtoMessage() {}
 
 func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2455,7 @@ func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ResumeSystemsRequest) GetName() string {
@@ -2654,7 +2482,7 @@ type ResumeSystemsResponse struct {
 
 func (x *ResumeSystemsResponse) Reset() {
 	*x = ResumeSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2666,7 +2494,7 @@ func (x *ResumeSystemsResponse) String() string {
 func (*ResumeSystemsResponse) ProtoMessage() {}
 
 func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2679,7 +2507,7 @@ func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsResponse.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResumeSystemsResponse) GetPauses() []*Pause {
@@ -2693,11 +2521,11 @@ var File_entente_admin_v1_agent_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
-	"\x13ReloadConfigRequest\"\x8d\x01\n" +
+	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
+	"\x13ReloadConfigRequest\"\x88\x01\n" +
 	"\x14ReloadConfigResponse\x12;\n" +
-	"\bfindings\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings\x128\n" +
-	"\astopped\x18\x02 \x03(\v2\x1e.entente.admin.v1.AgentProblemR\astopped\"\xb1\x01\n" +
+	"\bfindings\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings\x123\n" +
+	"\astopped\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\astopped\"\xb1\x01\n" +
 	"\rConfigFinding\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
 	"\x04file\x18\x02 \x01(\tR\x04file\x12\x12\n" +
@@ -2710,14 +2538,14 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"suggestion\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xdc\b\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xd2\b\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x1a\n" +
 	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12\x14\n" +
-	"\x05ready\x18\x05 \x01(\bR\x05ready\x12:\n" +
-	"\bproblems\x18\x06 \x03(\v2\x1e.entente.admin.v1.AgentProblemR\bproblems\x120\n" +
+	"\x05ready\x18\x05 \x01(\bR\x05ready\x125\n" +
+	"\bproblems\x18\x06 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x120\n" +
 	"\x03hub\x18\a \x01(\v2\x1e.entente.admin.v1.UplinkStatusR\x03hub\x122\n" +
 	"\x05pacts\x18\b \x03(\v2\x1c.entente.admin.v1.PactStatusR\x05pacts\x128\n" +
 	"\asystems\x18\t \x03(\v2\x1e.entente.admin.v1.SystemStatusR\asystems\x12D\n" +
@@ -2729,8 +2557,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\tdisk_full\x18\f \x01(\bR\bdiskFull\x12\x14\n" +
 	"\x05steps\x18\r \x01(\x04R\x05steps\x12\x1f\n" +
 	"\vconfig_file\x18\x0e \x01(\tR\n" +
-	"configFile\x128\n" +
-	"\anotices\x18\x14 \x03(\v2\x1e.entente.admin.v1.AgentProblemR\anotices\x12R\n" +
+	"configFile\x123\n" +
+	"\anotices\x18\x14 \x03(\v2\x19.entente.admin.v1.ProblemR\anotices\x12R\n" +
 	"\rholds_by_code\x18\x1e \x03(\v2..entente.admin.v1.AgentStatus.HoldsByCodeEntryR\vholdsByCode\x12G\n" +
 	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12<\n" +
 	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x12K\n" +
@@ -2745,34 +2573,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\astandby\x18\x02 \x01(\bR\astandby\x12\x1f\n" +
 	"\vactive_copy\x18\x03 \x01(\tR\n" +
 	"activeCopy\x12!\n" +
-	"\fstandby_copy\x18\x04 \x01(\tR\vstandbyCopy\"\xe7\x04\n" +
-	"\fAgentProblem\x127\n" +
-	"\x04kind\x18\x01 \x01(\x0e2#.entente.admin.v1.AgentProblem.KindR\x04kind\x12\x18\n" +
-	"\asubject\x18\x02 \x01(\tR\asubject\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xe9\x03\n" +
-	"\x04Kind\x12\x14\n" +
-	"\x10KIND_UNSPECIFIED\x10\x00\x12\x16\n" +
-	"\x12KIND_ENGINE_FAILED\x10\x01\x12\x17\n" +
-	"\x13KIND_ENGINE_STALLED\x10\x02\x12\x12\n" +
-	"\x0eKIND_DISK_FULL\x10\x03\x12\x19\n" +
-	"\x15KIND_HUB_DISCONNECTED\x10\x04\x12\x13\n" +
-	"\x0fKIND_HUB_SILENT\x10\x05\x12\x15\n" +
-	"\x11KIND_PACT_REFUSED\x10\x06\x12\x12\n" +
-	"\x0eKIND_RESEEDING\x10\a\x12\x14\n" +
-	"\x10KIND_OPS_DELAYED\x10\b\x12\x14\n" +
-	"\x10KIND_FEED_BEHIND\x10\t\x12\x14\n" +
-	"\x10KIND_AUTH_FAILED\x10\n" +
-	"\x12\x14\n" +
-	"\x10KIND_POLL_FAILED\x10\v\x12\x15\n" +
-	"\x11KIND_POLL_OVERDUE\x10\f\x12\x14\n" +
-	"\x10KIND_KEY_MISSING\x10\x14\x12\x17\n" +
-	"\x13KIND_SYSTEM_STOPPED\x10\r\x12\x18\n" +
-	"\x14KIND_CONFIG_REJECTED\x10\x0e\x12\x14\n" +
-	"\x10KIND_PACT_NOTICE\x10\x0f\x12\x13\n" +
-	"\x0fKIND_FEED_ALARM\x10\x19\x12\x16\n" +
-	"\x12KIND_COPIES_DIFFER\x10(\x12\x19\n" +
-	"\x15KIND_WEBHOOK_DELETING\x102\x12\x15\n" +
-	"\x11KIND_WEBHOOK_LEFT\x103\"\xa3\x02\n" +
+	"\fstandby_copy\x18\x04 \x01(\tR\vstandbyCopy\"\xa3\x02\n" +
 	"\fUplinkStatus\x12\x1c\n" +
 	"\tconnected\x18\x01 \x01(\bR\tconnected\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x0e\n" +
@@ -2965,115 +2766,113 @@ func file_entente_admin_v1_agent_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_entente_admin_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_entente_admin_v1_agent_proto_goTypes = []any{
-	(AgentProblem_Kind)(0),         // 0: entente.admin.v1.AgentProblem.Kind
-	(WebhookRegistration_State)(0), // 1: entente.admin.v1.WebhookRegistration.State
-	(*ReloadConfigRequest)(nil),    // 2: entente.admin.v1.ReloadConfigRequest
-	(*ReloadConfigResponse)(nil),   // 3: entente.admin.v1.ReloadConfigResponse
-	(*ConfigFinding)(nil),          // 4: entente.admin.v1.ConfigFinding
-	(*GetAgentStatusRequest)(nil),  // 5: entente.admin.v1.GetAgentStatusRequest
-	(*GetAgentStatusResponse)(nil), // 6: entente.admin.v1.GetAgentStatusResponse
-	(*AgentStatus)(nil),            // 7: entente.admin.v1.AgentStatus
-	(*FailoverStatus)(nil),         // 8: entente.admin.v1.FailoverStatus
-	(*AgentProblem)(nil),           // 9: entente.admin.v1.AgentProblem
-	(*UplinkStatus)(nil),           // 10: entente.admin.v1.UplinkStatus
-	(*PactStatus)(nil),             // 11: entente.admin.v1.PactStatus
-	(*PartnerStatus)(nil),          // 12: entente.admin.v1.PartnerStatus
-	(*MemberStorage)(nil),          // 13: entente.admin.v1.MemberStorage
-	(*PartnerHead)(nil),            // 14: entente.admin.v1.PartnerHead
-	(*FeedAlarm)(nil),              // 15: entente.admin.v1.FeedAlarm
-	(*SystemStatus)(nil),           // 16: entente.admin.v1.SystemStatus
-	(*JobProgress)(nil),            // 17: entente.admin.v1.JobProgress
-	(*AmbiguousWrite)(nil),         // 18: entente.admin.v1.AmbiguousWrite
-	(*ConnectionStatus)(nil),       // 19: entente.admin.v1.ConnectionStatus
-	(*ConnectionQuota)(nil),        // 20: entente.admin.v1.ConnectionQuota
-	(*CallFailure)(nil),            // 21: entente.admin.v1.CallFailure
-	(*WebhookStatus)(nil),          // 22: entente.admin.v1.WebhookStatus
-	(*WebhookRegistration)(nil),    // 23: entente.admin.v1.WebhookRegistration
-	(*WebhookRelayStatus)(nil),     // 24: entente.admin.v1.WebhookRelayStatus
-	(*PollSystemsRequest)(nil),     // 25: entente.admin.v1.PollSystemsRequest
-	(*PollSystemsResponse)(nil),    // 26: entente.admin.v1.PollSystemsResponse
-	(*Pause)(nil),                  // 27: entente.admin.v1.Pause
-	(*PauseSystemsRequest)(nil),    // 28: entente.admin.v1.PauseSystemsRequest
-	(*PauseSystemsResponse)(nil),   // 29: entente.admin.v1.PauseSystemsResponse
-	(*ResumeSystemsRequest)(nil),   // 30: entente.admin.v1.ResumeSystemsRequest
-	(*ResumeSystemsResponse)(nil),  // 31: entente.admin.v1.ResumeSystemsResponse
-	nil,                            // 32: entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	nil,                            // 33: entente.admin.v1.WebhookStatus.RejectedEntry
-	(*timestamppb.Timestamp)(nil),  // 34: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),    // 35: google.protobuf.Duration
+	(WebhookRegistration_State)(0), // 0: entente.admin.v1.WebhookRegistration.State
+	(*ReloadConfigRequest)(nil),    // 1: entente.admin.v1.ReloadConfigRequest
+	(*ReloadConfigResponse)(nil),   // 2: entente.admin.v1.ReloadConfigResponse
+	(*ConfigFinding)(nil),          // 3: entente.admin.v1.ConfigFinding
+	(*GetAgentStatusRequest)(nil),  // 4: entente.admin.v1.GetAgentStatusRequest
+	(*GetAgentStatusResponse)(nil), // 5: entente.admin.v1.GetAgentStatusResponse
+	(*AgentStatus)(nil),            // 6: entente.admin.v1.AgentStatus
+	(*FailoverStatus)(nil),         // 7: entente.admin.v1.FailoverStatus
+	(*UplinkStatus)(nil),           // 8: entente.admin.v1.UplinkStatus
+	(*PactStatus)(nil),             // 9: entente.admin.v1.PactStatus
+	(*PartnerStatus)(nil),          // 10: entente.admin.v1.PartnerStatus
+	(*MemberStorage)(nil),          // 11: entente.admin.v1.MemberStorage
+	(*PartnerHead)(nil),            // 12: entente.admin.v1.PartnerHead
+	(*FeedAlarm)(nil),              // 13: entente.admin.v1.FeedAlarm
+	(*SystemStatus)(nil),           // 14: entente.admin.v1.SystemStatus
+	(*JobProgress)(nil),            // 15: entente.admin.v1.JobProgress
+	(*AmbiguousWrite)(nil),         // 16: entente.admin.v1.AmbiguousWrite
+	(*ConnectionStatus)(nil),       // 17: entente.admin.v1.ConnectionStatus
+	(*ConnectionQuota)(nil),        // 18: entente.admin.v1.ConnectionQuota
+	(*CallFailure)(nil),            // 19: entente.admin.v1.CallFailure
+	(*WebhookStatus)(nil),          // 20: entente.admin.v1.WebhookStatus
+	(*WebhookRegistration)(nil),    // 21: entente.admin.v1.WebhookRegistration
+	(*WebhookRelayStatus)(nil),     // 22: entente.admin.v1.WebhookRelayStatus
+	(*PollSystemsRequest)(nil),     // 23: entente.admin.v1.PollSystemsRequest
+	(*PollSystemsResponse)(nil),    // 24: entente.admin.v1.PollSystemsResponse
+	(*Pause)(nil),                  // 25: entente.admin.v1.Pause
+	(*PauseSystemsRequest)(nil),    // 26: entente.admin.v1.PauseSystemsRequest
+	(*PauseSystemsResponse)(nil),   // 27: entente.admin.v1.PauseSystemsResponse
+	(*ResumeSystemsRequest)(nil),   // 28: entente.admin.v1.ResumeSystemsRequest
+	(*ResumeSystemsResponse)(nil),  // 29: entente.admin.v1.ResumeSystemsResponse
+	nil,                            // 30: entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	nil,                            // 31: entente.admin.v1.WebhookStatus.RejectedEntry
+	(*Problem)(nil),                // 32: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil),  // 33: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),    // 34: google.protobuf.Duration
 }
 var file_entente_admin_v1_agent_proto_depIdxs = []int32{
-	4,  // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.ConfigFinding
-	9,  // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.AgentProblem
-	7,  // 2: entente.admin.v1.GetAgentStatusResponse.status:type_name -> entente.admin.v1.AgentStatus
-	9,  // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.AgentProblem
-	10, // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
-	11, // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
-	16, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
-	19, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
-	9,  // 8: entente.admin.v1.AgentStatus.notices:type_name -> entente.admin.v1.AgentProblem
-	32, // 9: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	16, // 10: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
-	8,  // 11: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
-	34, // 12: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
-	34, // 13: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
-	10, // 14: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
-	0,  // 15: entente.admin.v1.AgentProblem.kind:type_name -> entente.admin.v1.AgentProblem.Kind
-	34, // 16: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	35, // 17: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	27, // 18: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	14, // 19: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	15, // 20: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	13, // 21: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	12, // 22: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	34, // 23: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	34, // 24: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	34, // 25: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	34, // 26: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	34, // 27: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	27, // 28: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	21, // 29: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 30: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	34, // 31: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	35, // 32: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	17, // 33: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	34, // 34: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	21, // 35: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	20, // 36: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	22, // 37: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	34, // 38: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	34, // 39: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	33, // 40: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	34, // 41: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	21, // 42: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	23, // 43: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	24, // 44: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	1,  // 45: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	34, // 46: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	21, // 47: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	34, // 48: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	34, // 49: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	34, // 50: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	27, // 51: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	27, // 52: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	5,  // 53: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	25, // 54: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	28, // 55: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	30, // 56: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	2,  // 57: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	6,  // 58: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	26, // 59: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	29, // 60: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	31, // 61: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	3,  // 62: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	58, // [58:63] is the sub-list for method output_type
-	53, // [53:58] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	3,  // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.ConfigFinding
+	32, // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.Problem
+	6,  // 2: entente.admin.v1.GetAgentStatusResponse.status:type_name -> entente.admin.v1.AgentStatus
+	32, // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.Problem
+	8,  // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
+	9,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
+	14, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
+	17, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
+	32, // 8: entente.admin.v1.AgentStatus.notices:type_name -> entente.admin.v1.Problem
+	30, // 9: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	14, // 10: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
+	7,  // 11: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
+	33, // 12: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
+	33, // 13: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
+	8,  // 14: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
+	33, // 15: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	34, // 16: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	25, // 17: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	12, // 18: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	13, // 19: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	11, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	10, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	33, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	33, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	33, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	33, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	33, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	25, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	19, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	16, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	33, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	34, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	15, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	33, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	19, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	18, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	20, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	33, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	33, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	31, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	33, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	19, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	21, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	22, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	0,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	33, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	19, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	33, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	33, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	33, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	25, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	25, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	4,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	23, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	26, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	28, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	1,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	5,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	24, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	27, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	29, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	2,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	57, // [57:62] is the sub-list for method output_type
+	52, // [52:57] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }
@@ -3081,13 +2880,14 @@ func file_entente_admin_v1_agent_proto_init() {
 	if File_entente_admin_v1_agent_proto != nil {
 		return
 	}
+	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_proto_rawDesc), len(file_entente_admin_v1_agent_proto_rawDesc)),
-			NumEnums:      2,
-			NumMessages:   32,
+			NumEnums:      1,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -1399,7 +1399,7 @@ type Plan struct {
 	Paused  bool         `protobuf:"varint,16,opt,name=paused,proto3" json:"paused,omitempty"`
 	Outcome *PlanOutcome `protobuf:"bytes,17,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// Why the agent was not ready. The plan may then lack changes from other sites.
-	Problems      []*AgentProblem `protobuf:"bytes,18,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems      []*Problem `protobuf:"bytes,18,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1553,7 +1553,7 @@ func (x *Plan) GetOutcome() *PlanOutcome {
 	return nil
 }
 
-func (x *Plan) GetProblems() []*AgentProblem {
+func (x *Plan) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
@@ -2209,7 +2209,7 @@ var File_entente_admin_v1_agent_jobs_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\n" +
-	"!entente/admin/v1/agent_jobs.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a$entente/admin/v1/agent_history.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\b\n" +
+	"!entente/admin/v1/agent_jobs.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\b\n" +
 	"\x03Job\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -2321,7 +2321,7 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\tfile_hash\x18\n" +
 	" \x01(\tR\bfileHash\"?\n" +
 	"\x11StartPlanResponse\x12*\n" +
-	"\x04plan\x18\x01 \x01(\v2\x16.entente.admin.v1.PlanR\x04plan\"\xd3\x05\n" +
+	"\x04plan\x18\x01 \x01(\v2\x16.entente.admin.v1.PlanR\x04plan\"\xce\x05\n" +
 	"\x04Plan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x16\n" +
@@ -2340,8 +2340,8 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\x04done\x18\x0e \x01(\rR\x04done\x12\x14\n" +
 	"\x05total\x18\x0f \x01(\rR\x05total\x12\x16\n" +
 	"\x06paused\x18\x10 \x01(\bR\x06paused\x127\n" +
-	"\aoutcome\x18\x11 \x01(\v2\x1d.entente.admin.v1.PlanOutcomeR\aoutcome\x12:\n" +
-	"\bproblems\x18\x12 \x03(\v2\x1e.entente.admin.v1.AgentProblemR\bproblems\"\x8b\x01\n" +
+	"\aoutcome\x18\x11 \x01(\v2\x1d.entente.admin.v1.PlanOutcomeR\aoutcome\x125\n" +
+	"\bproblems\x18\x12 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"\x8b\x01\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSTATE_RUNNING\x10\x01\x12\x0e\n" +
@@ -2463,7 +2463,7 @@ var file_entente_admin_v1_agent_jobs_proto_goTypes = []any{
 	nil,                           // 30: entente.admin.v1.PlanTotals.HoldsEntry
 	(*timestamppb.Timestamp)(nil), // 31: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),   // 32: google.protobuf.Duration
-	(*AgentProblem)(nil),          // 33: entente.admin.v1.AgentProblem
+	(*Problem)(nil),               // 33: entente.admin.v1.Problem
 	(*FieldValue)(nil),            // 34: entente.admin.v1.FieldValue
 }
 var file_entente_admin_v1_agent_jobs_proto_depIdxs = []int32{
@@ -2488,7 +2488,7 @@ var file_entente_admin_v1_agent_jobs_proto_depIdxs = []int32{
 	2,  // 18: entente.admin.v1.Plan.state:type_name -> entente.admin.v1.Plan.State
 	31, // 19: entente.admin.v1.Plan.started:type_name -> google.protobuf.Timestamp
 	18, // 20: entente.admin.v1.Plan.outcome:type_name -> entente.admin.v1.PlanOutcome
-	33, // 21: entente.admin.v1.Plan.problems:type_name -> entente.admin.v1.AgentProblem
+	33, // 21: entente.admin.v1.Plan.problems:type_name -> entente.admin.v1.Problem
 	4,  // 22: entente.admin.v1.PlanOutcome.counts:type_name -> entente.admin.v1.RecordCounts
 	20, // 23: entente.admin.v1.PlanOutcome.effects:type_name -> entente.admin.v1.PlanEffect
 	19, // 24: entente.admin.v1.PlanOutcome.incoming:type_name -> entente.admin.v1.PlanTotals
@@ -2530,8 +2530,8 @@ func file_entente_admin_v1_agent_jobs_proto_init() {
 	if File_entente_admin_v1_agent_jobs_proto != nil {
 		return
 	}
-	file_entente_admin_v1_agent_proto_init()
 	file_entente_admin_v1_agent_history_proto_init()
+	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -16,6 +16,7 @@ package adminv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -27,6 +28,62 @@ const (
 	// Verify that runtime/protoimpl is sufficiently up-to-date.
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
+
+// Severity tells how urgently somebody must act.
+type Problem_Severity int32
+
+const (
+	Problem_SEVERITY_UNSPECIFIED Problem_Severity = 0
+	// An ordinary wait, or a fact. Nobody needs to act, and checks stay green.
+	Problem_SEVERITY_INFO Problem_Severity = 1
+	// Somebody should act. Changes sync late or only in part, or soon will.
+	Problem_SEVERITY_WARNING Problem_Severity = 2
+	// Changes do not sync.
+	Problem_SEVERITY_CRITICAL Problem_Severity = 3
+)
+
+// Enum value maps for Problem_Severity.
+var (
+	Problem_Severity_name = map[int32]string{
+		0: "SEVERITY_UNSPECIFIED",
+		1: "SEVERITY_INFO",
+		2: "SEVERITY_WARNING",
+		3: "SEVERITY_CRITICAL",
+	}
+	Problem_Severity_value = map[string]int32{
+		"SEVERITY_UNSPECIFIED": 0,
+		"SEVERITY_INFO":        1,
+		"SEVERITY_WARNING":     2,
+		"SEVERITY_CRITICAL":    3,
+	}
+)
+
+func (x Problem_Severity) Enum() *Problem_Severity {
+	p := new(Problem_Severity)
+	*p = x
+	return p
+}
+
+func (x Problem_Severity) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Problem_Severity) Descriptor() protoreflect.EnumDescriptor {
+	return file_entente_admin_v1_common_proto_enumTypes[0].Descriptor()
+}
+
+func (Problem_Severity) Type() protoreflect.EnumType {
+	return &file_entente_admin_v1_common_proto_enumTypes[0]
+}
+
+func (x Problem_Severity) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Problem_Severity.Descriptor instead.
+func (Problem_Severity) EnumDescriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1, 0}
+}
 
 // ErrorDetail is attached to every error that the admin API returns.
 type ErrorDetail struct {
@@ -92,15 +149,172 @@ func (x *ErrorDetail) GetHint() string {
 	return ""
 }
 
+// Problem is one entry of the list of problems of an agent or a hub. The status command, its exit
+// code, the console, notifications and metrics only render that list. Code, subject and instance
+// together identify an entry.
+type Problem struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A stable code such as "system.unauthenticated". `entente explain CODE` describes it.
+	Code     string           `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Severity Problem_Severity `protobuf:"varint,2,opt,name=severity,proto3,enum=entente.admin.v1.Problem_Severity" json:"severity,omitempty"`
+	// When the problem began or, if that is not known, when the process first noticed it.
+	Since *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=since,proto3" json:"since,omitempty"`
+	// The name of the affected system, connection, pact, hub or node, or empty for the whole process.
+	// It is a metric label, so it never names a record.
+	Subject string `protobuf:"bytes,4,opt,name=subject,proto3" json:"subject,omitempty"`
+	// One line that names the subject and the cause, with the vendor's own reason. It may contain
+	// untrusted text.
+	Message string `protobuf:"bytes,5,opt,name=message,proto3" json:"message,omitempty"`
+	// What to do, or how the wait ends.
+	Remedy string `protobuf:"bytes,6,opt,name=remedy,proto3" json:"remedy,omitempty"`
+	// The arguments of the entente command that shows more or fixes the problem, if there is one.
+	Command []string `protobuf:"bytes,7,rep,name=command,proto3" json:"command,omitempty"`
+	// True if the problem makes /readyz fail. That includes short waits, such as for the first poll.
+	Blocking bool `protobuf:"varint,8,opt,name=blocking,proto3" json:"blocking,omitempty"`
+	// The affected pacts. Empty if the problem affects all.
+	Pacts []string `protobuf:"bytes,9,rep,name=pacts,proto3" json:"pacts,omitempty"`
+	// Distinguishes problems that have the same code and subject, such as those of two partners.
+	Instance string `protobuf:"bytes,10,opt,name=instance,proto3" json:"instance,omitempty"`
+	// The number of affected items, such as holds, or 0.
+	Count         uint32 `protobuf:"varint,11,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Problem) Reset() {
+	*x = Problem{}
+	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Problem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Problem) ProtoMessage() {}
+
+func (x *Problem) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_common_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Problem.ProtoReflect.Descriptor instead.
+func (*Problem) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_common_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Problem) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Problem) GetSeverity() Problem_Severity {
+	if x != nil {
+		return x.Severity
+	}
+	return Problem_SEVERITY_UNSPECIFIED
+}
+
+func (x *Problem) GetSince() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Since
+	}
+	return nil
+}
+
+func (x *Problem) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
+}
+
+func (x *Problem) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Problem) GetRemedy() string {
+	if x != nil {
+		return x.Remedy
+	}
+	return ""
+}
+
+func (x *Problem) GetCommand() []string {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *Problem) GetBlocking() bool {
+	if x != nil {
+		return x.Blocking
+	}
+	return false
+}
+
+func (x *Problem) GetPacts() []string {
+	if x != nil {
+		return x.Pacts
+	}
+	return nil
+}
+
+func (x *Problem) GetInstance() string {
+	if x != nil {
+		return x.Instance
+	}
+	return ""
+}
+
+func (x *Problem) GetCount() uint32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 var File_entente_admin_v1_common_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\n" +
-	"\x1dentente/admin/v1/common.proto\x12\x10entente.admin.v1\"O\n" +
+	"\x1dentente/admin/v1/common.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"O\n" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hintB@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xbf\x03\n" +
+	"\aProblem\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
+	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
+	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12\x18\n" +
+	"\asubject\x18\x04 \x01(\tR\asubject\x12\x18\n" +
+	"\amessage\x18\x05 \x01(\tR\amessage\x12\x16\n" +
+	"\x06remedy\x18\x06 \x01(\tR\x06remedy\x12\x18\n" +
+	"\acommand\x18\a \x03(\tR\acommand\x12\x1a\n" +
+	"\bblocking\x18\b \x01(\bR\bblocking\x12\x14\n" +
+	"\x05pacts\x18\t \x03(\tR\x05pacts\x12\x1a\n" +
+	"\binstance\x18\n" +
+	" \x01(\tR\binstance\x12\x14\n" +
+	"\x05count\x18\v \x01(\rR\x05count\"d\n" +
+	"\bSeverity\x12\x18\n" +
+	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
+	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
+	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
+	"\x11SEVERITY_CRITICAL\x10\x03B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_common_proto_rawDescOnce sync.Once
@@ -114,16 +328,22 @@ func file_entente_admin_v1_common_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_common_proto_rawDescData
 }
 
-var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 1)
+var file_entente_admin_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_admin_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_entente_admin_v1_common_proto_goTypes = []any{
-	(*ErrorDetail)(nil), // 0: entente.admin.v1.ErrorDetail
+	(Problem_Severity)(0),         // 0: entente.admin.v1.Problem.Severity
+	(*ErrorDetail)(nil),           // 1: entente.admin.v1.ErrorDetail
+	(*Problem)(nil),               // 2: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil), // 3: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_common_proto_depIdxs = []int32{
-	0, // [0:0] is the sub-list for method output_type
-	0, // [0:0] is the sub-list for method input_type
-	0, // [0:0] is the sub-list for extension type_name
-	0, // [0:0] is the sub-list for extension extendee
-	0, // [0:0] is the sub-list for field type_name
+	0, // 0: entente.admin.v1.Problem.severity:type_name -> entente.admin.v1.Problem.Severity
+	3, // 1: entente.admin.v1.Problem.since:type_name -> google.protobuf.Timestamp
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_common_proto_init() }
@@ -136,13 +356,14 @@ func file_entente_admin_v1_common_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_common_proto_rawDesc), len(file_entente_admin_v1_common_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   1,
+			NumEnums:      1,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_entente_admin_v1_common_proto_goTypes,
 		DependencyIndexes: file_entente_admin_v1_common_proto_depIdxs,
+		EnumInfos:         file_entente_admin_v1_common_proto_enumTypes,
 		MessageInfos:      file_entente_admin_v1_common_proto_msgTypes,
 	}.Build()
 	File_entente_admin_v1_common_proto = out.File

@@ -188,7 +188,9 @@ type NodeStatus struct {
 	// The feeds to which sites subscribe on this node.
 	Feeds []*FeedLag `protobuf:"bytes,10,rep,name=feeds,proto3" json:"feeds,omitempty"`
 	// Unset if the node has no backup schedule.
-	Backups       *BackupStatus `protobuf:"bytes,11,opt,name=backups,proto3" json:"backups,omitempty"`
+	Backups *BackupStatus `protobuf:"bytes,11,opt,name=backups,proto3" json:"backups,omitempty"`
+	// The most severe first.
+	Problems      []*Problem `protobuf:"bytes,12,rep,name=problems,proto3" json:"problems,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -296,6 +298,13 @@ func (x *NodeStatus) GetFeeds() []*FeedLag {
 func (x *NodeStatus) GetBackups() *BackupStatus {
 	if x != nil {
 		return x.Backups
+	}
+	return nil
+}
+
+func (x *NodeStatus) GetProblems() []*Problem {
+	if x != nil {
+		return x.Problems
 	}
 	return nil
 }
@@ -534,11 +543,11 @@ var File_entente_admin_v1_hub_status_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_hub_status_proto_rawDesc = "" +
 	"\n" +
-	"!entente/admin/v1/hub_status.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
+	"!entente/admin/v1/hub_status.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
 	"\x14GetNodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"M\n" +
 	"\x15GetNodeStatusResponse\x124\n" +
-	"\x06status\x18\x01 \x01(\v2\x1c.entente.admin.v1.NodeStatusR\x06status\"\xff\x04\n" +
+	"\x06status\x18\x01 \x01(\v2\x1c.entente.admin.v1.NodeStatusR\x06status\"\xb6\x05\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
@@ -554,7 +563,8 @@ const file_entente_admin_v1_hub_status_proto_rawDesc = "" +
 	"\bcontacts\x18\t \x03(\v2\x1e.entente.admin.v1.AgentContactR\bcontacts\x12/\n" +
 	"\x05feeds\x18\n" +
 	" \x03(\v2\x19.entente.admin.v1.FeedLagR\x05feeds\x128\n" +
-	"\abackups\x18\v \x01(\v2\x1e.entente.admin.v1.BackupStatusR\abackups\"c\n" +
+	"\abackups\x18\v \x01(\v2\x1e.entente.admin.v1.BackupStatusR\abackups\x125\n" +
+	"\bproblems\x18\f \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"c\n" +
 	"\tDiskLevel\x12\x1a\n" +
 	"\x16DISK_LEVEL_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rDISK_LEVEL_OK\x10\x01\x12\x12\n" +
@@ -605,7 +615,8 @@ var file_entente_admin_v1_hub_status_proto_goTypes = []any{
 	(*FeedLag)(nil),               // 5: entente.admin.v1.FeedLag
 	(*BackupStatus)(nil),          // 6: entente.admin.v1.BackupStatus
 	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),   // 8: google.protobuf.Duration
+	(*Problem)(nil),               // 8: entente.admin.v1.Problem
+	(*durationpb.Duration)(nil),   // 9: google.protobuf.Duration
 }
 var file_entente_admin_v1_hub_status_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.GetNodeStatusResponse.status:type_name -> entente.admin.v1.NodeStatus
@@ -615,18 +626,19 @@ var file_entente_admin_v1_hub_status_proto_depIdxs = []int32{
 	4,  // 4: entente.admin.v1.NodeStatus.contacts:type_name -> entente.admin.v1.AgentContact
 	5,  // 5: entente.admin.v1.NodeStatus.feeds:type_name -> entente.admin.v1.FeedLag
 	6,  // 6: entente.admin.v1.NodeStatus.backups:type_name -> entente.admin.v1.BackupStatus
-	7,  // 7: entente.admin.v1.AgentContact.time:type_name -> google.protobuf.Timestamp
-	8,  // 8: entente.admin.v1.FeedLag.behind:type_name -> google.protobuf.Duration
-	8,  // 9: entente.admin.v1.BackupStatus.interval:type_name -> google.protobuf.Duration
-	8,  // 10: entente.admin.v1.BackupStatus.keep_age:type_name -> google.protobuf.Duration
-	7,  // 11: entente.admin.v1.BackupStatus.last_success:type_name -> google.protobuf.Timestamp
-	1,  // 12: entente.admin.v1.NodeStatusService.GetNodeStatus:input_type -> entente.admin.v1.GetNodeStatusRequest
-	2,  // 13: entente.admin.v1.NodeStatusService.GetNodeStatus:output_type -> entente.admin.v1.GetNodeStatusResponse
-	13, // [13:14] is the sub-list for method output_type
-	12, // [12:13] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	8,  // 7: entente.admin.v1.NodeStatus.problems:type_name -> entente.admin.v1.Problem
+	7,  // 8: entente.admin.v1.AgentContact.time:type_name -> google.protobuf.Timestamp
+	9,  // 9: entente.admin.v1.FeedLag.behind:type_name -> google.protobuf.Duration
+	9,  // 10: entente.admin.v1.BackupStatus.interval:type_name -> google.protobuf.Duration
+	9,  // 11: entente.admin.v1.BackupStatus.keep_age:type_name -> google.protobuf.Duration
+	7,  // 12: entente.admin.v1.BackupStatus.last_success:type_name -> google.protobuf.Timestamp
+	1,  // 13: entente.admin.v1.NodeStatusService.GetNodeStatus:input_type -> entente.admin.v1.GetNodeStatusRequest
+	2,  // 14: entente.admin.v1.NodeStatusService.GetNodeStatus:output_type -> entente.admin.v1.GetNodeStatusResponse
+	14, // [14:15] is the sub-list for method output_type
+	13, // [13:14] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_hub_status_proto_init() }
@@ -634,6 +646,7 @@ func file_entente_admin_v1_hub_status_proto_init() {
 	if File_entente_admin_v1_hub_status_proto != nil {
 		return
 	}
+	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -79,7 +79,7 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 		}
 		if slices.ContainsFunc(admin.Hubs(s), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) {
 			hub = "disconnected"
-			if hasProblem(s, adminv1.AgentProblem_KIND_PACT_REFUSED) && !hasProblem(s, adminv1.AgentProblem_KIND_HUB_DISCONNECTED) {
+			if hasProblem(s, admin.CodePactRefused) && !hasProblem(s, admin.CodeHubDisconnected) {
 				hub = "reachable"
 			}
 		}
@@ -247,13 +247,13 @@ func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
 }
 
 // diagnosable lists the problems whose cause "entente doctor" can find.
-var diagnosable = []adminv1.AgentProblem_Kind{
-	adminv1.AgentProblem_KIND_HUB_DISCONNECTED, adminv1.AgentProblem_KIND_HUB_SILENT, adminv1.AgentProblem_KIND_PACT_REFUSED,
-	adminv1.AgentProblem_KIND_AUTH_FAILED, adminv1.AgentProblem_KIND_POLL_FAILED,
+var diagnosable = []string{
+	admin.CodeHubDisconnected, admin.CodeHubSilent, admin.CodePactRefused,
+	admin.CodeAuthFailed, admin.CodePollFailed,
 }
 
-func hasProblem(s *adminv1.AgentStatus, kinds ...adminv1.AgentProblem_Kind) bool {
-	return slices.ContainsFunc(s.Problems, func(p *adminv1.AgentProblem) bool { return slices.Contains(kinds, p.Kind) })
+func hasProblem(s *adminv1.AgentStatus, kinds ...string) bool {
+	return slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool { return slices.Contains(kinds, p.Code) })
 }
 
 func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {

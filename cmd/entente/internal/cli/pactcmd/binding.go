@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/internal/cli/authoring"
@@ -111,7 +112,7 @@ func (s *session) bindingFiles() map[crdt.Pact][]string {
 func (s *session) lacksBinding(name string) bool {
 	status, err := s.Status(s.ctx)
 	return err == nil && !slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == name }) &&
-		!slices.ContainsFunc(status.Problems, func(p *adminv1.AgentProblem) bool { return p.Kind == adminv1.AgentProblem_KIND_SYSTEM_STOPPED })
+		!slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return p.Code == admin.CodeSystemStopped })
 }
 
 // describesTables reports whether the active version of a pact was generated from tables.

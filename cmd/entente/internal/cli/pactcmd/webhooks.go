@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
@@ -35,7 +36,7 @@ func (s *session) webhookNote(pact string, used bool) string {
 		note := ""
 		pending := used && slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == pact })
 		for _, n := range status.Notices {
-			if deleting := n.Kind == adminv1.AgentProblem_KIND_WEBHOOK_DELETING; deleting || n.Kind == adminv1.AgentProblem_KIND_WEBHOOK_LEFT {
+			if deleting := n.Code == admin.CodeWebhookDeleting; deleting || n.Code == admin.CodeWebhookLeft {
 				note, pending = note+"\n"+render.OneLine(n.Message), pending || deleting
 			}
 		}

@@ -96,7 +96,7 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 	setups, setupsErr := p.api.ListSetups(ctx, &adminv1.ListSetupsRequest{})
 	activity, activityErr := p.api.GetActivity(ctx, &adminv1.GetActivityRequest{})
 	s.pacts, s.setups, s.activity = pacts, setups.GetSetups(), activity.GetSystems()
-	if slices.ContainsFunc(status.Notices, func(n *adminv1.AgentProblem) bool { return n.Kind == adminv1.AgentProblem_KIND_CONFIG_REJECTED }) {
+	if slices.ContainsFunc(status.Notices, func(n *adminv1.Problem) bool { return n.Code == admin.CodeConfigRejected }) {
 		setupsErr = nil // ListSetups reads the rejected files
 	}
 	s.incomplete = errors.Join(pactsErr, setupsErr, activityErr)

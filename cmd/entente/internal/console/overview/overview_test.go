@@ -49,8 +49,8 @@ func (f *fake) serve(t *testing.T) *webtest.Client {
 	return c
 }
 
-func (f *fake) report(kind adminv1.AgentProblem_Kind, subject string) {
-	f.Problems = append(f.Problems, &adminv1.AgentProblem{Kind: kind, Subject: subject, Message: webtest.Hostile})
+func (f *fake) report(kind string, subject string) {
+	f.Problems = append(f.Problems, &adminv1.Problem{Code: kind, Subject: subject, Message: webtest.Hostile})
 }
 
 func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
@@ -109,21 +109,21 @@ func TestStates(t *testing.T) {
 			want:   []string{"Waiting for a partner", "accepts the invitation"},
 		},
 		"reading the feed": {
-			change: func(f *fake) { f.Pacts[0].Head = 9; f.report(adminv1.AgentProblem_KIND_FEED_BEHIND, "tickets") },
+			change: func(f *fake) { f.Pacts[0].Head = 9; f.report(admin.CodeFeedBehind, "tickets") },
 			want:   []string{"Everything is working", "Syncing"},
 		},
 		"stalled writes": {change: func(f *fake) { f.Systems[0].PendingAge = durationpb.New(time.Hour) }, want: []string{"Delayed", "waited for 60 minutes"}},
 		"stalled outbox": {change: func(f *fake) { f.Pacts[0].Lag = durationpb.New(time.Hour) }, want: []string{"Delayed", "waiting for the hub"}},
 		"hub": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "")
+				f.report(admin.CodeHubDisconnected, "")
 				f.Hub.Connected, f.Pacts[0].Lag = false, durationpb.New(time.Hour)
 			},
 			want: []string{"Syncing is interrupted", "1 thing needs", "1,200", "globex Unknown"}, banner: "The hub is unreachable",
 		},
 		"connecting": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "")
+				f.report(admin.CodeHubDisconnected, "")
 				f.Hub.Connected, f.Hub.Connecting, f.Pacts[0].Lag = false, true, durationpb.New(time.Hour)
 				f.pact.Connecting, f.pact.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
 			},
@@ -131,32 +131,32 @@ func TestStates(t *testing.T) {
 		},
 		"further hub": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "east")
+				f.report(admin.CodeHubDisconnected, "east")
 				f.FurtherHubs, f.Pacts[0].Hub = []*adminv1.UplinkStatus{{Name: "east"}}, "east"
 			},
 			want: []string{"This affects only tickets", "globex Unknown", "Not connected to hub east"}, banner: "Hub east is unreachable",
 		},
 		"hub without pacts": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_HUB_DISCONNECTED, "east")
+				f.report(admin.CodeHubDisconnected, "east")
 				f.FurtherHubs = []*adminv1.UplinkStatus{{Name: "east"}}
 			},
 			want: []string{"syncing is not affected", "Up to date", "Online"},
 		},
 		"credentials": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_AUTH_FAILED, "cloud")
+				f.report(admin.CodeAuthFailed, "cloud")
 				f.Systems[0].WritesFailing = true
 			},
 			want: []string{"1 thing needs", `href="/connections/cloud">Update credentials`}, banner: "were rejected",
 		},
 		"system down": {
-			change: func(f *fake) { f.report(adminv1.AgentProblem_KIND_POLL_FAILED, "jira"); f.Systems[0].Up = false },
+			change: func(f *fake) { f.report(admin.CodePollFailed, "jira"); f.Systems[0].Up = false },
 			want:   []string{"1 thing needs", "Interrupted"}, banner: "jira is unreachable",
 		},
 		"disk": {
 			change: func(f *fake) {
-				f.report(adminv1.AgentProblem_KIND_DISK_FULL, "")
+				f.report(admin.CodeDiskFull, "")
 				f.DiskFull, f.Systems[0].Up = true, false
 			},
 			want: []string{"1 thing needs"}, wantNot: []string{"Linked records"}, banner: "disk is full",
@@ -182,7 +182,7 @@ func TestStates(t *testing.T) {
 		"stopped": {
 			change: func(f *fake) {
 				f.Systems, f.StoppedSystems = nil, f.Systems
-				f.report(adminv1.AgentProblem_KIND_SYSTEM_STOPPED, "jira")
+				f.report(admin.CodeSystemStopped, "jira")
 			},
 			want: []string{"jira is stopped", `href="/mappings/jira"`}, wantNot: []string{"No system is connected"},
 		},
@@ -199,7 +199,7 @@ func TestStates(t *testing.T) {
 			},
 			want: []string{"2 things need", "globex proposes a change", "security team", "Up to date"},
 		},
-		"rejected files": {change: func(f *fake) { f.report(adminv1.AgentProblem_KIND_CONFIG_REJECTED, "") }, want: []string{"configuration was rejected"}},
+		"rejected files": {change: func(f *fake) { f.report(admin.CodeConfigRejected, "") }, want: []string{"configuration was rejected"}},
 		"certificates": {
 			change: func(f *fake) { f.CertificateExpires, f.RootExpires = at(-time.Hour), at(72*time.Hour) },
 			want:   []string{"certificate has expired", "expires in 3 days"},
@@ -224,8 +224,8 @@ func TestMostUrgentProblemComesFirst(t *testing.T) {
 	f := newFake()
 	f.Pacts[0].Conflicts, f.Pacts[0].Partners[0].Syncing = 2, false
 	f.Systems[0].Holds, f.Systems[0].HoldCauses, f.Systems[0].ActiveBrakes = 10000, 1, []string{"delete_out"}
-	f.report(adminv1.AgentProblem_KIND_CONFIG_REJECTED, "")
-	f.report(adminv1.AgentProblem_KIND_AUTH_FAILED, "cloud")
+	f.report(admin.CodeConfigRejected, "")
+	f.report(admin.CodeAuthFailed, "cloud")
 	rest := f.serve(t).Get("/").Want("/inbox?system=jira", "/inbox?pact=tickets").Text
 	for _, next := range []string{"5 things need", "credentials", "holding local deletions", "1 problem in", "2 conflicts", "globex is not syncing"} {
 		var found bool
@@ -236,15 +236,15 @@ func TestMostUrgentProblemComesFirst(t *testing.T) {
 }
 
 func TestEveryReportedProblemIsShown(t *testing.T) {
-	for number, name := range adminv1.AgentProblem_Kind_name {
-		switch kind := adminv1.AgentProblem_Kind(number); kind {
-		case adminv1.AgentProblem_KIND_UNSPECIFIED, adminv1.AgentProblem_KIND_FEED_BEHIND, adminv1.AgentProblem_KIND_PACT_NOTICE: // see TestStates
-		default:
-			f := newFake()
-			f.report(kind, "jira")
-			if s := (&snapshot{now: webtest.Now(), status: f.AgentStatus}); len(s.problems()) != 1 {
-				t.Errorf("%s: problems = %v, want one", name, s.problems())
-			}
+	for _, code := range []string{
+		admin.CodeEngineFailed, admin.CodeEngineStalled, admin.CodeDiskFull, admin.CodeHubDisconnected, admin.CodeHubSilent, admin.CodePactRefused,
+		admin.CodeReseeding, admin.CodeOpsDelayed, admin.CodeAuthFailed, admin.CodePollFailed, admin.CodePollOverdue, admin.CodeKeyMissing,
+		admin.CodeSystemStopped, admin.CodeConfigRejected, admin.CodeFeedAlarm, admin.CodeCopiesDiffer, admin.CodeWebhookDeleting, admin.CodeWebhookLeft,
+	} {
+		f := newFake()
+		f.report(code, "jira")
+		if s := (&snapshot{now: webtest.Now(), status: f.AgentStatus}); len(s.problems()) != 1 {
+			t.Errorf("%s: problems = %v, want one", code, s.problems())
 		}
 	}
 }

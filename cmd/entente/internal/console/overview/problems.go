@@ -150,15 +150,15 @@ func (l *problemList) limitToHub(p *problem, hub string) {
 
 // addReported rewords a problem or notice of the agent's status. It leaves out those that the other
 // methods derive from more exact data.
-func (l *problemList) addReported(reported *adminv1.AgentProblem) {
+func (l *problemList) addReported(reported *adminv1.Problem) {
 	name := reported.Subject
 	p := problem{urgency: blocking, Detail: reported.Message}
-	switch reported.Kind {
-	case adminv1.AgentProblem_KIND_ENGINE_FAILED, adminv1.AgentProblem_KIND_ENGINE_STALLED:
+	switch reported.Code {
+	case admin.CodeEngineFailed, admin.CodeEngineStalled:
 		p.Title, p.Text = "The agent has stopped syncing", "Ask the administrator of the agent's server to check its disk and its log. Nothing is lost."
-	case adminv1.AgentProblem_KIND_DISK_FULL:
+	case admin.CodeDiskFull:
 		p.Title, p.Text = "The agent's disk is full", "Ask the administrator of the agent's server to free some space. Syncing then resumes by itself, and nothing is lost."
-	case adminv1.AgentProblem_KIND_HUB_DISCONNECTED, adminv1.AgentProblem_KIND_HUB_SILENT:
+	case admin.CodeHubDisconnected, admin.CodeHubSilent:
 		if admin.HubNamed(l.status, name).GetConnecting() {
 			return
 		}
@@ -169,7 +169,7 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 		if len(l.status.FurtherHubs) > 0 {
 			l.limitToHub(&p, name)
 		}
-	case adminv1.AgentProblem_KIND_AUTH_FAILED:
+	case admin.CodeAuthFailed:
 		p.Title, p.Text = "The credentials of "+name+" were rejected", "Its systems do not sync until you sign in again or enter a new token. Nothing is lost."
 		p.Action, p.URL = "Update credentials", "/connections/"+url.PathEscape(name)
 		for _, system := range l.status.Systems {
@@ -177,10 +177,10 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 				p.pacts = append(p.pacts, system.Pact)
 			}
 		}
-	case adminv1.AgentProblem_KIND_POLL_FAILED, adminv1.AgentProblem_KIND_POLL_OVERDUE:
+	case admin.CodePollFailed, admin.CodePollOverdue:
 		l.addPoll(reported)
 		return
-	case adminv1.AgentProblem_KIND_SYSTEM_STOPPED:
+	case admin.CodeSystemStopped:
 		if l.inSetup(name) {
 			return
 		}
@@ -195,34 +195,34 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 		default:
 			p.Text, p.Action, p.URL = "Its mapping does not fit the pact.", "Fix mapping", "/mappings/"+url.PathEscape(name)
 		}
-	case adminv1.AgentProblem_KIND_PACT_REFUSED:
+	case admin.CodePactRefused:
 		if name == "" { // also a notice of the pact
 			return
 		}
 		p.pacts, p.Title, p.Text = []string{name}, "The hub refuses the pact "+name, "The pact does not sync. Check its state, or ask the hub's operator."
 		p.Action, p.URL = "View pact", pactURL(name)
-	case adminv1.AgentProblem_KIND_KEY_MISSING:
+	case admin.CodeKeyMissing:
 		p.urgency, p.pacts, p.Title = delaying, []string{name}, "An encryption key of "+name+" is missing"
 		p.Text, p.Action, p.URL = "Changes wait until a partner's agent sends the key. Ask your partners to check that their agents are running.", "View partners", pactURL(name)
-	case adminv1.AgentProblem_KIND_RESEEDING:
+	case admin.CodeReseeding:
 		p.urgency, p.pacts, p.Title = delaying, []string{name}, "The hub is recovering the data of "+name
 		p.Text = "The hub was restored from a backup, or the pact has moved to it. New changes sync when this agent has uploaded its copy."
-	case adminv1.AgentProblem_KIND_OPS_DELAYED:
+	case admin.CodeOpsDelayed:
 		p.urgency, p.pacts, p.Title = delaying, []string{name}, "The hub is delaying your changes in "+name
 		p.Text = "They are retried, and nothing is lost. If this lasts, ask the hub's operator to check its limits."
-	case adminv1.AgentProblem_KIND_FEED_ALARM:
+	case admin.CodeFeedAlarm:
 		p.urgency, p.pacts, p.Title = deciding, []string{name}, "Your copy of "+name+" may differ from a partner's"
 		p.Text = "The hub may have withheld changes. Syncing continues. Send the details to the hub's operator and your partner."
-	case adminv1.AgentProblem_KIND_CONFIG_REJECTED:
+	case admin.CodeConfigRejected:
 		p.urgency, p.Title, p.Text = deciding, "A change of the configuration was rejected", "The previous configuration keeps running until the mistake is corrected."
 		p.Action, p.URL = "View mappings", "/mappings"
-	case adminv1.AgentProblem_KIND_WEBHOOK_DELETING:
+	case admin.CodeWebhookDeleting:
 		p.urgency, p.Title, p.Text = deciding, "A webhook is being deleted", "No mapping needs it any more. Keep the agent running until this notice is gone."
-	case adminv1.AgentProblem_KIND_WEBHOOK_LEFT:
+	case admin.CodeWebhookLeft:
 		p.urgency, p.Title, p.Text = deciding, "A webhook is left in one of your systems", "No mapping needs it, but it may still send events. The details show how to delete it."
-	case adminv1.AgentProblem_KIND_COPIES_DIFFER:
+	case admin.CodeCopiesDiffer:
 		p.urgency, p.Title, p.Text = deciding, "This standby differs from the active copy", "Give both copies the same mappings and logins, so that this one can take over."
-	case adminv1.AgentProblem_KIND_FEED_BEHIND:
+	case admin.CodeFeedBehind:
 		if !strings.Contains(reported.Message, "has received version") { // reading the feed is normal
 			return
 		}
@@ -234,7 +234,7 @@ func (l *problemList) addReported(reported *adminv1.AgentProblem) {
 	l.add(p)
 }
 
-func (l *problemList) addPoll(reported *adminv1.AgentProblem) {
+func (l *problemList) addPoll(reported *adminv1.Problem) {
 	p := problem{
 		urgency: blocking, Title: reported.Subject + " is unreachable", Detail: reported.Message,
 		Text:   "The agent keeps trying. Changes wait on both sides and sync when the system responds.",
@@ -245,7 +245,7 @@ func (l *problemList) addPoll(reported *adminv1.AgentProblem) {
 			continue
 		}
 		p.pacts, p.URL = []string{system.Pact}, connectionURL(system)
-		switch overdue := reported.Kind == adminv1.AgentProblem_KIND_POLL_OVERDUE; {
+		switch overdue := reported.Code == admin.CodePollOverdue; {
 		case overdue && (system.LastPoll == nil || system.Pause != nil):
 			return
 		case overdue:
