@@ -82,7 +82,10 @@ func (o *object) batchOutcome(r httpx.Request, response batchResponse) outcome {
 		return outcome{err: e}
 	}
 	var item workItem
-	if resp.Decode(&item) != nil || !item.isValid() {
+	if err := resp.Decode(&item); err != nil {
+		return outcome{err: o.client.Unexpected(r, err.Error())}
+	}
+	if !item.isValid() {
 		return outcome{err: o.incomplete(r, "id")}
 	}
 	return outcome{item: &item}

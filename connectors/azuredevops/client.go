@@ -59,11 +59,7 @@ func list[T any](ctx context.Context, c *connection, r httpx.Request) ([]T, erro
 
 // incomplete returns the error for a response that lacks a required member.
 func (c *connection) incomplete(r httpx.Request, member string) error {
-	class := connectors.ClassAmbiguous
-	if r.Safe || r.Method == http.MethodGet {
-		class = connectors.ClassMalformed
-	}
-	return c.client.Fail(r, class, "", fmt.Sprintf("the response has no valid %q", member))
+	return c.client.Unexpected(r, fmt.Sprintf("it has no valid %q", member))
 }
 
 func (c *connection) invalid(field, message string) *connectors.Error {

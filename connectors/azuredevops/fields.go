@@ -232,7 +232,7 @@ func formatOf(name string) connectors.TextFormat {
 func (c *connection) decode(f schema.Field, raw any, format string) (value.Value, error) {
 	v, err := f.Decode(raw)
 	if err != nil {
-		return v, &connectors.Error{Class: connectors.ClassMalformed, System: c.env.Name, Op: "read", Field: f.Name, Err: err}
+		return v, &connectors.Error{Class: connectors.ClassMalformed, System: c.env.Name, Op: "read", Field: f.Name, Message: err.Error()}
 	}
 	if f.Kind != connectors.FieldRichText || v.IsNull() {
 		return v, nil

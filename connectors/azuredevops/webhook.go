@@ -117,8 +117,8 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 			Relations           any
 		}
 	}
-	if httpx.DecodeJSON(body, &event) != nil {
-		return nil, fail(connectors.ClassMalformed, "the body is not an event")
+	if err := httpx.DecodeJSON(body, &event); err != nil {
+		return nil, fail(connectors.ClassMalformed, "the body is not an event: "+err.Error())
 	}
 	if !strings.HasPrefix(event.EventType, "workitem.") {
 		return nil, nil

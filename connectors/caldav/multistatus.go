@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"context"
 	"encoding/xml"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"path"
@@ -109,8 +111,12 @@ func (c *connection) multistatus(ctx context.Context, op, method, path, depth, b
 		return nil, err
 	}
 	var status multistatus
-	if resp.Status != http.StatusMultiStatus || xml.Unmarshal(resp.Body, &status) != nil {
-		e := c.http.Fail(req, connectors.ClassMalformed, "", "the response is not a valid WebDAV multistatus")
+	if err := xml.Unmarshal(resp.Body, &status); err != nil || resp.Status != http.StatusMultiStatus {
+		problem := "it is not a valid WebDAV multistatus"
+		if syntax, ok := errors.AsType[*xml.SyntaxError](err); ok { // its text may quote an event
+			problem += fmt.Sprintf(" (invalid XML in line %d)", syntax.Line)
+		}
+		e := c.http.Unexpected(req, problem)
 		e.Status = resp.Status
 		return nil, e
 	}

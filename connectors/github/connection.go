@@ -98,11 +98,7 @@ func (c *connection) fail(op string, class connectors.Class, field, message stri
 
 // malformed returns the error for valid JSON that lacks a required member.
 func (c *connection) malformed(r httpx.Request) error {
-	class := connectors.ClassAmbiguous
-	if r.Method == "" || r.Safe {
-		class = connectors.ClassMalformed
-	}
-	return c.fail(r.Op, class, "", "the response is not one of GitHub's API; check the url and the proxy")
+	return c.client.Unexpected(r, "it lacks a member or a header of GitHub's API; check the url and the proxy")
 }
 
 // A resource is a decoded response that can check its required members.

@@ -43,7 +43,7 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 			e.Class = connectors.ClassDenied
 		}
 	case http.StatusUnprocessableEntity:
-		if len(body.Errors) == 0 {
+		if len(body.Errors) == 0 || body.Errors[0].Code+body.Errors[0].Message == "" { // some errors are plain strings
 			return
 		}
 		first := body.Errors[0]

@@ -191,12 +191,18 @@ func fetchPage[T resource](ctx context.Context, c *connection, r httpx.Request) 
 		return p, nil
 	}
 	var items []httpx.Partial[T]
-	if resp.Decode(&items) != nil || items == nil {
+	if err := resp.Decode(&items); err != nil {
+		return page[T]{}, c.client.Unexpected(r, err.Error())
+	}
+	if items == nil {
 		return page[T]{}, c.malformed(r)
 	}
-	for _, item := range items {
+	for i, item := range items {
 		is, isIssue := any(&item.Value).(*issue)
-		if !item.Value.valid() || item.Damaged && !isIssue {
+		switch {
+		case item.Damaged && (!isIssue || !item.Value.valid()):
+			return page[T]{}, c.client.Unexpected(r, fmt.Sprintf("in element %d, %v", i, item.Err))
+		case !item.Value.valid():
 			return page[T]{}, c.malformed(r)
 		}
 		if isIssue {

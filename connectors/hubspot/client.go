@@ -77,11 +77,7 @@ func fetch[T any](ctx context.Context, c *connection, r httpx.Request) (list[T],
 		return l, err
 	}
 	if l.Results == nil && l.Errors == nil {
-		class := connectors.ClassMalformed
-		if r.Method == http.MethodPost && !r.Safe {
-			class = connectors.ClassAmbiguous
-		}
-		return l, c.fail(class, r.Op, "", "the response has neither results nor errors")
+		return l, c.client.Unexpected(r, "it has neither results nor errors")
 	}
 	l.date, _ = http.ParseTime(resp.Header.Get("Date")) // zero if it is missing
 	return l, nil
@@ -96,7 +92,7 @@ func fetchListing(ctx context.Context, c *connection, r httpx.Request) (list[row
 	l := list[row]{Paging: page.Paging, Errors: page.Errors, date: page.date}
 	for _, listed := range page.Results {
 		if listed.Damaged && !isID(listed.Value.ID) {
-			return list[row]{}, c.fail(connectors.ClassMalformed, r.Op, "", "a record has no valid id")
+			return list[row]{}, c.client.Unexpected(r, "a record has no valid id: "+listed.Err.Error())
 		}
 		listed.Value.damaged = listed.Damaged
 		l.Results = append(l.Results, listed.Value)

@@ -36,19 +36,15 @@ func (c *connection) do(ctx context.Context, r httpx.Request, out any) (*httpx.R
 	if err != nil {
 		return nil, err
 	}
-	unreadable := connectors.ClassAmbiguous
-	if isRead {
-		unreadable = connectors.ClassMalformed
-	}
 	switch {
-	case resp.Status == http.StatusNoContent && unreadable == connectors.ClassAmbiguous:
+	case resp.Status == http.StatusNoContent && !isRead:
 	case out != nil:
 		if err := resp.Decode(out); err != nil {
-			return nil, c.client.Fail(r, unreadable, "", "unexpected response: "+err.Error())
+			return nil, c.client.Unexpected(r, err.Error())
 		}
 	case resp.Status == http.StatusOK:
 		// Jira confirms these writes with 201 or 204. A proxy's login page has 200.
-		return nil, c.client.Fail(r, unreadable, "", "unexpected response with status 200; check the URL and any proxy")
+		return nil, c.client.Unexpected(r, "its status is 200; check the URL and any proxy")
 	}
 	return resp, nil
 }

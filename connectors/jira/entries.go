@@ -151,8 +151,11 @@ func (r *reader) entries(ctx context.Context, iss *issue, c connectors.Collectio
 			out.At, out.Seconds, e.Body = e.Started.Time, e.TimeSpentSeconds, e.Comment
 		}
 		body, err := r.richTextField("", "").Decode(e.Body)
-		if err != nil || !isID(e.ID) {
-			return nil, r.malformed("read issue "+iss.ID, string(c), "an entry has no id, or its text is not in the deployment's format")
+		if !isID(e.ID) {
+			return nil, r.malformed("read issue "+iss.ID, string(c), "an entry has no id")
+		}
+		if err != nil {
+			return nil, r.malformed("read issue "+iss.ID, string(c), "the text of entry "+e.ID+" is not in the deployment's format: "+err.Error())
 		}
 		out.Body = body.AsText()
 		entries[i] = out

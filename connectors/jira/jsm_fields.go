@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -90,10 +91,8 @@ func (c *connection) addServiceFields(table fieldTable, d fieldDefinition) bool 
 func reshape[T any](raw any) (T, error) {
 	var out T
 	data, _ := json.Marshal(raw) // it was decoded from JSON
-	if json.Unmarshal(data, &out) != nil {
-		return out, errors.New("the value does not have the expected form")
-	}
-	return out, nil
+	err := httpx.DecodeJSON(data, &out)
+	return out, err
 }
 
 func decodeRequestType(raw any) (value.Value, error) {

@@ -197,14 +197,15 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 		Issues      []json.RawMessage // decoded one by one, so that one bad issue fails alone
 		IssueErrors []struct{ ID string }
 	}
-	_, err = c.do(ctx, httpx.Request{Op: op, Method: http.MethodPost, Path: "issue/bulkfetch", Body: body, Safe: true}, &response)
+	request := httpx.Request{Op: op, Method: http.MethodPost, Path: "/" + c.apiPath + "issue/bulkfetch", Body: body, Safe: true}
+	_, err = c.do(ctx, request, &response)
 	switch {
 	case isNotFound(err):
 		return nil, nil, c.noAPI(op)
 	case err != nil:
 		return nil, nil, err
 	case response.Issues == nil && response.IssueErrors == nil:
-		return nil, nil, c.malformed(op, "", "the response has no list of issues")
+		return nil, nil, c.client.Unexpected(request, "it has no list of issues")
 	}
 	failed = map[string]error{}
 	for _, e := range response.IssueErrors {
@@ -218,15 +219,19 @@ func (c *connection) bulkFetch(ctx context.Context, ids []string, p parts) (issu
 	}
 	for _, raw := range response.Issues {
 		iss := &issue{}
-		if err := httpx.DecodeJSON(raw, iss); err == nil && iss.valid() && iss.Fields.Project.Key != "" {
+		problem := "it lacks $.id, $.fields.updated or $.fields.project.key"
+		if err := httpx.DecodeJSON(raw, iss); err != nil {
+			problem = err.Error()
+		} else if iss.valid() && iss.Fields.Project.Key != "" {
 			issues = append(issues, iss)
 			continue
 		}
 		var header struct{ ID string }
 		if json.Unmarshal(raw, &header) != nil || !isID(header.ID) {
-			return nil, nil, c.malformed(op, "", "an issue has no id")
+			return nil, nil, c.client.Unexpected(request, "an issue has no valid id: "+problem)
 		}
-		failed[header.ID] = c.malformed("read issue "+header.ID, "", "the issue does not have the expected form")
+		request.Op = "read issue " + header.ID
+		failed[header.ID] = c.client.Unexpected(request, problem)
 	}
 	return issues, failed, nil
 }
@@ -337,7 +342,7 @@ func (r *reader) setFields(rec *connectors.Record, iss *issue) error {
 			continue
 		}
 		if err != nil {
-			return r.malformed("read issue "+iss.ID, name, err.Error())
+			return r.malformed("read issue "+iss.ID, name, "$.fields."+f.id+": "+err.Error())
 		}
 		rec.Fields[name] = v
 		if f.people {

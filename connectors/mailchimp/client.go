@@ -60,7 +60,10 @@ func getPage[T any](ctx context.Context, c *connection, col collection, filter u
 		return nil, clock, err
 	}
 	var elements []T
-	if httpx.DecodeJSON(body[col.array], &elements) != nil || elements == nil {
+	if err := httpx.DecodeJSON(body[col.array], &elements); err != nil && body[col.array] != nil {
+		return nil, clock, c.client.Unexpected(httpx.Request{Op: col.op, Path: apiPath(col.path...)}, "in "+col.array+", "+err.Error())
+	}
+	if elements == nil {
 		return nil, clock, c.lacks(col.op, "a valid list of "+col.array)
 	}
 	return elements, clock, nil

@@ -1,6 +1,7 @@
 package redmine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"hash/fnv"
@@ -80,14 +81,15 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 		return nil, err
 	}
 	op := "read issue " + string(key)
-	res, err := p.conn.http.Do(ctx, httpx.Request{Op: op, Path: issuePath(key), Query: url.Values{"include": {include}}})
+	request := httpx.Request{Op: op, Path: issuePath(key), Query: url.Values{"include": {include}}}
+	res, err := p.conn.http.Do(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	i, invalid := parseIssue(res)
+	i, err := p.parseIssue(request, res)
 	switch {
-	case invalid != "":
-		return nil, p.malformed(op, invalid)
+	case err != nil:
+		return nil, err
 	case i.key() != key:
 		return nil, p.malformed(op, "id")
 	case i.Project.ID != m.projectID:
@@ -96,27 +98,37 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	return i, nil
 }
 
-// parseIssue returns the issue in a response, or the name of an invalid member.
-func parseIssue(res *httpx.Response) (i *issue, invalid string) {
+// parseIssue returns the issue in the response to r. The Field of an error is the invalid member.
+func (p *project) parseIssue(r httpx.Request, res *httpx.Response) (*issue, error) {
+	unexpected := func(member, problem string) error {
+		e := p.conn.http.Unexpected(r, problem)
+		e.Field = member
+		return e
+	}
 	var typed struct{ Issue *issue }
 	var untyped struct{ Issue map[string]any }
-	if res.Decode(&typed) != nil || res.Decode(&untyped) != nil || typed.Issue == nil {
-		return nil, "issue"
+	if err := cmp.Or(res.Decode(&typed), res.Decode(&untyped)); err != nil {
+		return nil, unexpected("issue", err.Error())
 	}
-	switch i = typed.Issue; {
+	var invalid string
+	switch i := typed.Issue; {
+	case i == nil:
+		invalid = "issue"
 	case i.ID <= 0:
-		return nil, "id"
+		invalid = "id"
 	case i.Project.ID <= 0:
-		return nil, "project"
+		invalid = "project"
 	case i.Status.Name == "":
-		return nil, "status"
+		invalid = "status"
 	case i.Created.IsZero():
-		return nil, "created_on"
+		invalid = "created_on"
 	case i.Updated.IsZero():
-		return nil, "updated_on"
+		invalid = "updated_on"
+	default:
+		i.setDocument(untyped.Issue)
+		return i, nil
 	}
-	i.setDocument(untyped.Issue)
-	return i, ""
+	return nil, unexpected(invalid, "it has no valid "+invalid)
 }
 
 // setDocument sets i.doc from the issue's JSON.

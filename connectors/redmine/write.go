@@ -53,13 +53,14 @@ func (p *project) create(ctx context.Context, w connectors.Write) (connectors.Ke
 		maps.Copy(custom, others)
 		body[customValues] = custom
 	}
-	res, err := p.conn.http.Do(ctx, httpx.Request{Op: op, Method: http.MethodPost, Path: "issues.json", Body: map[string]any{"issue": body}})
+	request := httpx.Request{Op: op, Method: http.MethodPost, Path: "issues.json", Body: map[string]any{"issue": body}}
+	res, err := p.conn.http.Do(ctx, request)
 	if err != nil {
 		return "", nil, withField(err, table)
 	}
-	i, invalid := parseIssue(res)
-	if invalid != "" {
-		return "", nil, p.fail(op, connectors.ClassAmbiguous, invalid, "the response has no valid "+invalid)
+	i, err := p.parseIssue(request, res)
+	if err != nil {
+		return "", nil, err
 	}
 	// From here on the issue exists, so failures only leave the record out, and the
 	// caller's own read shows the outcome.

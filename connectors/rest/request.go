@@ -232,7 +232,7 @@ func (c *connection) send(ctx context.Context, call *call) (response, error) {
 	resp := response{document{vars: responseVars(raw, call.vars)}, raw.Header}
 	enveloped := call.source.graphQL != "" || call.source.rpc != ""
 	if err := raw.Decode(&resp.json); err != nil && (enveloped || !call.source.write && raw.Status != http.StatusNoContent) {
-		return response{}, call.finish(c.fail(call.Op, connectors.ClassMalformed, err))
+		return response{}, call.finish(c.client.Unexpected(call.Request, err.Error()))
 	}
 	e := c.matchError(resp.document, connectors.ClassInvalid)
 	if e == nil && enveloped {

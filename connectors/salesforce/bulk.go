@@ -84,7 +84,7 @@ func (r reader) startJob(ctx context.Context, conditions []string) (string, erro
 		Body: map[string]string{"operation": "query", "query": r.selectInScope([]string{"Id"}, conditions...)},
 	}, &job)
 	if err == nil && job.ID == "" {
-		return "", r.malformed(op)
+		return "", r.malformed(op, "id")
 	}
 	return job.ID, err
 }
@@ -131,11 +131,11 @@ func (r reader) readJob(ctx context.Context, b *bulkState, limit int) (items []c
 	lines, err := csv.NewReader(bytes.NewReader(resp.Body)).ReadAll()
 	b.Locator = resp.Header.Get("Sforce-Locator")
 	if err != nil || b.Locator == "" || resp.Header.Get("Sforce-NumberOfRecords") != strconv.Itoa(max(len(lines)-1, 0)) {
-		return nil, false, r.malformed(op)
+		return nil, false, r.malformed(op, "page of results")
 	}
 	for _, line := range lines[min(1, len(lines)):] { // after the header
 		if !isID(line[0], r.m.KeyPrefix) {
-			return nil, false, r.malformed(op)
+			return nil, false, r.malformed(op, "Id")
 		}
 		items = append(items, connectors.Item{Key: connectors.Key(line[0])})
 	}

@@ -61,7 +61,7 @@ func (c *connection) describe(ctx context.Context, sobject string) (description,
 	case connectors.ClassOf(err) == connectors.ClassNotFound: // would be taken as a statement about a record
 		return d, c.fail(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")
 	case err == nil && len(d.Fields) == 0:
-		return d, c.malformed(op)
+		return d, c.malformed(op, "fields")
 	}
 	return d, err
 }

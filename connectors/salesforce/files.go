@@ -126,7 +126,7 @@ func (o *object) upload(ctx context.Context, m *metadata, in connectors.EntryInp
 		return "", withField(err, field)
 	}
 	if !isID(saved.ID, versionPrefix) {
-		return "", o.malformed(op)
+		return "", o.malformed(op, "id")
 	}
 	return saved.ID, nil
 }
@@ -139,7 +139,7 @@ func (c *connection) documentOf(ctx context.Context, version string) (string, er
 		return "", err
 	}
 	if len(rows) != 1 || !isID(rows[0].text("ContentDocumentId"), documentPrefix) {
-		return "", c.malformed(op)
+		return "", c.malformed(op, "ContentDocumentId")
 	}
 	return rows[0].text("ContentDocumentId"), nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -72,7 +73,7 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 	}
 	for _, result := range results {
 		if result.Done == nil {
-			return nil, clock, c.malformed(op)
+			return nil, clock, c.malformed(op, "done")
 		}
 	}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
@@ -81,8 +82,9 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 	return results, clock, nil
 }
 
-func (c *connection) malformed(op string) error {
-	return c.fail(op, connectors.ClassMalformed, "", "the response is not from the Salesforce API; check url")
+// malformed returns the error for a response with a missing or invalid member.
+func (c *connection) malformed(op, member string) error {
+	return c.fail(op, connectors.ClassMalformed, "", "the response has no valid "+member+"; check url")
 }
 
 type subresponse struct {
@@ -99,14 +101,15 @@ func (c *connection) composite(ctx context.Context, op string, queries []string,
 		})
 	}
 	var body struct{ CompositeResponse []subresponse }
-	resp, err := c.client.JSON(ctx, httpx.Request{
+	request := httpx.Request{
 		Op: op, Method: http.MethodPost, Path: apiPath + "composite", Body: map[string]any{"compositeRequest": requests}, Safe: true,
-	}, &body)
+	}
+	resp, err := c.client.JSON(ctx, request, &body)
 	if err != nil {
 		return nil, err
 	}
 	if len(body.CompositeResponse) != len(queries) {
-		return nil, c.malformed(op)
+		return nil, c.malformed(op, "compositeResponse")
 	}
 	for i, sub := range body.CompositeResponse {
 		if class := httpx.Class(sub.HTTPStatusCode, true); class != "" {
@@ -116,8 +119,8 @@ func (c *connection) composite(ctx context.Context, op string, queries []string,
 			e.Status = sub.HTTPStatusCode
 			return nil, e
 		}
-		if json.Unmarshal(sub.Body, &results[i]) != nil {
-			return nil, c.malformed(op)
+		if err := httpx.DecodeJSON(sub.Body, &results[i]); err != nil {
+			return nil, c.client.Unexpected(request, fmt.Sprintf("in result %d, %v", i, err))
 		}
 	}
 	return resp, nil
@@ -129,14 +132,14 @@ func (c *connection) allRows(ctx context.Context, op string, result queryResult)
 	for result.Done == nil || !*result.Done {
 		path, ok := strings.CutPrefix(result.NextRecordsURL, "/")
 		if !ok {
-			return nil, c.malformed(op)
+			return nil, c.malformed(op, "nextRecordsUrl")
 		}
 		result = queryResult{}
 		if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: path}, &result); err != nil {
 			return nil, err
 		}
 		if result.NextRecordsURL == "/"+path {
-			return nil, c.malformed(op)
+			return nil, c.malformed(op, "nextRecordsUrl")
 		}
 		rows = append(rows, result.Records...)
 	}
@@ -156,8 +159,11 @@ func (c *connection) queryRows(ctx context.Context, op, soql string) ([]row, err
 func (c *connection) childRows(ctx context.Context, r row, relationship string) ([]row, error) {
 	op := "read " + relationship
 	var result *queryResult
-	if json.Unmarshal(r[relationship], &result) != nil {
-		return nil, c.malformed(op)
+	if r[relationship] == nil {
+		return nil, c.malformed(op, relationship)
+	}
+	if err := httpx.DecodeJSON(r[relationship], &result); err != nil {
+		return nil, c.fail(op, connectors.ClassMalformed, "", "in "+relationship+", "+err.Error())
 	}
 	if result == nil {
 		return nil, nil

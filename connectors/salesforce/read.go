@@ -105,7 +105,7 @@ func (r reader) results(ctx context.Context, rows []row) (map[connectors.Key]con
 	for _, row := range rows {
 		key := connectors.Key(row.id())
 		if !isID(row.id(), r.m.KeyPrefix) {
-			return nil, r.malformed("read " + r.m.Name)
+			return nil, r.malformed("read "+r.m.Name, "Id")
 		}
 		if survivor := row.text("MasterRecordId"); survivor != "" && row.is("IsDeleted") {
 			results[key] = connectors.ReadResult{Err: &connectors.Error{
@@ -147,7 +147,7 @@ func (r reader) record(ctx context.Context, row row) (connectors.Record, error) 
 		}
 		v, err := f.read(row)
 		if err != nil {
-			return rec, r.fail("read "+row.id(), connectors.ClassMalformed, name, "the value does not match the field's type")
+			return rec, r.fail("read "+row.id(), connectors.ClassMalformed, name, "the value of "+name+" does not match the field's type")
 		}
 		rec.Fields[name] = v
 	}

@@ -25,7 +25,7 @@ func (c *connection) identity(ctx context.Context) (identity, error) {
 			return id, err
 		}
 		if !isID(id.UserID, userPrefix) {
-			return id, c.malformed(op)
+			return id, c.malformed(op, "user_id")
 		}
 		return id, nil
 	})

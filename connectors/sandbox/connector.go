@@ -153,7 +153,7 @@ func (t *tickets) Read(ctx context.Context, keys []connectors.Key, sel connector
 		}
 		rec, err := ticket.record(t.siteURL, key)
 		if err != nil {
-			return connectors.Record{}, t.http.Fail(r, connectors.ClassMalformed, "", err.Error())
+			return connectors.Record{}, t.http.Unexpected(r, err.Error())
 		}
 		return *rec, nil
 	})

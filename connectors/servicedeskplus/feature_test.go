@@ -78,6 +78,24 @@ func TestClosingRule(t *testing.T) {
 	}
 }
 
+func TestRejectedCreateNamesTheMandatoryFields(t *testing.T) {
+	s := newSite(t, sim.OnPremises(), -1)
+	s.env.Transport = handlerTransport{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodPost {
+			s.ServeHTTP(w, r)
+			return
+		}
+		w.WriteHeader(http.StatusBadRequest)
+		_, _ = io.WriteString(w, `{"response_status": {"status": "failed", "messages": [{"status_code": 4012, "type": "failed", "fields": ["mode", "category"]}]}}`)
+	})}
+	create := connectors.Write{Kind: connectors.WriteCreate, Fields: values{"subject": value.Text("Printer"), "status": value.Text("Open")}}
+	err := connectors.WriteOne(t.Context(), openObject(t, s.env, requests, Scope{}), create).Err
+	const want = "ServiceDesk Plus requires values for mode, category: (code 4012); bind them, or give them values under on_create"
+	if e := wantError(t, err, connectors.ClassInvalid, "mode"); e.Message != want {
+		t.Errorf("the message is %q, want %q", e.Message, want)
+	}
+}
+
 func TestWarningWithStatus200IsARejection(t *testing.T) {
 	s := newSite(t, sim.OnPremises(), -1)
 	s.env.Transport = handlerTransport{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -150,6 +150,8 @@ func describeFailure(f document, e *connectors.Error) {
 	}
 	if len(missing.fields) > 0 && e.Class == connectors.ClassInvalid {
 		e.Field, e.Err = missing.fields[0], &missing
+	} else if e.Field != "" && message == "" {
+		e.Message = "ServiceDesk Plus rejected " + e.Field + " " + e.Message
 	}
 }
 
@@ -202,11 +204,7 @@ func (c *connection) entity(ctx context.Context, r httpx.Request, member string)
 }
 
 func (c *connection) malformed(r httpx.Request, member string) error {
-	class := connectors.ClassAmbiguous
-	if r.Method == "" {
-		class = connectors.ClassMalformed
-	}
-	return c.client.Fail(r, class, "", "the response lacks a valid "+cmp.Or(member, "response_status"))
+	return c.client.Unexpected(r, "it lacks a valid "+cmp.Or(member, "response_status"))
 }
 
 func (c *connection) fail(op string, class connectors.Class, field, message string) *connectors.Error {

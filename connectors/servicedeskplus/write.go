@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -75,7 +76,7 @@ func (o *object) save(ctx context.Context, w connectors.Write) (connectors.Write
 		d, err = o.send(ctx, all, closing)
 	}
 	if err != nil {
-		return connectors.WriteResult{}, blameStatus(w, err)
+		return connectors.WriteResult{}, explainMissing(w, err)
 	}
 	if w.Kind == connectors.WriteCreate {
 		o.self.learn(o.env, personOf(child(d, "created_by")))
@@ -172,19 +173,26 @@ func (o *object) withClosureFields(w connectors.Write, err error) (_ connectors.
 	return w, true
 }
 
-// blameStatus attributes missing fields to the status that demands them, so that the
-// agent holds only the status.
-func blameStatus(w connectors.Write, err error) error {
+// explainMissing names the mandatory fields that a rejected write left empty, and the remedy. In an update it
+// attributes them to the status that demands them, so that the agent holds only the status.
+func explainMissing(w connectors.Write, err error) error {
 	missing, rejected := errors.AsType[*missingFieldsError](err)
 	e, _ := errors.AsType[*connectors.Error](err)
 	if !rejected {
 		return err
 	}
-	if i := slices.IndexFunc(missing.fields, func(name string) bool { _, ok := w.Fields[name]; return ok }); i >= 0 {
+	remedy := "fill them in, or bind them"
+	_, setsStatus := w.Fields["status"]
+	switch i := slices.IndexFunc(missing.fields, func(name string) bool { _, ok := w.Fields[name]; return ok }); {
+	case i >= 0:
 		e.Field = missing.fields[i]
-	} else if _, ok := w.Fields["status"]; ok {
+	case w.Kind == connectors.WriteCreate:
+		remedy = "bind them, or give them values under on_create"
+	case setsStatus:
+		remedy = "fill them in, or give them values under scope.on_close"
 		e.Field, e.Hint = "status", "fill in these fields in ServiceDesk Plus, or give them values under scope.on_close"
 	}
+	e.Message = fmt.Sprintf("ServiceDesk Plus requires values for %s: %s; %s", strings.Join(missing.fields, ", "), e.Message, remedy)
 	return e
 }
 

@@ -145,7 +145,7 @@ func parseResult(q query, header http.Header, body []byte) (result, error) {
 	total, err := strconv.Atoi(header.Get("X-Total-Count"))
 	switch {
 	case doc.Error != nil: // a transaction that times out ends a 200 response this way
-		return result{}, errCanceled
+		return result{}, fmt.Errorf("%w: %s", errCanceled, doc.Error.Message)
 	case doc.Result == nil:
 		return result{}, errors.New("no result")
 	case err != nil && len(doc.Result) > 0:
@@ -154,7 +154,7 @@ func parseResult(q query, header http.Header, body []byte) (result, error) {
 	rows := make([]row, len(doc.Result))
 	for i, r := range doc.Result {
 		if r.Damaged && !q.partial {
-			return result{}, errNotScalar
+			return result{}, fmt.Errorf("in row %d, %w", i, r.Err)
 		}
 		if rows[i] = r.Value; !isID(r.Value.id()) {
 			return result{}, fmt.Errorf("a row has no valid id; check the read ACL for %s.*", q.table)
@@ -178,7 +178,7 @@ func (c *connection) get(ctx context.Context, q query) (result, error) {
 	}
 	res, err := parseResult(q, resp.Header, resp.Body)
 	if err != nil {
-		e := c.client.Fail(r, connectors.ClassMalformed, "", "unexpected response: "+err.Error())
+		e := c.client.Unexpected(r, err.Error())
 		e.TooLarge = errors.Is(err, errCanceled)
 		return result{}, e
 	}
@@ -251,7 +251,7 @@ func (c *connection) sendBatch(ctx context.Context, qs []query) ([]result, error
 		return nil, err
 	}
 	if doc.Serviced == nil {
-		return nil, c.client.Fail(r, connectors.ClassMalformed, "", "unexpected response: no serviced_requests")
+		return nil, c.client.Unexpected(r, "it has no serviced_requests")
 	}
 	var results []result
 	for i, item := range doc.Serviced {
@@ -353,7 +353,7 @@ func (c *connection) remove(ctx context.Context, op, path string) error {
 		return err
 	}
 	if resp.Status != http.StatusNoContent { // a login page or a hibernating instance has 200
-		return c.client.Fail(r, connectors.ClassAmbiguous, "", "unexpected response; check the URL and any proxy")
+		return c.client.Unexpected(r, "its status is not 204; check the URL and any proxy")
 	}
 	return nil
 }

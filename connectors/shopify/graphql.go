@@ -185,11 +185,7 @@ var rejectionCodes = []string{
 
 // lacks returns the error for a response without a part that the request selected.
 func (c *connection) lacks(r request, part string) error {
-	class := connectors.ClassMalformed
-	if r.isMutation() {
-		class = connectors.ClassAmbiguous
-	}
-	return c.client.Fail(r.http(), class, "", "the response lacks "+part)
+	return c.client.Unexpected(r.http(), "it lacks "+part)
 }
 
 const pageInfo = `pageInfo { hasNextPage endCursor }`

@@ -40,7 +40,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	var event node
 	if err := httpx.DecodeJSON(body, &event); err != nil {
-		return nil, &connectors.Error{Class: connectors.ClassMalformed, System: c.env.Name, Op: "parse webhook", Err: err}
+		return nil, &connectors.Error{Class: connectors.ClassMalformed, System: c.env.Name, Op: "parse webhook", Message: err.Error()}
 	}
 	var hints []connectors.Hint
 	add := func(partition, id string) {

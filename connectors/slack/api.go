@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -31,7 +32,8 @@ type response struct {
 	TS       string    `json:"ts"`
 	Messages []message `json:"messages"`
 	Metadata struct {
-		NextCursor string `json:"next_cursor"`
+		NextCursor string   `json:"next_cursor"`
+		Messages   []string `json:"messages"` // the details of Error
 	} `json:"response_metadata"`
 
 	scopes string // of the token, from the header X-OAuth-Scopes
@@ -109,6 +111,8 @@ func (c *connection) apiError(r httpx.Request, result *response) error {
 		text = "the response is not from Slack's Web API; set url to https://slack.com"
 	case result.Needed != "":
 		text += " (" + result.Needed + ")"
+	case len(result.Metadata.Messages) > 0:
+		text += ": " + strings.Join(result.Metadata.Messages, "; ")
 	}
 	e := c.Fail(r, class, "", text)
 	e.Hint = hint

@@ -99,7 +99,7 @@ func (c *connection) list(ctx context.Context, collection string, filter url.Val
 		}
 	}
 	if !valid || page.next != "" && page.next == after {
-		return listPage{}, c.client.Fail(r, connectors.ClassMalformed, "", "the response is not a page of a list with a Date header")
+		return listPage{}, c.client.Unexpected(r, "it is not a page of a list with a Date header")
 	}
 	return page, nil
 }
@@ -131,11 +131,7 @@ func (c *connection) call(ctx context.Context, r httpx.Request) (n node, replaye
 		return nil, errors.Is(err, errReplayed), err
 	}
 	if n.id() == "" {
-		class := connectors.ClassAmbiguous
-		if r.Method == "" {
-			class = connectors.ClassMalformed
-		}
-		return nil, false, c.client.Fail(r, class, "", "the response lacks an id")
+		return nil, false, c.client.Unexpected(r, "it lacks an id")
 	}
 	return n, isReplay(resp), nil
 }

@@ -101,18 +101,19 @@ func (c *connection) list(ctx context.Context, s source, filter url.Values) ([]*
 	}
 	var page []json.RawMessage
 	mark := c.locks.Mark()
-	resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + s.path, Query: query}, &page)
+	request := httpx.Request{Op: op, Path: apiPath + s.path, Query: query}
+	resp, err := c.client.JSON(ctx, request, &page)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
 	now, err := http.ParseTime(resp.Header.Get("Date"))
 	if err != nil || page == nil {
-		return nil, now, c.fail(connectors.ClassMalformed, op, "", "the response lacks the list or the Date header")
+		return nil, now, c.client.Unexpected(request, "it lacks the list or the Date header")
 	}
 	list := make([]*resource, len(page))
 	for i, raw := range page {
 		if list[i] = parseResource(raw, now); list[i].ID == 0 {
-			return nil, now, c.fail(connectors.ClassMalformed, op, "", "an element of the list lacks its id")
+			return nil, now, c.client.Unexpected(request, fmt.Sprintf("it lacks a valid $[%d].id", i))
 		}
 		list[i].listedAt = mark
 	}
@@ -181,19 +182,20 @@ func modifiedAfter(unix int64) url.Values {
 
 // call sends a request whose response is one resource.
 func (c *connection) call(ctx context.Context, method, path string, body any) (*resource, error) {
-	op, unreadable := "write "+path, connectors.ClassAmbiguous
+	op := "write " + path
 	if method == http.MethodGet {
-		op, unreadable = "read "+path, connectors.ClassMalformed
+		op = "read " + path
 	}
 	var raw json.RawMessage
-	resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Method: method, Path: apiPath + path, Query: rawQuery(path), Body: body}, &raw)
+	request := httpx.Request{Op: op, Method: method, Path: apiPath + path, Query: rawQuery(path), Body: body}
+	resp, err := c.client.JSON(ctx, request, &raw)
 	if err != nil {
 		return nil, err
 	}
 	now, err := http.ParseTime(resp.Header.Get("Date"))
 	r := parseResource(raw, now)
 	if err != nil || r.ID == 0 {
-		return nil, c.fail(unreadable, op, "", "the response lacks the id or the Date header")
+		return nil, c.client.Unexpected(request, "it lacks the id or the Date header")
 	}
 	return r, nil
 }
@@ -217,7 +219,7 @@ func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if _, ok := connectors.Money("0", currency.Code); !ok {
-		return "", c.fail(connectors.ClassMalformed, r.Op, "", "the response lacks a currency code")
+		return "", c.client.Unexpected(r, "it lacks a currency code")
 	}
 	return currency.Code, nil
 }

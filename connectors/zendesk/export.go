@@ -110,6 +110,8 @@ func (c *connection) export(ctx context.Context, r exportRequest) (*exportPage, 
 		t := listed.Value
 		row := exportRow{connectors.Item{Key: t.key()}, t.GroupID, t.BrandID, t.UpdatedAt, &t, listed.Damaged}
 		switch {
+		case t.ID <= 0 && listed.Damaged:
+			return nil, c.lacks(op, "the id of a ticket: "+listed.Err.Error())
 		case t.ID <= 0:
 			return nil, c.lacks(op, "the id of a ticket")
 		case t.Status == statusDeleted:

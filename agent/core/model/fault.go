@@ -2,6 +2,7 @@ package model
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -40,6 +41,9 @@ func FaultOf(err error) *Fault {
 	var e *connectors.Error
 	if errors.As(err, &e) {
 		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
+		if e.Class == connectors.ClassMalformed && e.Op != "" { // it names the record, and no hold does that
+			f.Message = strings.TrimSuffix(e.Op+": "+e.Message, ": ")
+		}
 		f.Moved, f.Status = e.Moved, e.Status
 		f.Taken = e.Taken && e.Class == connectors.ClassInvalid
 		f.KeyTaken, f.ForeignKey = f.Taken && e.KeyTaken, e.ForeignKey && e.Class == connectors.ClassInvalid

@@ -172,7 +172,8 @@ func parseCallback(query url.Values, state string) callback {
 	case subtle.ConstantTimeCompare([]byte(query.Get("state")), []byte(state)) != 1:
 		return callback{err: errWrongState}
 	case query.Has("error"):
-		return callback{err: fmt.Errorf("the authorization server refused the login (%s)", safeCode(query.Get("error")))}
+		description := safeDescription(query.Get("error_description"))
+		return callback{err: fmt.Errorf("the authorization server refused the login (%s)", reason(query.Get("error"), description))}
 	case query.Get("code") == "":
 		return callback{err: errors.New("the redirect has no code parameter")}
 	}

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strings"
 	"time"
+	"unicode"
 
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
@@ -42,7 +43,7 @@ func newServer(env connectors.Env) (*server, error) {
 	if client.Transport == nil {
 		client.Transport = transport.New(u.Hostname(), env.Network)
 	}
-	return &server{env: env, tokenURL: u.String(), client: client, style: oauth2.AuthStyleInHeader}, nil
+	return &server{env: env.WithDefaults(), tokenURL: u.String(), client: client, style: oauth2.AuthStyleInHeader}, nil
 }
 
 func endpointURL(env connectors.Env, key, text string) (*url.URL, error) {
@@ -109,7 +110,19 @@ func (s *server) requestAsClient(ctx context.Context, grantType string, params u
 func (s *server) request(ctx context.Context, config clientcredentials.Config, grantType string, params url.Values) (*oauth2.Token, error) {
 	params.Set("grant_type", grantType)
 	config.TokenURL, config.EndpointParams = s.tokenURL, params
-	return config.Token(context.WithValue(ctx, oauth2.HTTPClient, s.client))
+	start := s.env.Now()
+	token, err := config.Token(context.WithValue(ctx, oauth2.HTTPClient, s.client))
+	status := http.StatusOK
+	if e, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		status = e.Response.StatusCode
+		e.ErrorDescription = safeDescription(e.ErrorDescription, config.ClientSecret,
+			params.Get("refresh_token"), params.Get("assertion"), params.Get("code"), params.Get("code_verifier"))
+	} else if err != nil {
+		status = 0
+	}
+	s.env.Log.DebugContext(ctx, "OAuth token request", "connection", s.env.Name, "grant", grantType,
+		"status", status, "duration", s.env.Now().Sub(start).Round(time.Millisecond))
+	return token, err
 }
 
 func (s *server) accessToken(token *oauth2.Token) accessToken {
@@ -137,13 +150,39 @@ func rejection(err error) (code string, rejected bool) {
 
 var errorCodeSyntax = regexp.MustCompile(`^[a-zA-Z_]{1,40}$`)
 
-// safeCode returns an OAuth error code for use in a message. Other text from the
-// server is left out, because some servers echo the credential in it.
+// safeCode returns an OAuth error code for use in a message.
 func safeCode(code string) string {
 	if errorCodeSyntax.MatchString(code) {
 		return code
 	}
 	return "no error code"
+}
+
+// opaqueText matches what may be a credential, a part of one, or its encoding.
+var opaqueText = regexp.MustCompile(`[\w+/=%~.-]{24,}`)
+
+// safeDescription returns an error_description as one short line without the secrets, which some servers echo.
+func safeDescription(text string, secrets ...string) string {
+	const maxRunes = 200
+	for _, s := range secrets {
+		if s != "" {
+			text = strings.NewReplacer(s, "***", url.QueryEscape(s), "***").Replace(text)
+		}
+	}
+	words := strings.FieldsFunc(opaqueText.ReplaceAllString(text, "***"), func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
+	if len(words) == 1 && strings.Contains(words[0], "***") { // an echo of the request, which explains nothing
+		return ""
+	}
+	runes := []rune(strings.Join(words, " "))
+	if len(runes) > maxRunes {
+		return string(runes[:maxRunes]) + "…"
+	}
+	return string(runes)
+}
+
+// reason joins an error code and a description from safeDescription.
+func reason(code, description string) string {
+	return strings.TrimSuffix(safeCode(code)+": "+description, ": ")
 }
 
 // classify converts the error of a token request. remedy tells the operator what to
@@ -158,9 +197,13 @@ func (s *server) classify(err error, remedy string) *connectors.Error {
 	switch code, rejected := rejection(err); {
 	case rejected && errors.As(err, &response):
 		e.Class, e.Status = connectors.ClassUnauthenticated, response.Response.StatusCode
-		e.Message = fmt.Sprintf("the authorization server rejected the credentials (%s); %s", safeCode(code), remedy)
+		if response.ErrorDescription != "" {
+			remedy = "if that does not explain it, " + remedy
+		}
+		e.Message = fmt.Sprintf("the authorization server rejected the credentials (%s); %s", reason(code, response.ErrorDescription), remedy)
 	case errors.As(err, &response):
-		e.Status, e.Message = response.Response.StatusCode, "the token endpoint failed; if this persists, check auth.token_url"
+		e.Status = response.Response.StatusCode
+		e.Message = fmt.Sprintf("the token endpoint failed (%s); if this persists, check auth.token_url", reason(response.ErrorCode, response.ErrorDescription))
 	case errors.As(err, &setting):
 		e.Field, e.Message, e.Err = setting.Key, "cannot reach the token endpoint", setting
 	case errors.As(err, &network):

@@ -119,6 +119,16 @@ func TestClientCredentials(t *testing.T) {
 	}
 }
 
+func TestRejectionHasTheReasonWithoutSecrets(t *testing.T) {
+	f := newFixture(t, connectors.AuthClientCredentials)
+	f.handle(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadRequest)
+		_, _ = io.WriteString(w, `{"error":"invalid_grant","error_description":"request not\nsupported on this domain for `+clientSecret+`"}`)
+	})
+	wantError(t, f.source(t), connectors.ClassUnauthenticated, "(invalid_grant: request not supported on this domain for ***); if that does not explain it")
+}
+
 func TestJWTBearer(t *testing.T) {
 	key, err := rsa.GenerateKey(rand.Reader, 1024)
 	must(t, err)

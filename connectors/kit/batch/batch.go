@@ -4,10 +4,12 @@ package batch
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // ReadEach implements Source.Read by calling read once per key, in order.
@@ -16,7 +18,9 @@ func ReadEach(ctx context.Context, keys []connectors.Key, sel connectors.Selecti
 ) []connectors.ReadResult {
 	results := make([]connectors.ReadResult, len(keys))
 	for i, key := range keys {
-		results[i].Record, results[i].Err = read(ctx, key, sel)
+		var last httpx.LastRequest
+		record, err := read(httpx.WithLastRequest(ctx, &last), key, sel)
+		results[i] = connectors.ReadResult{Record: record, Err: nameRecord(nameRequest(err, &last), key)}
 	}
 	return results
 }
@@ -31,7 +35,9 @@ func ReadChunks(ctx context.Context, system string, keys []connectors.Key, size 
 	byKey := make(map[connectors.Key]connectors.ReadResult, len(keys))
 	distinct := slices.Compact(slices.Sorted(slices.Values(keys)))
 	for chunk := range slices.Chunk(distinct, size) {
-		found, err := read(ctx, chunk)
+		var last httpx.LastRequest
+		found, err := read(httpx.WithLastRequest(ctx, &last), chunk)
+		err = nameRequest(err, &last)
 		for _, key := range chunk {
 			result, ok := found[key]
 			switch {
@@ -42,6 +48,8 @@ func ReadChunks(ctx context.Context, system string, keys []connectors.Key, size 
 					Class: connectors.ClassNotFound, System: system, Op: "read " + string(key),
 					Message: "the record does not exist, is outside the scope, or is hidden from this account",
 				}
+			default:
+				result.Err = nameRecord(result.Err, key)
 			}
 			byKey[key] = result
 		}
@@ -51,6 +59,28 @@ func ReadChunks(ctx context.Context, system string, keys []connectors.Key, size 
 		results[i] = byKey[key]
 	}
 	return results
+}
+
+// nameRequest adds the last request to a ClassMalformed error that names none.
+func nameRequest(err error, last *httpx.LastRequest) error {
+	e, ok := errors.AsType[*connectors.Error](err)
+	if !ok || e.Class != connectors.ClassMalformed || strings.HasPrefix(e.Message, httpx.UnexpectedPrefix) || last.String() == "" {
+		return err
+	}
+	copied := *e // callers may share one error through a cache
+	copied.Message = strings.TrimSpace(e.Message + " (last request: " + last.String() + ")")
+	return &copied
+}
+
+// nameRecord adds the key to a ClassMalformed error that does not name it.
+func nameRecord(err error, key connectors.Key) error {
+	e, ok := errors.AsType[*connectors.Error](err)
+	if !ok || e.Class != connectors.ClassMalformed || strings.Contains(e.Op, string(key)) {
+		return err
+	}
+	copied := *e
+	copied.Op += " (record " + string(key) + ")"
+	return &copied
 }
 
 // WriteEach implements Sink.Write by calling write once per write, in order.

@@ -70,8 +70,11 @@ func (c *Client) statusError(r Request, resp *Response) *connectors.Error {
 		e.Message = "the redirect was not followed; set url to the system's final address"
 	}
 	e.RetryAfter = retryAfter(resp.Header, c.cfg.Env.Now())
-	if c.cfg.Classify != nil {
+	if reason := e.Message; c.cfg.Classify != nil {
 		c.cfg.Classify(resp, e)
+		if e.Message == "" && e.Err == nil { // the body is not in the format that Classify knows
+			e.Message = reason
+		}
 	}
 	if e.Class == class && isGatewayRejection(r, resp) {
 		e.Class = connectors.ClassUnavailable
@@ -125,11 +128,23 @@ func (c *Client) bodyError(r Request, resp *Response, err error) *connectors.Err
 }
 
 func (c *Client) decodeError(r Request, resp *Response, err error) *connectors.Error {
+	e := c.Unexpected(r, err.Error())
+	e.Status = resp.Status
+	return e
+}
+
+// UnexpectedPrefix starts the message of an error from [Client.Unexpected].
+const UnexpectedPrefix = "unexpected response to "
+
+// Unexpected returns the error for a successful response that the connector cannot use: ClassMalformed after a
+// read, and ClassAmbiguous after a write. The message names the request. problem is the text of an error from
+// [DecodeJSON], or names a missing member. It must not contain field values.
+func (c *Client) Unexpected(r Request, problem string) *connectors.Error {
 	e := c.newError(r, connectors.ClassMalformed)
 	if !r.isRead() {
 		e.Class = connectors.ClassAmbiguous
 	}
-	e.Status, e.Err = resp.Status, err
+	e.Message = c.redact(Request{}, UnexpectedPrefix+c.describe(r)+": "+problem)
 	return e
 }
 

@@ -299,7 +299,7 @@ func (c *Client) roundTrip(ctx context.Context, client *http.Client, r Request, 
 	}
 	start := c.cfg.Env.Now()
 	resp, err := client.Do(req)
-	c.logCall(r, req, resp)
+	c.logCall(r, req, resp, c.cfg.Env.Now().Sub(start))
 	if err != nil {
 		incomplete := out.upload != nil && out.upload.failed.Load()
 		return nil, c.transportError(r, err, connected.Load() && !incomplete)

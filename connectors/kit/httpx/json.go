@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"reflect"
 	"strings"
 )
 
@@ -15,7 +16,7 @@ import (
 const MaxDepth = 128
 
 // Decode parses the body as exactly one JSON value into out. Numbers in untyped
-// targets become json.Number. Errors contain positions but never values.
+// targets become json.Number. Errors contain a JSON path or a position, but never values.
 func (r *Response) Decode(out any) error { return DecodeJSON(r.Body, out) }
 
 // DecodeJSON is like Response.Decode for any bytes.
@@ -29,7 +30,7 @@ func DecodeJSON(b []byte, out any) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
 	if err := d.Decode(out); err != nil {
-		return withoutContent(err)
+		return withoutContent(err, b[:d.InputOffset()], out)
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("unexpected data after the JSON value at byte %d", d.InputOffset())
@@ -80,16 +81,16 @@ func depth(b []byte) int {
 }
 
 // withoutContent rewords a decoding error, whose text may quote field values.
-func withoutContent(err error) error {
+func withoutContent(err error, document []byte, out any) error {
 	var syntax *json.SyntaxError
-	var kind *json.UnmarshalTypeError
+	var misuse *json.InvalidUnmarshalError
 	switch {
+	case errors.As(err, &misuse):
+		return misuse
+	case json.Valid(document):
+		return &shapeError{bytes.Clone(document), reflect.TypeOf(out).Elem(), err}
 	case errors.As(err, &syntax):
 		return fmt.Errorf("invalid JSON at byte %d", syntax.Offset)
-	case errors.As(err, &kind):
-		return fmt.Errorf("wrong JSON type at %q, byte %d, want %s", kind.Field, kind.Offset, kind.Type)
-	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("the JSON is incomplete")
 	}
-	return errors.New("the JSON does not have the expected shape")
+	return errors.New("the JSON is incomplete")
 }

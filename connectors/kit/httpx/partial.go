@@ -11,12 +11,15 @@ import (
 type Partial[T any] struct {
 	Value   T
 	Damaged bool
+	// Err is the reason for Damaged. Its JSON path starts at the object.
+	Err error
 }
 
 // UnmarshalJSON fails only if b neither fits T nor is an object.
 func (p *Partial[T]) UnmarshalJSON(b []byte) error {
 	*p = Partial[T]{}
-	if DecodeJSON(b, &p.Value) == nil {
+	cause := DecodeJSON(b, &p.Value)
+	if cause == nil {
 		return nil
 	}
 	var members map[string]json.RawMessage
@@ -26,7 +29,7 @@ func (p *Partial[T]) UnmarshalJSON(b []byte) error {
 	maps.DeleteFunc(members, func(name string, member json.RawMessage) bool {
 		return decodeMembers(map[string]json.RawMessage{name: member}, new(T)) != nil
 	})
-	*p = Partial[T]{Damaged: true}
+	*p = Partial[T]{Damaged: true, Err: cause}
 	return decodeMembers(members, &p.Value)
 }
 

@@ -4,10 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -26,12 +24,19 @@ func errorMessage(r *Response) string {
 	if isHTML(r.Body) {
 		return errHTML.Error()
 	}
-	var body map[string]any
+	var body any
 	if r.Decode(&body) != nil {
 		return ""
 	}
-	for _, name := range []string{"message", "error", "errors", "errorMessages", "detail", "title", "description"} {
-		if text := flatten(body[name]); text != "" {
+	if list, ok := body.([]any); ok && len(list) > 0 {
+		body = list[0]
+	}
+	members, _ := body.(map[string]any)
+	if description := flatten(members["error_description"]); description != "" { // RFC 6749, section 5.2
+		return flatten([]any{members["error"], description})
+	}
+	for _, name := range []string{"message", "error", "errors", "errorMessages", "errorMessage", "detail", "title", "description"} {
+		if text := flatten(members[name]); text != "" {
 			return text
 		}
 	}
@@ -174,18 +179,4 @@ func visitValues(v any, keep func(string)) {
 	case json.Number:
 		keep(v.String())
 	}
-}
-
-// logCall adds a write to the context's CallLog. resp is nil if there was no response.
-// The query, headers and bodies are left out, because they hold values and secrets.
-func (c *Client) logCall(r Request, req *http.Request, resp *http.Response) {
-	calls := connectors.CallLogOf(req.Context())
-	if calls == nil || r.isRead() {
-		return
-	}
-	outcome := "no response"
-	if resp != nil {
-		outcome = strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
-	}
-	calls.Add(req.Method+" "+c.redact(Request{}, req.URL.Path), outcome)
 }

@@ -60,7 +60,8 @@ func (t Table) Read(system string, doc map[string]any, sel connectors.Selection)
 		}
 		v, err := f.Decode(raw)
 		if err != nil {
-			return nil, &connectors.Error{Class: connectors.ClassMalformed, System: system, Op: "read", Field: f.Name, Message: err.Error()}
+			message := "$." + f.path() + ": " + err.Error()
+			return nil, &connectors.Error{Class: connectors.ClassMalformed, System: system, Op: "read", Field: f.Name, Message: message}
 		}
 		fields[f.Name] = v
 	}
