@@ -159,6 +159,28 @@ func TestKeylessCreateDoesNotClaimAnotherRecord(t *testing.T) {
 	globex.wantField(keys[1], "title", "scanner")
 }
 
+// A partner knows the values of the copy that the agent made for a pact which has since been erased.
+func TestKeylessCreateDoesNotClaimARecentRecordWithEqualValues(t *testing.T) {
+	caps := memory.All()
+	caps.Correlation = false
+	w := newWorld(t, 1, caps)
+	acme, globex := w.sites[0], w.sites[1]
+	globex.setScope(matchNothing)
+	w.runUntilIdle()
+	w.must(connectors.WriteOne(t.Context(), globex.sys.Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Fields: fields("title", "printer")}).Err)
+	earlier := globex.sys.Keys()[0]
+	globex.edit(earlier, "title", "secret")
+	w.now += 10_000
+	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallCreate}, Times: 1})
+	shareUnprocessed(acme, globex, "title", "printer")
+	runUntilResult[event.Written](t, globex)
+	globex.work()
+	globex.observe(earlier)
+	w.runUntilIdle()
+	w.wantNoSecretAtHub()
+	globex.wantHoldCodes("link.uncertain")
+}
+
 // upserter is a client whose creates update an existing record, and restore it if it is deleted.
 type upserter struct {
 	*memory.Connector

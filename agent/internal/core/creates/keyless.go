@@ -9,20 +9,26 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/internal/core/history"
 	"github.com/entente-sync/entente/agent/internal/core/intents"
 	"github.com/entente-sync/entente/agent/internal/core/links"
 	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/internal/core/refs"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // In a system without correlation keys, a create is recognized by the agent's account and by its values.
 // But that account also creates the records of other pacts, and a partner chooses the values. So the
 // attribution needs more evidence if it would link a record that the gate does not admit by itself.
 
-// maxClockError allows for an error in the estimate of a system's clock, and for coarse times.
-const maxClockError = 2 * time.Minute
+// These allow for an error in the estimate of a system's clock, and for coarse times. A record that seems older than
+// a create by more than maxClockError is not its result. By more than usualClockError, an operator decides.
+const (
+	usualClockError = history.MinClockCorrection + time.Second
+	maxClockError   = 2 * time.Minute
+)
 
 // isForeignTo reports whether rc.Rec, which the gate does not admit by itself, cannot be the result of a
 // create: it is older than that, or it is linked in another pact as the agent's own copy.
@@ -30,16 +36,27 @@ func isForeignTo(t *txn.Txn, rc *record.Context, create *plan.Intent) (bool, err
 	if !needsEvidence(rc) {
 		return false, nil
 	}
-	if predates(rc, create) {
+	if predates(rc, create, maxClockError) {
 		return true, nil
 	}
 	return isCopyInOtherPact(t, rc)
 }
 
-// predates reports whether rc.Rec existed before a create was sent.
-func predates(rc *record.Context, create *plan.Intent) bool {
+// predates reports whether rc.Rec was created more than margin before a create was sent.
+func predates(rc *record.Context, create *plan.Intent, margin time.Duration) bool {
 	created := model.Millis(rc.Rec.Created)
-	return !create.MayExist && created != 0 && created-rc.ClockAhead.Milliseconds() < create.CalledMillis-maxClockError.Milliseconds()
+	return !create.MayExist && created != 0 && created-rc.ClockAhead.Milliseconds() < create.CalledMillis-margin.Milliseconds()
+}
+
+// calledInTime returns the records for which one of creates was sent early enough to have made rc.Rec. It skips nil.
+func calledInTime(rc *record.Context, creates []*plan.Intent) map[crdt.RecordID]bool {
+	records := map[crdt.RecordID]bool{}
+	for _, in := range creates {
+		if in != nil && !predates(rc, in, usualClockError) {
+			records[in.Record] = true
+		}
+	}
+	return records
 }
 
 // isCopyInOtherPact reports whether the agent has linked rc.Rec in another pact, as the copy of a partner's record.
@@ -76,9 +93,9 @@ func isAdmittedByItself(rc *record.Context) bool {
 }
 
 // isUncertain reports whether only an operator can confirm that a create made rc.Rec: the store has no
-// record of sending it, or the values differ.
-func isUncertain(rc *record.Context, create *plan.Intent) bool {
-	return needsEvidence(rc) && (create.MayExist || mismatches(rc, create) > 0)
+// record of sending it, no attempt was sent in time, or the values differ.
+func isUncertain(rc *record.Context, create *plan.Intent, inTime bool) bool {
+	return needsEvidence(rc) && (create.MayExist || !inTime || mismatches(rc, create) > 0)
 }
 
 // RevokeIfUpserted ends the link of rc.Rec if the system answered a create with that record, although it
@@ -89,7 +106,7 @@ func RevokeIfUpserted(t *txn.Txn, rc *record.Context) (bool, error) {
 		return false, nil
 	}
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.Receipt.Key == "" || !predates(rc, in) {
+	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.Receipt.Key == "" || !predates(rc, in, maxClockError) {
 		return false, err
 	}
 	if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok && named == in.Record && rc.Rec.CreatedBy.Self {

@@ -27,8 +27,13 @@ func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, done bool,
 	if waits {
 		return nil, true, queue.EnqueueSoon(t, rc.System, queue.KeyItem(rc.Rec.Key))
 	}
-	own, done, err = matchLateCreate(t, rc, open)
-	if err == nil && own != nil && isUncertain(rc, own) {
+	unconfirmed, err := unconfirmedCreates(t, rc)
+	if err != nil {
+		return nil, false, err
+	}
+	possible := calledInTime(rc, append([]*plan.Intent{open}, unconfirmed...)) // before matchLateCreate reopens one of them
+	own, done, err = matchLateCreate(t, rc, open, unconfirmed)
+	if err == nil && own != nil && isUncertain(rc, own, possible[own.Record]) {
 		return nil, true, holdUncertain(t, rc, own, "the system stores no correlation key")
 	}
 	return own, done, err
@@ -85,15 +90,11 @@ func listPossibleIntents(t *txn.Txn, rc *record.Context) ([]*plan.Intent, error)
 	return []*plan.Intent{in}, err
 }
 
-// matchLateCreate looks for an unconfirmed create that made an unlinked record. open is the
+// matchLateCreate looks among the unconfirmed creates for one that made an unlinked record. open is the
 // open create that may have made it, or nil. The result is the open create to link the record
 // to, or nil; done means that the record needs nothing else in this step.
-func matchLateCreate(t *txn.Txn, rc *record.Context, open *plan.Intent) (own *plan.Intent, done bool, err error) {
-	creates, err := unconfirmedCreates(t, rc)
-	if err != nil {
-		return nil, false, err
-	}
-	late := closestCreate(rc, creates)
+func matchLateCreate(t *txn.Txn, rc *record.Context, open *plan.Intent, unconfirmed []*plan.Intent) (own *plan.Intent, done bool, err error) {
+	late := closestCreate(rc, unconfirmed)
 	switch {
 	case late == nil, open != nil && (open.Record == late.Record || mismatches(rc, open) <= mismatches(rc, late)):
 		return open, false, nil
