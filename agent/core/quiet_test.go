@@ -130,3 +130,17 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 		})
 	}
 }
+
+// An agent that first ran with a fast clock must not take the records of the next hour for old ones.
+func TestNewRecordNotifiesAfterTheClockIsSetBack(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	acme, globex := w.sites[0], w.sites[1]
+	w.now += time.Hour.Milliseconds()
+	acme.connectLater()
+	globex.connectLater()
+	w.now -= time.Hour.Milliseconds()
+	w.runFor(time.Minute)
+	acme.oldTicket(0)
+	w.runUntilIdle()
+	globex.wantNotifications(6, 6)
+}

@@ -32,6 +32,9 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if _, ok := t.Config.Systems[e.System]; !ok {
 		return nil
 	}
+	if err := intents.CorrectBackfillTimes(t, e.System); err != nil {
+		return err
+	}
 	st, err := queue.LoadSystemState(t.Tx, e.System)
 	if err != nil {
 		return err

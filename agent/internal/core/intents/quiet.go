@@ -47,6 +47,21 @@ func InitBackfillTimes(t *txn.Txn, system string, replacesLostStore bool) error 
 	return row.Put(t.Tx, times)
 }
 
+// CorrectBackfillTimes moves the backfill times of a system to the present if the agent's clock has been set back
+// to before them. New records would otherwise count as old ones until the clock has caught up.
+func CorrectBackfillTimes(t *txn.Txn, system string) error {
+	times, err := LoadBackfillTimes(t, system)
+	if err != nil {
+		return err
+	}
+	if max(times.ConnectedMillis, times.BeforeMillis) <= t.Now+history.MinClockCorrection.Milliseconds() {
+		return nil
+	}
+	times.ClockSetBack = times.ClockSetBack || times.ConnectedMillis > t.Now
+	times.ConnectedMillis, times.BeforeMillis = min(times.ConnectedMillis, t.Now), min(times.BeforeMillis, t.Now)
+	return PutBackfillTimes(t, system, times)
+}
+
 // ForgetFirstLoad undoes InitBackfillTimes for the systems of a pact, in a store that turns out to
 // replace a lost one. A time that a job has set stays.
 func ForgetFirstLoad(t *txn.Txn, name crdt.Pact) error {
@@ -89,11 +104,21 @@ func backfillBounds(t *txn.Txn, system string, id crdt.RecordID) (created, marke
 // counts as backfill, or 0 if none does.
 func BackfilledUntil(t *txn.Txn, system string, id crdt.RecordID) (millis int64, err error) {
 	created, marked, connected, err := backfillBounds(t, system, id)
-	// A system that reports whole seconds makes a record look older than it is.
-	if millis = max(marked, connected-history.MinClockCorrection.Milliseconds()); created > millis {
+	if err != nil {
 		return 0, err
 	}
-	return millis, err
+	times, err := LoadBackfillTimes(t, system)
+	if err != nil {
+		return 0, err
+	}
+	if times.ClockSetBack {
+		connected = 0
+	}
+	// A system that reports whole seconds makes a record look older than it is.
+	if millis = max(marked, connected-history.MinClockCorrection.Milliseconds()); created > millis {
+		return 0, nil
+	}
+	return millis, nil
 }
 
 // isQuietWrite reports whether a write contains only backfilled content.

@@ -1804,6 +1804,7 @@ type BackfillTimes struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	ConnectedMillis int64                  `protobuf:"varint,1,opt,name=connected_millis,json=connectedMillis" json:"connected_millis,omitempty"` // when the agent first ran with the system; 0 if unknown
 	BeforeMillis    int64                  `protobuf:"varint,2,opt,name=before_millis,json=beforeMillis" json:"before_millis,omitempty"`          // a record that last changed earlier is part of a backfill
+	ClockSetBack    bool                   `protobuf:"varint,3,opt,name=clock_set_back,json=clockSetBack" json:"clock_set_back,omitempty"`        // the agent's clock was set back, so connected_millis is only an upper bound
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1850,6 +1851,13 @@ func (x *BackfillTimes) GetBeforeMillis() int64 {
 		return x.BeforeMillis
 	}
 	return 0
+}
+
+func (x *BackfillTimes) GetClockSetBack() bool {
+	if x != nil {
+		return x.ClockSetBack
+	}
+	return false
 }
 
 // Duplicate is a local record that a late create made although the retry had succeeded.
@@ -3362,10 +3370,11 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\binternal\x18\x04 \x01(\bR\binternal\x12\x18\n" +
 	"\aseconds\x18\x05 \x01(\x03R\aseconds\x12\x12\n" +
 	"\x04name\x18\x06 \x01(\tR\x04name\x12\x14\n" +
-	"\x05bytes\x18\a \x01(\x03R\x05bytes\"_\n" +
+	"\x05bytes\x18\a \x01(\x03R\x05bytes\"\x85\x01\n" +
 	"\rBackfillTimes\x12)\n" +
 	"\x10connected_millis\x18\x01 \x01(\x03R\x0fconnectedMillis\x12#\n" +
-	"\rbefore_millis\x18\x02 \x01(\x03R\fbeforeMillis\"~\n" +
+	"\rbefore_millis\x18\x02 \x01(\x03R\fbeforeMillis\x12$\n" +
+	"\x0eclock_set_back\x18\x03 \x01(\bR\fclockSetBack\"~\n" +
 	"\tDuplicate\x120\n" +
 	"\x06create\x18\x01 \x01(\v2\x18.entente.agent.v1.IntentR\x06create\x12%\n" +
 	"\x0ecreated_millis\x18\x02 \x01(\x03R\rcreatedMillis\x12\x18\n" +
