@@ -92,7 +92,9 @@ func (o *object) upload(ctx context.Context, op string, t target, e connectors.E
 	}
 	const maxName = 100
 	name := unsafeInAssetName.ReplaceAllString(e.Name, "_")
-	name = fmt.Sprintf("issue-%d-%s-%s", t.number, strings.ToLower(rand.Text()[:10]), name[max(0, len(name)-maxName):])
+	var unique [6]byte
+	_, _ = rand.Read(unique[:]) // never fails
+	name = fmt.Sprintf("issue-%d-%x-%s", t.number, unique, name[max(0, len(name)-maxName):])
 	media, _, err := mime.ParseMediaType(e.Media)
 	if err != nil {
 		media = "application/octet-stream"
