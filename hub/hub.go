@@ -8,7 +8,8 @@
 //	                               rpc  ←  fanout
 //
 // Package cluster manages the nodes, ledgers serves the pacts, admin serves the admin socket, and
-// backup and metrics read the state. Restore and Recover work on a stopped node's directory.
+// backup and metrics read the state. Package health decides the node's problems and readiness. Restore and
+// Recover work on a stopped node's directory.
 package hub
 
 import (
@@ -62,6 +63,7 @@ type Hub struct {
 	backups  *backup.Runner
 	metrics  *metrics.Metrics
 	sources  metrics.Sources
+	watcher  watcher
 	admin    net.Listener // nil without an admin socket
 	api      *http.ServeMux
 
@@ -145,7 +147,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 	}
 	h.sources = metrics.Sources{
 		Replica: h.replica, Fanout: h.fanout, Agents: h.server, Presence: &h.presence, Backups: h.backups,
-		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil },
+		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil }, Problems: h.Problems,
 		Certificate: cfg.certificate, Roots: cfg.TLS.RootCAs, Issuer: h.cluster.IssuerCertificate,
 	}
 	return h.metrics.Register(cfg.Metrics, h.sources)
@@ -255,6 +257,7 @@ func (h *Hub) start(ctx context.Context) {
 		}
 	})
 	h.tasks.Go(func() { h.cluster.Run(ctx) })
+	h.tasks.Go(func() { h.watchProblems(ctx) })
 	h.api = admin.Handler(h.self, h.cluster, agents, h.cluster.Pacts(), h.cluster, h.replica, h.backups)
 	if h.cfg.AdminServices != nil {
 		h.cfg.AdminServices(h.api)

@@ -94,46 +94,57 @@ tests:
           - {labels: '{alertname="EntenteHubRestartLoop", job="j", instance="backoff"}', value: 1}
 
   # The leader of another hub does not hide the problem.
-  - name: EntenteHubNoLeader
+  # Hub a has no leader, hub b has a node that is cut off, and hub c has a full disk. d is an agent.
+  - name: EntenteHubCritical
     interval: 1m
     input_series:
-      - series: entente_hub_raft_is_leader{job="hub", namespace="a", instance="n1"}
-        values: 1x4 0x10
-      - series: entente_hub_raft_is_leader{job="hub", namespace="b", instance="n1"}
-        values: 1x15
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 8m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubNoLeader", job="hub", namespace="a"}', value: 1}
-
-  - name: EntenteHubInsufficientMembers
-    interval: 1m
-    input_series:
+      - series: entente_problem{job="a", instance="n1", role="hub", code="leader.none", severity="critical", subject="n1"}
+        values: 1x5 stale
       - series: entente_hub_raft_is_leader{job="a", instance="n1"}
+        values: 0x5 1x5
+      - series: entente_problem{job="b", instance="n1", role="hub", code="leader.none", severity="critical", subject="n1"}
         values: 1x10
-      - series: entente_hub_raft_is_leader{job="a", instance="n2"}
-        values: 0 0 stale
-      - series: entente_hub_raft_is_leader{job="a", instance="n3"}
-        values: 0 0 stale
-      - series: entente_hub_raft_voters{job="a", instance="n1"}
-        values: 3x10
-      - series: entente_hub_raft_is_leader{job="b", instance="n1"}
+      - series: entente_hub_raft_is_leader{job="b", instance="n2"}
         values: 1x10
-      - series: entente_hub_raft_voters{job="b", instance="n1"}
+      - series: entente_problem{job="c", instance="n1", role="hub", code="hub.disk_low", severity="critical", subject="n1"}
+        values: 1x5 stale
+      - series: entente_hub_raft_is_leader{job="c", instance="n1"}
+        values: 1x10
+      - series: entente_problem{job="d", instance="a1", role="agent", code="agent.disk_full", severity="critical"}
         values: 1x10
     promql_expr_test:
+      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples: []
       - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="EntenteHubCritical", job="a", code="leader.none", subject="n1"}', value: 1}
+          - {labels: '{alertname="EntenteHubCritical", job="c", code="hub.disk_low", subject="n1"}', value: 1}
+      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples: []
+
+  # The leadership moves from n1 to n2, which goes on reporting the site. Info fires nothing.
+  - name: EntenteHubWarning
+    interval: 1m
+    input_series:
+      - series: entente_problem{job="a", instance="n1", role="hub", code="site.offline", severity="warning", subject="acme"}
+        values: 1x4 stale
+      - series: entente_problem{job="a", instance="n2", role="hub", code="site.offline", severity="warning", subject="acme"}
+        values: _x5 1x15
+      - series: entente_problem{job="a", instance="n2", role="hub", code="backup.unscheduled", severity="info"}
+        values: 1x20
+    promql_expr_test:
+      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 9m
         exp_samples: []
       - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 5m
+        eval_time: 11m
         exp_samples:
-          - {labels: '{alertname="EntenteHubInsufficientMembers", job="a"}', value: 1}
+          - {labels: '{alertname="EntenteHubWarning", job="a", code="site.offline", subject="acme"}', value: 1}
 
+  # In hub c, the leader reports the missing node itself.
   - name: EntenteHubMembersDown
     interval: 1m
     input_series:
@@ -147,6 +158,12 @@ tests:
         values: 3x20
       - series: entente_hub_raft_is_leader{job="b", instance="n1"}
         values: 1x20
+      - series: entente_hub_raft_is_leader{job="c", instance="n1"}
+        values: 1x20
+      - series: entente_hub_raft_voters{job="c", instance="n1"}
+        values: 2x20
+      - series: entente_problem{job="c", instance="n1", role="hub", code="member.no_response", severity="warning", subject="n2"}
+        values: _x5 1x15
     promql_expr_test:
       - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
         eval_time: 11m
@@ -156,138 +173,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="EntenteHubMembersDown", job="a"}', value: 1}
 
-  - name: EntenteHubNodeNotReady
-    interval: 1m
-    input_series:
-      - series: entente_hub_ready{job="a", instance="n1"}
-        values: 0x15
-      - series: entente_hub_ready{job="a", instance="n2"}
-        values: 0x3 1x12
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 9m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 11m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubNodeNotReady", job="a", instance="n1"}', value: 1}
-
-  - name: EntenteHubLeaderFlapping
-    interval: 1m
-    input_series:
-      - series: entente_hub_raft_term{job="a", instance="n1"}
-        values: 1+1x20
-      - series: entente_hub_raft_term{job="b", instance="n1"}
-        values: 1+1x5 6x15
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 10m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 14m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubLeaderFlapping", job="a"}', value: 1}
-
-  - name: EntenteHubStalled
-    interval: 1m
-    input_series:
-      - series: entente_hub_raft_stalled_seconds{job="a", instance="n1"}
-        values: 0 0 30+60x5
-      - series: entente_hub_raft_stalled_seconds{job="b", instance="n1"}
-        values: 2x7
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 2m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubStalled", job="a", instance="n1"}', value: 1}
-
-  - name: EntenteHubCommitSlow
-    interval: 1m
-    input_series:
-      - series: entente_hub_raft_commit_seconds_bucket{job="a", instance="n1", le="0.512"}
-        values: 0+50x20
-      - series: entente_hub_raft_commit_seconds_bucket{job="a", instance="n1", le="4.096"}
-        values: 0+100x20
-      - series: entente_hub_raft_commit_seconds_bucket{job="a", instance="n1", le="+Inf"}
-        values: 0+100x20
-      - series: entente_hub_raft_commit_seconds_bucket{job="b", instance="n1", le="0.512"}
-        values: 0+100000x20
-      - series: entente_hub_raft_commit_seconds_bucket{job="b", instance="n1", le="4.096"}
-        values: 0+100000x20
-      - series: entente_hub_raft_commit_seconds_bucket{job="b", instance="n1", le="+Inf"}
-        values: 0+100000x20
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 9m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 13m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubCommitSlow", job="a"}', value: 1}
-
-  - name: EntenteHubFsyncSlow
-    interval: 1m
-    input_series:
-      - series: entente_hub_fsync_seconds_bucket{job="a", instance="n1", le="0.256"}
-        values: 0+50x20
-      - series: entente_hub_fsync_seconds_bucket{job="a", instance="n1", le="2.048"}
-        values: 0+100x20
-      - series: entente_hub_fsync_seconds_bucket{job="a", instance="n1", le="+Inf"}
-        values: 0+100x20
-      - series: entente_hub_fsync_seconds_bucket{job="b", instance="n1", le="0.256"}
-        values: 0+100000x20
-      - series: entente_hub_fsync_seconds_bucket{job="b", instance="n1", le="2.048"}
-        values: 0+100000x20
-      - series: entente_hub_fsync_seconds_bucket{job="b", instance="n1", le="+Inf"}
-        values: 0+100000x20
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 9m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 13m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubFsyncSlow", job="a", instance="n1"}', value: 1}
-
-  - name: EntenteHubDiverged
-    interval: 1m
-    input_series:
-      - series: entente_hub_digest_mismatches_total{job="a", instance="n1"}
-        values: 0x4 1x5
-      - series: entente_hub_disputed{job="b", instance="n1"}
-        values: 0x4 1x5
-      - series: entente_hub_digest_mismatches_total{job="c", instance="n1"}
-        values: 1x10
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubDiverged", job="a"}', value: 1}
-          - {labels: '{alertname="EntenteHubDiverged", job="b"}', value: 1}
-
-  - name: EntenteHubDiskLow
-    interval: 1m
-    input_series:
-      - series: entente_hub_disk_space_level{job="a", instance="n1"}
-        values: 0 0 1 1
-      - series: entente_hub_disk_space_level{job="a", instance="n2"}
-        values: 0x3
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 1m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 2m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubDiskLow", job="a", instance="n1"}', value: 1}
-
-  # Hub b had a bulk load that has ended.
   - name: EntenteHubDiskFillingUp
     interval: 1m
     input_series:
@@ -304,147 +189,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="EntenteHubDiskFillingUp", job="a", instance="n1"}', value: 1}
 
-  - name: EntenteHubDiskStalled
-    interval: 1m
-    input_series:
-      - series: entente_hub_disk_stalled{job="a", instance="n1"}
-        values: 0 0 1 1
-      - series: entente_hub_disk_stalled{job="a", instance="n2"}
-        values: 0x3
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 1m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 2m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubDiskStalled", job="a", instance="n1"}', value: 1}
-
-  # Hub a misses backups, the first backup of b fails, c has not tried one yet, and d has no schedule.
-  - name: EntenteHubBackupStale
-    interval: 1m
-    input_series:
-      - series: entente_hub_backup_last_success_timestamp_seconds{job="a", instance="n1"}
-        values: 1x40
-      - series: entente_hub_backup_interval_seconds{job="a", instance="n1"}
-        values: 600x40
-      - series: entente_hub_backup_last_success_timestamp_seconds{job="b", instance="n1"}
-        values: 0x40
-      - series: entente_hub_backup_failures_total{job="b", instance="n1"}
-        values: 0x20 1x20
-      - series: entente_hub_backup_last_success_timestamp_seconds{job="c", instance="n1"}
-        values: 0x40
-      - series: entente_hub_backup_interval_seconds{job="c", instance="n1"}
-        values: 600x40
-      - series: entente_hub_backup_failures_total{job="c", instance="n1"}
-        values: 0x40
-      - series: entente_hub_backup_last_success_timestamp_seconds{job="d", instance="n1"}
-        values: 1x40
-      - series: entente_hub_backup_interval_seconds{job="d", instance="n1"}
-        values: 0x40
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 29m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 33m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubBackupStale", job="a"}', value: 1}
-          - {labels: '{alertname="EntenteHubBackupStale", job="b"}', value: 1}
-
-  - name: EntenteHubCertificateExpiring
-    interval: 1m
-    input_series:
-      - series: entente_hub_certificate_expiry_timestamp_seconds{job="a", instance="n1", certificate="issuer"}
-        values: 2500000x65
-      - series: entente_hub_certificate_expiry_timestamp_seconds{job="a", instance="n1", certificate="node"}
-        values: 2700000x65
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 59m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 61m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubCertificateExpiring", job="a", instance="n1", certificate="issuer"}', value: 1}
-
-  - name: EntenteHubSiteOffline
-    interval: 1m
-    input_series:
-      - series: entente_hub_agents_connected{job="a", instance="n1", site="acme"}
-        values: 0x15
-      - series: entente_hub_agents_connected{job="a", instance="n1", site="globex"}
-        values: 0x15
-      - series: entente_hub_agents_connected{job="a", instance="n2", site="globex"}
-        values: 1x15
-      - series: entente_hub_agents_connected{job="b", instance="n1", site="acme"}
-        values: 1x15
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 9m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 11m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubSiteOffline", job="a", site="acme"}', value: 1}
-
-  - name: EntenteHubPactLagHigh
-    interval: 1m
-    input_series:
-      - series: entente_hub_feed_lag_seconds{job="a", instance="n1", pact="p", site="acme"}
-        values: 0+60x30
-      - series: entente_hub_feed_lag_offsets{job="a", instance="n1", pact="p", site="acme"}
-        values: 500x30
-      - series: entente_hub_feed_lag_seconds{job="a", instance="n1", pact="p", site="globex"}
-        values: 0+60x30
-      - series: entente_hub_feed_lag_offsets{job="a", instance="n1", pact="p", site="globex"}
-        values: 90000-1000x30
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 19m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 23m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubPactLagHigh", job="a", pact="p", site="acme"}', value: 1}
-
-  - name: EntenteHubSiteStorageLow
-    interval: 1m
-    input_series:
-      - series: entente_hub_stored_bytes{job="a", instance="n1", pact="p", site="acme"}
-        values: 95x20
-      - series: entente_hub_stored_limit_bytes{job="a", instance="n1", pact="p", site="acme"}
-        values: 100x20
-      - series: entente_hub_stored_bytes{job="a", instance="n1", pact="p", site="globex"}
-        values: 85x20
-      - series: entente_hub_stored_limit_bytes{job="a", instance="n1", pact="p", site="globex"}
-        values: 100x20
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 14m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 16m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubSiteStorageLow", job="a", pact="p", site="acme"}', value: 1}
-
-  - name: EntenteHubSiteStorageFull
-    interval: 1m
-    input_series:
-      - series: entente_hub_storage_full{job="a", instance="n1", pact="p", site="acme"}
-        values: 1x10
-      - series: entente_hub_storage_full{job="a", instance="n1", pact="p", site="globex"}
-        values: 0x10
-    promql_expr_test:
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples: []
-      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - {labels: '{alertname="EntenteHubSiteStorageFull", job="a", pact="p", site="acme"}', value: 1}
-
-  # Each node in turn is down for two minutes, and not ready for one.
   - name: a rolling restart
     interval: 1m
     input_series:
@@ -474,12 +218,10 @@ tests:
         values: 0x13 1x3 stale _ 0 0x20
       - series: entente_hub_raft_voters{job="entente-hub", instance="n3"}
         values: 3x17 stale _ 3 3x19
-      - series: entente_hub_raft_term{job="entente-hub", instance="n1"}
-        values: 1x9 stale _ 2 2 3x3 4x22
-      - series: entente_hub_agents_connected{job="entente-hub", instance="n1", site="acme"}
-        values: 1x9 stale _ 0x28
-      - series: entente_hub_agents_connected{job="entente-hub", instance="n2", site="acme"}
-        values: 0x9 1x3 stale _ 1x24
+      - series: entente_problem{job="entente-hub", instance="n2", role="hub", code="member.no_response", severity="warning", subject="n1"}
+        values: _x10 1 1 stale
+      - series: entente_problem{job="entente-hub", instance="n1", role="hub", code="leader.none", severity="critical", subject="n1"}
+        values: _x12 1 stale
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[1d])
         eval_time: 40m
@@ -498,18 +240,12 @@ tests:
         values: _ _ 1x88
       - series: entente_hub_disk_free_bytes{job="entente-hub", instance="n1"}
         values: _ _ 9000-100x30 6000x57
-      - series: entente_hub_backup_interval_seconds{job="entente-hub", instance="n1"}
-        values: _ _ 600x88
-      - series: entente_hub_backup_last_success_timestamp_seconds{job="entente-hub", instance="n1"}
-        values: _ _ 0x9 720+60x78
-      - series: entente_hub_backup_failures_total{job="entente-hub", instance="n1"}
-        values: _ _ 0x88
-      - series: entente_hub_agents_connected{job="entente-hub", instance="n1", site="acme"}
-        values: _x4 0 0 1x84
-      - series: entente_hub_feed_lag_seconds{job="entente-hub", instance="n1", pact="p", site="acme"}
-        values: _x6 0+60x30 0x53
-      - series: entente_hub_feed_lag_offsets{job="entente-hub", instance="n1", pact="p", site="acme"}
-        values: _x6 30000-1000x30 0x53
+      - series: entente_problem{job="entente-hub", instance="n1", role="hub", code="leader.none", severity="critical", subject="n1"}
+        values: _ _ 1 stale
+      - series: entente_problem{job="entente-hub", instance="n1", role="hub", code="site.offline", severity="warning", subject="acme"}
+        values: _x4 1 1 stale
+      - series: entente_problem{job="entente-hub", instance="n1", role="hub", code="site.behind", severity="info", subject="acme"}
+        values: _x11 1x25 stale
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertstate="firing"}[1d])
         eval_time: 90m

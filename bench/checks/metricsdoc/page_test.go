@@ -106,7 +106,7 @@ func TestMetricsPageIsCurrent(t *testing.T) {
 	all := collectAll(t)
 	for part, prefix := range map[string]string{"Agent": "entente_agent_", "Connectors": "entente_connector_", "Hub": "entente_hub_"} {
 		for name := range all[part] {
-			if !strings.HasPrefix(name, prefix) && name != "entente_build_info" {
+			if !strings.HasPrefix(name, prefix) && name != "entente_build_info" && name != "entente_problem" {
 				t.Errorf("%s lacks the prefix %s", name, prefix)
 			}
 		}

@@ -35,7 +35,7 @@ func Layers() [][]string {
 			"hub/internal/codec", "hub/command", "hub/state", "hub/store",
 			"hub/replica/failstop", "hub/replica/disk", "hub/replica/raftlog", "hub/replica/transport", "hub/internal/replica/fsm", "hub/replica/recovery",
 			"hub/replica", "hub/backup",
-			"hub/admission", "hub/internal/ledgers", "hub/internal/fanout", "hub/internal/webhookrelay", "hub/locks", "hub/internal/gateway", "hub/internal/presence", "hub/internal/rpc", "hub/admin", "hub/enroll", "hub/internal/cluster", "hub/internal/metrics", "hub", "hub/config", "hub/hubtest",
+			"hub/admission", "hub/internal/ledgers", "hub/internal/fanout", "hub/internal/webhookrelay", "hub/locks", "hub/internal/gateway", "hub/internal/presence", "hub/internal/rpc", "hub/admin", "hub/enroll", "hub/internal/health", "hub/internal/cluster", "hub/internal/metrics", "hub", "hub/config", "hub/hubtest",
 		},
 		{
 			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/internal/rowlog", "agent/internal/store/sorted", "agent/store", "agent/store/table", "agent/internal/threeway", "agent/internal/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding", "agent/internal/binding/tables",

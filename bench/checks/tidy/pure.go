@@ -12,7 +12,7 @@ func PurePackages() []string {
 	return []string{
 		"crdt", "crdt/pact", "crdt/quota", "proto/ledger", "proto/identity",
 		"agent/keyring", "agent/core", "agent/store/table", "agent/internal/store/sorted", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/binding", "agent/internal/threeway", "agent/internal/notemark",
-		"hub/state", "hub/command",
+		"hub/state", "hub/command", "hub/internal/health",
 	}
 }
 

@@ -88,7 +88,7 @@ func TestAlertWhenAPartnerIsDown(t *testing.T) {
 	t.Parallel()
 	_, pair, p := startIdle(t)
 	must(t, pair.Globex.Agent.Kill())
-	p.awaitAlerts("EntenteAgentPartnerDown "+pair.Acme.Agent.Metrics, "EntenteAgentNotScraped", "EntenteHubSiteOffline")
+	p.awaitAlerts("EntenteAgentPartnerDown "+pair.Acme.Agent.Metrics, "EntenteAgentNotScraped", "EntenteHubWarning")
 	pair.Globex.Agent.Start()
 	p.awaitAlerts()
 }

@@ -128,8 +128,8 @@ func (p *prometheus) await(what, expr string) {
 	deploytest.Eventually(p.t, what, func() error { return p.hasData(expr, false) })
 }
 
-// alerts returns the alerts that are pending or firing, as "STATE NAME INSTANCE", sorted. It leaves
-// out those that measure the speed of the test machine's disk. It fails until every rule was evaluated
+// alerts returns the alerts that are pending or firing, as "STATE NAME INSTANCE", sorted.
+// It fails until every rule was evaluated
 // without an error.
 func (p *prometheus) alerts() (alerts []string, err error) {
 	var data struct {
@@ -150,9 +150,6 @@ func (p *prometheus) alerts() (alerts []string, err error) {
 		for _, r := range group.Rules {
 			if r.Health != "ok" {
 				return nil, fmt.Errorf("%s: health %s %s", r.Name, r.Health, r.LastError)
-			}
-			if r.Name == "EntenteHubCommitSlow" || r.Name == "EntenteHubFsyncSlow" {
-				continue
 			}
 			for _, a := range r.Alerts {
 				if text := a.Annotations["description"]; strings.Contains(text, "<") || strings.Contains(text, "  ") {
@@ -214,7 +211,7 @@ func (p *prometheus) checkQuiet() {
 	var data struct {
 		Result []struct{ Metric map[string]string }
 	}
-	const fired = `max_over_time(ALERTS{alertstate="firing", alertname!~"EntenteHub(Commit|Fsync)Slow"}[1h])`
+	const fired = `max_over_time(ALERTS{alertstate="firing"}[1h])`
 	must(p.t, p.get("query", url.Values{"query": {fired}}, &data))
 	if len(data.Result) > 0 {
 		p.t.Fatalf("alerts fired in a healthy setup: %v", data.Result)

@@ -44,8 +44,7 @@ func TestEveryAlertHasARunbook(t *testing.T) {
 	}
 }
 
-// An aggregation that drops the job would mix up hubs or agents, and a node that stops itself exits
-// before entente_hub_stopped is scraped.
+// An aggregation that drops the job would mix up hubs or agents.
 func TestRulesAvoidKnownMistakes(t *testing.T) {
 	ungrouped := regexp.MustCompile(`\b(sum|min|max|avg|count|group|absent) *\(`)
 	for _, role := range roles {
@@ -56,9 +55,6 @@ func TestRulesAvoidKnownMistakes(t *testing.T) {
 			}
 			if mixes {
 				t.Errorf("%s aggregates or matches without cluster, namespace and job", r.Alert)
-			}
-			if strings.Contains(r.Expr, "entente_hub_stopped") {
-				t.Errorf("%s depends on entente_hub_stopped", r.Alert)
 			}
 		}
 	}

@@ -23,6 +23,12 @@ var hubOverview = row{"Is it syncing?", []panel{
 		queries: []query{{"{{namespace}}", `max by (namespace) (entente_hub_raft_is_leader{namespace=~"$namespace", job=~"$job"})`}},
 	},
 	{
+		title: "Problems", description: "Warnings and critical problems that the nodes report. entente hub status lists them with their remedies.",
+		unit: "none", colors: above(1, "red"),
+		queries: []query{{"Problems", `count(group by (namespace, code, subject) (entente_problem{namespace=~"$namespace", job=~"$job", severity!="info"})) or ` +
+			`0 * max(entente_hub_ready{namespace=~"$namespace", job=~"$job"})`}},
+	},
+	{
 		title: "Nodes that may fail", description: "How many more nodes can fail before the hub rejects changes. Always 0 with one or two nodes.",
 		unit: "none", colors: below(1, "orange"),
 		queries: []query{{"{{namespace}}", `min by (namespace) (entente_hub_raft_failure_tolerance{namespace=~"$namespace", job=~"$job"})`}},
@@ -41,11 +47,6 @@ var hubOverview = row{"Is it syncing?", []panel{
 		title: "Ops", description: "Ops that agents publish. An op is one change of a record.",
 		unit:    "ops",
 		queries: []query{{"Ops", `sum(rate(entente_hub_ops_total{SCOPE}[$__rate_interval]))`}},
-	},
-	{
-		title: "First certificate expiry", description: "Time until a certificate of a node or a CA expires.",
-		unit: "dtdurations", colors: below(30*86400, "orange"),
-		queries: []query{{"Expiry", `min(entente_hub_certificate_expiry_timestamp_seconds{SCOPE}) - time()`}},
 	},
 }}
 

@@ -51,7 +51,11 @@ func (m *Manager) announceLoop(ctx context.Context) {
 	var lastLogged string
 	for ctx.Err() == nil {
 		wait := m.cfg.ReconcileInterval
-		switch err := m.announce(ctx); {
+		err := m.announce(ctx)
+		m.mu.Lock()
+		m.joinError = err
+		m.mu.Unlock()
+		switch {
 		case err == nil:
 			lastLogged = ""
 			backoff.Reset()
@@ -72,6 +76,13 @@ func (m *Manager) announceLoop(ctx context.Context) {
 		}
 		retry.Sleep(ctx, wait)
 	}
+}
+
+// JoinError returns why this node's last attempt to announce itself or to found the hub failed, or nil.
+func (m *Manager) JoinError() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.joinError
 }
 
 // announce sends one announcement, unless the hub's record is current. If no node takes it, this

@@ -10,6 +10,7 @@ package cluster
 import (
 	"context"
 	"crypto/x509"
+	"fmt"
 	"io"
 	"log/slog"
 	"sync"
@@ -18,9 +19,11 @@ import (
 
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Config configures a Manager. Package hub documents the settings and their defaults.
@@ -81,7 +84,8 @@ type Manager struct {
 	// versions holds the feature versions that nodes have announced to this leader.
 	// The replicated state is not enough, because the leader needs them to decide
 	// whether it may propose the announcement itself.
-	versions map[string]command.FeatureVersion
+	versions  map[string]command.FeatureVersion
+	joinError error
 
 	nodeConns *connQueue
 	agents    *Agents
@@ -194,6 +198,9 @@ func (m *Manager) propose(ctx context.Context, c command.Command) error {
 	result, err := m.replica.ProposeMembership(ctx, c)
 	if err != nil {
 		return replicaError(err)
+	}
+	if space := m.replica.Status().Disk; wire.Reason(result.Reason) == wire.ReasonHubReadonly && space.Level != disk.LevelOK {
+		return replicaError(fmt.Errorf("node %s cannot initialize the hub, because %w: %s", m.cfg.Self.Name, disk.ErrLow, space))
 	}
 	if result.Reason != "" {
 		return reasonError(result.Reason, "")

@@ -33,13 +33,17 @@ func (m *Manager) issuer() (*authority.Authority, error) {
 	return ca, nil
 }
 
-// IssuerCertificate returns the certificate of this node's intermediate, or nil if it has no valid one.
-func (m *Manager) IssuerCertificate() *x509.Certificate {
+// IssuerCertificate returns the certificate of this node's intermediate, or why it cannot be used. Both are nil
+// without Config.IssuerFile.
+func (m *Manager) IssuerCertificate() (cert *x509.Certificate, err error) {
+	if m.cfg.IssuerFile == "" {
+		return cert, nil
+	}
 	ca, err := m.readIssuer()
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	return ca.Certificate()
+	return ca.Certificate(), nil
 }
 
 func (m *Manager) readIssuer() (*authority.Authority, error) {

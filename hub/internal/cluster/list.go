@@ -1,11 +1,15 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/hub/internal/health"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -75,4 +79,45 @@ func (m *Manager) GetNodeStatus(ctx context.Context, req *adminv1.GetNodeStatusR
 		return nil, adminrpc.Errorf(adminrpc.Unavailable, "member.no_response", "no response from node %s: %v", req.Node, err).WithHint("check that the node is running")
 	}
 	return resp, nil
+}
+
+// GetHubStatus implements adminv1.NodeStatusServiceHandler.
+func (m *Manager) GetHubStatus(ctx context.Context, _ *adminv1.GetHubStatusRequest) (*adminv1.GetHubStatusResponse, error) {
+	hub, err := m.ListMembers(ctx, &adminv1.ListMembersRequest{PageSize: adminrpc.MaxPageSize})
+	if err != nil {
+		return nil, err
+	}
+	nodes := make([]*adminv1.NodeStatus, len(hub.Members))
+	var calls sync.WaitGroup
+	for i, member := range hub.Members {
+		if member.Name == m.cfg.Self.Name || member.Alive != nil && !*member.Alive { // the latter would only time out
+			continue
+		}
+		calls.Go(func() {
+			resp, _ := m.GetNodeStatus(ctx, &adminv1.GetNodeStatusRequest{Node: member.Name}) // Merge reports a missing status
+			nodes[i] = resp.GetStatus()
+		})
+	}
+	own := m.cfg.Status() // also if this node is not a member yet
+	calls.Wait()
+	nodes = slices.DeleteFunc(append(nodes, own), func(s *adminv1.NodeStatus) bool { return s == nil })
+	slices.SortFunc(nodes, func(a, b *adminv1.NodeStatus) int { return cmp.Compare(a.Node, b.Node) })
+	return &adminv1.GetHubStatusResponse{Hub: hub, Nodes: nodes, Problems: health.Merge(hub, nodes)}, nil
+}
+
+// CompareClock returns how far this node's clock is ahead of the leader's, to within listTimeout. It is 0
+// on the leader, and after an error.
+func (m *Manager) CompareClock(ctx context.Context) (time.Duration, error) {
+	leader := m.replica.Leader()
+	if leader == "" {
+		return 0, noLeaderError(m.cfg.Self.Name)
+	}
+	if leader == m.cfg.Self.Name {
+		return 0, nil
+	}
+	resp, err := m.GetNodeStatus(ctx, &adminv1.GetNodeStatusRequest{Node: leader})
+	if err != nil {
+		return 0, err
+	}
+	return m.cfg.Now().Sub(resp.GetStatus().GetTime().AsTime()), nil
 }

@@ -10,6 +10,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -17,9 +18,12 @@ import (
 
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/internal/fanout"
+	"github.com/entente-sync/entente/hub/internal/health"
 	"github.com/entente-sync/entente/hub/internal/presence"
 	"github.com/entente-sync/entente/hub/internal/rpc"
 	"github.com/entente-sync/entente/hub/replica"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -34,11 +38,12 @@ type Sources struct {
 	Dir             string
 	SoftwareVersion string
 	Ready           func() bool
+	Problems        func() []*adminv1.Problem
 	// Certificate returns the node's current certificate, which chains to Roots.
 	Certificate func() *tls.Certificate
 	Roots       *x509.CertPool
-	// Issuer returns the certificate of the node's intermediate CA, or nil.
-	Issuer func() *x509.Certificate
+	// Issuer returns the certificate of the node's intermediate CA, which is nil if it has none.
+	Issuer func() (*x509.Certificate, error)
 }
 
 // Metrics holds the metrics of one node. It is a prometheus.Collector and is safe for
@@ -46,6 +51,9 @@ type Sources struct {
 type Metrics struct {
 	now        func() time.Time
 	lastCommit atomic.Int64 // Unix milliseconds
+
+	mu     sync.Mutex
+	events health.Events
 
 	ops, reseeded, webhooks, evictions         *prometheus.CounterVec
 	reseedsCompleted, entries, attachmentBytes prometheus.Counter
@@ -86,7 +94,8 @@ func New(now func() time.Time) *Metrics {
 
 // Register adds the metrics that read src and registers m. Call it once.
 func (m *Metrics) Register(r prometheus.Registerer, src Sources) error {
-	m.collectors = append(m.collectors, newNodeCollector(src, &m.lastCommit), newPactCollector(src), newSiteCollector(src, m.now))
+	m.collectors = append(m.collectors, newNodeCollector(src, &m.lastCommit), newPactCollector(src), newSiteCollector(src, m.now),
+		problem.NewCollector("hub", src.Problems))
 	if err := r.Register(m); err != nil {
 		return fmt.Errorf("register hub metrics: %w", err)
 	}
@@ -107,15 +116,37 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
+// ObserveEvent records that an event has just occurred.
+func (m *Metrics) ObserveEvent(e health.Event) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.events[e] = m.now()
+}
+
+// Events returns when each event last occurred.
+func (m *Metrics) Events() health.Events {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.events
+}
+
 // ObserveCommit records a log entry that this node committed as the leader.
 func (m *Metrics) ObserveCommit(took time.Duration, _ int) {
 	m.commit.Observe(took.Seconds())
 	m.entries.Inc()
 	m.lastCommit.Store(m.now().UnixMilli())
+	if took > health.SlowCommit {
+		m.ObserveEvent(health.EventSlowCommit)
+	}
 }
 
 // ObserveSync records a write to the log.
-func (m *Metrics) ObserveSync(took time.Duration) { m.fsync.Observe(took.Seconds()) }
+func (m *Metrics) ObserveSync(took time.Duration) {
+	m.fsync.Observe(took.Seconds())
+	if took > health.SlowSync {
+		m.ObserveEvent(health.EventSlowSync)
+	}
+}
 
 // ObserveAttachmentChunk records relayed attachment bytes.
 func (m *Metrics) ObserveAttachmentChunk(bytes int) { m.attachmentBytes.Add(float64(bytes)) }
@@ -127,25 +158,30 @@ func (m *Metrics) ObserveEviction(code string) { m.evictions.WithLabelValues(cod
 func (m *Metrics) ObserveWebhook(result string) { m.webhooks.WithLabelValues(result).Inc() }
 
 // ObservePublish records the results of a published batch.
-func (m *Metrics) ObservePublish(b wire.BatchResult) { countResults(m.ops, b.Results) }
+func (m *Metrics) ObservePublish(b wire.BatchResult) { m.countResults(m.ops, b.Results) }
 
 // ObserveReseed records the results of a reseed batch.
 func (m *Metrics) ObserveReseed(b wire.BatchResult, completed bool) {
-	countResults(m.reseeded, b.Results)
+	m.countResults(m.reseeded, b.Results)
 	if completed {
 		m.reseedsCompleted.Inc()
 	}
 }
 
 // countResults adds each run of equal results at once. Most batches are a single run.
-func countResults(counter *prometheus.CounterVec, results []wire.OpResult) {
+func (m *Metrics) countResults(counter *prometheus.CounterVec, results []wire.OpResult) {
 	for from := 0; from < len(results); {
 		r, to := results[from], from+1
 		for to < len(results) && results[to].Outcome == r.Outcome && results[to].Reason == r.Reason {
 			to++
 		}
 		reason := r.Reason
-		if reason != "" && !reason.Known() {
+		switch {
+		case reason == wire.ReasonHubBusy:
+			m.ObserveEvent(health.EventBusy)
+		case reason == wire.ReasonStampFuture:
+			m.ObserveEvent(health.EventFutureStamp)
+		case reason != "" && !reason.Known():
 			reason = otherLabel
 		}
 		counter.WithLabelValues(r.Outcome.String(), string(reason)).Add(float64(to - from))

@@ -46,7 +46,6 @@ func (c nodeCollector) samples(s replica.Status) []sample {
 	newestBackup, backupFailures := c.src.Backups.Status()
 	return []sample{
 		{"hub_ready", flag(c.src.Ready()), "1 if this node is ready to serve agents."},
-		{"hub_stopped", flag(s.Stopped != nil), "1 if this node has stopped itself after a fatal error."},
 		{"hub_pacts", float64(len(digests)), "Active pacts."},
 		{"hub_registers", float64(registers), "Registers in the merged state, over all pacts."},
 		{"hub_feed_subscribers", float64(c.src.Fanout.Subscribers()), "Open feed subscriptions."},
@@ -63,7 +62,6 @@ func (c nodeCollector) samples(s replica.Status) []sample {
 		{"hub_raft_voters", voters, "Voting nodes, as seen by this node."},
 		{"hub_raft_failure_tolerance", tolerance, "How many more nodes can fail before the hub rejects writes. Reported only by the leader."},
 
-		{"hub_disputed", flag(s.Disputed), "1 if the nodes' states differ and no majority agrees. The hub then rejects writes."},
 		{"hub_missed_audits", float64(s.MissedAudits), "Consecutive audits that could not compare this node's state with a majority."},
 		{"hub_digest_mismatches_total", float64(s.Mismatches), "Audits that found different states on two nodes."},
 		{"hub_scrub_last_success_timestamp_seconds", timestamp(s.ScrubLast), "Time of the last disk scrub that found no damage, or 0."},
@@ -74,7 +72,6 @@ func (c nodeCollector) samples(s replica.Status) []sample {
 		{"hub_store_bytes", float64(dirSize(c.src.Dir)), "Size of the files in the data directory."},
 		{"hub_disk_free_bytes", float64(s.Disk.FreeBytes), "Free space on the data volume, or 0 if it is not monitored."},
 		{"hub_disk_space_level", float64(s.Disk.Level), "0: enough free space. 1: low, ops are rejected. 2: full, nothing is stored."},
-		{"hub_disk_stalled", flag(s.DiskStalled), "1 while a disk write is blocked."},
 
 		{"hub_backup_interval_seconds", c.src.Backups.Interval().Seconds(), "Interval of scheduled backups, or 0 without a schedule."},
 		{"hub_backup_last_success_timestamp_seconds", timestamp(newestBackup.Verified), "Verification time of the newest scheduled backup that this node has seen, or 0."},

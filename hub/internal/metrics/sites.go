@@ -39,10 +39,10 @@ func (c siteCollector) Describe(out chan<- *prometheus.Desc) {
 }
 
 func (c siteCollector) Collect(out chan<- prometheus.Metric) {
-	cert := c.src.Certificate()
-	for kind, cert := range map[string]*x509.Certificate{"node": cert.Leaf, "issuer": c.src.Issuer(), "root": c.src.rootOf(cert, c.now())} {
-		if cert != nil {
-			out <- gauge(c.expiry, timestamp(cert.NotAfter), kind)
+	own := c.src.expiries(c.now())
+	for kind, at := range map[string]time.Time{"node": own.Node, "issuer": own.Issuer, "root": own.Root} {
+		if !at.IsZero() {
+			out <- gauge(c.expiry, timestamp(at), kind)
 		}
 	}
 	agents, connected := c.src.Agents.Connected(), map[string]int{}

@@ -6,28 +6,20 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/internal/health"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-var diskLevels = map[disk.Level]adminv1.NodeStatus_DiskLevel{
-	disk.LevelOK: adminv1.NodeStatus_DISK_LEVEL_OK, disk.LevelLow: adminv1.NodeStatus_DISK_LEVEL_LOW, disk.LevelReadOnly: adminv1.NodeStatus_DISK_LEVEL_FULL,
-}
-
-// Status returns the measurements that the admin API reports. It leaves Node and Unhealthy empty.
+// Status returns the measurements that the admin API reports. It leaves Node and Problems empty.
 func (s Sources) Status(now time.Time) *adminv1.NodeStatus {
-	replica := s.Replica.Status()
-	status := &adminv1.NodeStatus{
-		Disputed: replica.Disputed, StoredBytes: dirSize(s.Dir), FreeBytes: replica.Disk.FreeBytes, DiskLevel: diskLevels[replica.Disk.Level], Backups: s.backupStatus(),
-	}
-	if issuer := s.Issuer(); issuer != nil {
-		status.IssuerExpireTime = timestamppb.New(issuer.NotAfter)
-	}
+	status := &adminv1.NodeStatus{Time: timestamppb.New(now), StoredBytes: dirSize(s.Dir), FreeBytes: s.Replica.Status().Disk.FreeBytes, Backups: s.backupStatus()}
 	if root := s.rootOf(s.Certificate(), now); root != nil {
 		status.RootExpireTime = timestamppb.New(root.NotAfter)
 	}
 	for agent, at := range s.Presence.LastReports() {
-		status.Contacts = append(status.Contacts, &adminv1.AgentContact{Site: string(agent.Site), Agent: string(agent.Name), Time: timestamppb.New(at)})
+		status.Contacts = append(status.Contacts, &adminv1.AgentContact{
+			Site: string(agent.Site), Agent: string(agent.Name), Time: timestamppb.New(at), Online: health.IsOnline(at, now),
+		})
 	}
 	for member, lag := range s.Fanout.Lags() {
 		status.Feeds = append(status.Feeds, &adminv1.FeedLag{Site: string(member.Site), Pact: string(member.Pact), Behind: durationpb.New(lag.Behind)})
@@ -47,9 +39,6 @@ func (s Sources) backupStatus() *adminv1.BackupStatus {
 	}
 	if !newest.Verified.IsZero() {
 		status.LastSuccess = timestamppb.New(newest.Verified)
-	}
-	if err := s.Backups.LastError(); err != nil {
-		status.Error = err.Error()
 	}
 	return status
 }

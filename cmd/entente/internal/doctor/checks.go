@@ -3,7 +3,6 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,12 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
-	hubadmin "github.com/entente-sync/entente/hub/admin"
-	hubconfig "github.com/entente-sync/entente/hub/config"
-	"github.com/entente-sync/entente/hub/enroll"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -257,40 +251,5 @@ func (d *doctor) checkFreeSpace(dir string) {
 		d.add("store", dir, Failed, whoUser, "free some space, or move dir to a larger volume", "only %d MiB free; at least %d MiB are needed", free>>20, minFreeBytes>>20)
 	default:
 		d.add("store", dir, OK, "", "", "%d MiB of %d MiB free", free>>20, total>>20)
-	}
-}
-
-// checkHubNode runs the checks for a hub node.
-func (d *doctor) checkHubNode(ctx context.Context, h *hubconfig.Hub) {
-	var self identity.Node
-	// A node has no certificate before its first start.
-	text, _ := os.ReadFile(h.Config.CertificateFile)
-	if chain, err := authority.ParseCertificates(text); err == nil {
-		self, _ = identity.NodeFromCertificate(chain[0]) // without a name, all peers are checked
-		if d.wants("tls") {
-			d.checkExpiry("this node", chain[0], whoHub, "start the node, which renews it; if the intermediate CA expires too, run: entente hub cert renew")
-		}
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(h.Config.CA)
-	for _, p := range h.Config.Peers {
-		if p.Name != enroll.BaseName(self.Name) && p.NodeAddress != "" {
-			d.checkEndpoint(ctx, &endpoint{subject: "node " + p.Name, address: p.NodeAddress, who: whoHub, roots: roots, nodePort: true})
-		}
-	}
-	members, err := hubadmin.NewClient(h.Config.AdminSocket).Members(ctx)
-	if d.wants("store") {
-		d.checkFreeSpace(h.Config.Dir)
-		if err != nil {
-			d.add("store", h.Config.Dir, OK, "", "", "is not in use; no node responds on %s", h.Config.AdminSocket)
-		} else {
-			d.add("store", h.Config.Dir, OK, "", "", "is in use by the running node")
-		}
-	}
-	if d.wants("clock") {
-		d.add("clock", "this node", Skipped, whoUser, "enable NTP on every node", "node clocks are not compared; run doctor on an agent to compare its clock with the hub's")
-	}
-	if err == nil && members.Leader == "" {
-		d.add("net", "hub", Failed, whoHub, "start the other nodes: entente hub members", "the hub has no leader and rejects writes")
 	}
 }

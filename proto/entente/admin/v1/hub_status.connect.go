@@ -35,6 +35,9 @@ const (
 	// NodeStatusServiceGetNodeStatusProcedure is the fully-qualified name of the NodeStatusService's
 	// GetNodeStatus RPC.
 	NodeStatusServiceGetNodeStatusProcedure = "/entente.admin.v1.NodeStatusService/GetNodeStatus"
+	// NodeStatusServiceGetHubStatusProcedure is the fully-qualified name of the NodeStatusService's
+	// GetHubStatus RPC.
+	NodeStatusServiceGetHubStatusProcedure = "/entente.admin.v1.NodeStatusService/GetHubStatus"
 )
 
 // NodeStatusServiceClient is a client for the entente.admin.v1.NodeStatusService service.
@@ -42,6 +45,8 @@ type NodeStatusServiceClient interface {
 	// GetNodeStatus returns the status of a node. Any node forwards it to the named one, and
 	// fails with "member.no_response" if that node does not respond within two seconds.
 	GetNodeStatus(context.Context, *GetNodeStatusRequest) (*GetNodeStatusResponse, error)
+	// GetHubStatus asks every node for its status, and merges their problems.
+	GetHubStatus(context.Context, *GetHubStatusRequest) (*GetHubStatusResponse, error)
 }
 
 // NewNodeStatusServiceClient constructs a client for the entente.admin.v1.NodeStatusService
@@ -62,12 +67,20 @@ func NewNodeStatusServiceClient(httpClient connect.HTTPClient, baseURL string, o
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
+		getHubStatus: connect.NewClient[GetHubStatusRequest, GetHubStatusResponse](
+			httpClient,
+			baseURL+NodeStatusServiceGetHubStatusProcedure,
+			connect.WithSchema(nodeStatusServiceMethods.ByName("GetHubStatus")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // nodeStatusServiceClient implements NodeStatusServiceClient.
 type nodeStatusServiceClient struct {
 	getNodeStatus *connect.Client[GetNodeStatusRequest, GetNodeStatusResponse]
+	getHubStatus  *connect.Client[GetHubStatusRequest, GetHubStatusResponse]
 }
 
 // GetNodeStatus calls entente.admin.v1.NodeStatusService.GetNodeStatus.
@@ -79,11 +92,22 @@ func (c *nodeStatusServiceClient) GetNodeStatus(ctx context.Context, req *GetNod
 	return nil, err
 }
 
+// GetHubStatus calls entente.admin.v1.NodeStatusService.GetHubStatus.
+func (c *nodeStatusServiceClient) GetHubStatus(ctx context.Context, req *GetHubStatusRequest) (*GetHubStatusResponse, error) {
+	response, err := c.getHubStatus.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // NodeStatusServiceHandler is an implementation of the entente.admin.v1.NodeStatusService service.
 type NodeStatusServiceHandler interface {
 	// GetNodeStatus returns the status of a node. Any node forwards it to the named one, and
 	// fails with "member.no_response" if that node does not respond within two seconds.
 	GetNodeStatus(context.Context, *GetNodeStatusRequest) (*GetNodeStatusResponse, error)
+	// GetHubStatus asks every node for its status, and merges their problems.
+	GetHubStatus(context.Context, *GetHubStatusRequest) (*GetHubStatusResponse, error)
 }
 
 // NewNodeStatusServiceHandler builds an HTTP handler from the service implementation. It returns
@@ -100,10 +124,19 @@ func NewNodeStatusServiceHandler(svc NodeStatusServiceHandler, opts ...connect.H
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
+	nodeStatusServiceGetHubStatusHandler := connect.NewUnaryHandlerSimple(
+		NodeStatusServiceGetHubStatusProcedure,
+		svc.GetHubStatus,
+		connect.WithSchema(nodeStatusServiceMethods.ByName("GetHubStatus")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/entente.admin.v1.NodeStatusService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case NodeStatusServiceGetNodeStatusProcedure:
 			nodeStatusServiceGetNodeStatusHandler.ServeHTTP(w, r)
+		case NodeStatusServiceGetHubStatusProcedure:
+			nodeStatusServiceGetHubStatusHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -115,4 +148,8 @@ type UnimplementedNodeStatusServiceHandler struct{}
 
 func (UnimplementedNodeStatusServiceHandler) GetNodeStatus(context.Context, *GetNodeStatusRequest) (*GetNodeStatusResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.NodeStatusService.GetNodeStatus is not implemented"))
+}
+
+func (UnimplementedNodeStatusServiceHandler) GetHubStatus(context.Context, *GetHubStatusRequest) (*GetHubStatusResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.NodeStatusService.GetHubStatus is not implemented"))
 }

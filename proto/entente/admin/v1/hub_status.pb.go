@@ -23,59 +23,103 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// DiskLevel classifies the free space of the data volume.
-type NodeStatus_DiskLevel int32
+type GetHubStatusRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
 
-const (
-	NodeStatus_DISK_LEVEL_UNSPECIFIED NodeStatus_DiskLevel = 0
-	NodeStatus_DISK_LEVEL_OK          NodeStatus_DiskLevel = 1
-	// The node does not accept ops as the leader.
-	NodeStatus_DISK_LEVEL_LOW NodeStatus_DiskLevel = 2
-	// The node stores nothing.
-	NodeStatus_DISK_LEVEL_FULL NodeStatus_DiskLevel = 3
-)
+func (x *GetHubStatusRequest) Reset() {
+	*x = GetHubStatusRequest{}
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
 
-// Enum value maps for NodeStatus_DiskLevel.
-var (
-	NodeStatus_DiskLevel_name = map[int32]string{
-		0: "DISK_LEVEL_UNSPECIFIED",
-		1: "DISK_LEVEL_OK",
-		2: "DISK_LEVEL_LOW",
-		3: "DISK_LEVEL_FULL",
+func (x *GetHubStatusRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetHubStatusRequest) ProtoMessage() {}
+
+func (x *GetHubStatusRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
 	}
-	NodeStatus_DiskLevel_value = map[string]int32{
-		"DISK_LEVEL_UNSPECIFIED": 0,
-		"DISK_LEVEL_OK":          1,
-		"DISK_LEVEL_LOW":         2,
-		"DISK_LEVEL_FULL":        3,
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetHubStatusRequest.ProtoReflect.Descriptor instead.
+func (*GetHubStatusRequest) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{0}
+}
+
+type GetHubStatusResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// All members.
+	Hub *ListMembersResponse `protobuf:"bytes,1,opt,name=hub,proto3" json:"hub,omitempty"`
+	// The nodes that responded, sorted by name.
+	Nodes []*NodeStatus `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	// The problems of all nodes, the most severe first.
+	Problems      []*Problem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetHubStatusResponse) Reset() {
+	*x = GetHubStatusResponse{}
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetHubStatusResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetHubStatusResponse) ProtoMessage() {}
+
+func (x *GetHubStatusResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
 	}
-)
-
-func (x NodeStatus_DiskLevel) Enum() *NodeStatus_DiskLevel {
-	p := new(NodeStatus_DiskLevel)
-	*p = x
-	return p
+	return mi.MessageOf(x)
 }
 
-func (x NodeStatus_DiskLevel) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+// Deprecated: Use GetHubStatusResponse.ProtoReflect.Descriptor instead.
+func (*GetHubStatusResponse) Descriptor() ([]byte, []int) {
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{1}
 }
 
-func (NodeStatus_DiskLevel) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_hub_status_proto_enumTypes[0].Descriptor()
+func (x *GetHubStatusResponse) GetHub() *ListMembersResponse {
+	if x != nil {
+		return x.Hub
+	}
+	return nil
 }
 
-func (NodeStatus_DiskLevel) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_hub_status_proto_enumTypes[0]
+func (x *GetHubStatusResponse) GetNodes() []*NodeStatus {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
 }
 
-func (x NodeStatus_DiskLevel) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use NodeStatus_DiskLevel.Descriptor instead.
-func (NodeStatus_DiskLevel) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{2, 0}
+func (x *GetHubStatusResponse) GetProblems() []*Problem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
 }
 
 type GetNodeStatusRequest struct {
@@ -88,7 +132,7 @@ type GetNodeStatusRequest struct {
 
 func (x *GetNodeStatusRequest) Reset() {
 	*x = GetNodeStatusRequest{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[0]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -100,7 +144,7 @@ func (x *GetNodeStatusRequest) String() string {
 func (*GetNodeStatusRequest) ProtoMessage() {}
 
 func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[0]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -113,7 +157,7 @@ func (x *GetNodeStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{0}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *GetNodeStatusRequest) GetNode() string {
@@ -132,7 +176,7 @@ type GetNodeStatusResponse struct {
 
 func (x *GetNodeStatusResponse) Reset() {
 	*x = GetNodeStatusResponse{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -144,7 +188,7 @@ func (x *GetNodeStatusResponse) String() string {
 func (*GetNodeStatusResponse) ProtoMessage() {}
 
 func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[1]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -157,7 +201,7 @@ func (x *GetNodeStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetNodeStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetNodeStatusResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{1}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetNodeStatusResponse) GetStatus() *NodeStatus {
@@ -171,18 +215,14 @@ func (x *GetNodeStatusResponse) GetStatus() *NodeStatus {
 type NodeStatus struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// Why /healthz fails. Empty if it passes.
-	Unhealthy string `protobuf:"bytes,2,opt,name=unhealthy,proto3" json:"unhealthy,omitempty"`
-	// True if the nodes' states differ and no majority agrees. The hub then rejects writes.
-	Disputed bool `protobuf:"varint,3,opt,name=disputed,proto3" json:"disputed,omitempty"`
+	// The time on the node's clock.
+	Time *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
 	// The size of the data directory, and the free space of its volume, which is 0 if it is
 	// not monitored.
-	StoredBytes int64                `protobuf:"varint,4,opt,name=stored_bytes,json=storedBytes,proto3" json:"stored_bytes,omitempty"`
-	FreeBytes   int64                `protobuf:"varint,5,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
-	DiskLevel   NodeStatus_DiskLevel `protobuf:"varint,6,opt,name=disk_level,json=diskLevel,proto3,enum=entente.admin.v1.NodeStatus_DiskLevel" json:"disk_level,omitempty"`
-	// Unset if the node has no such certificate.
-	IssuerExpireTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=issuer_expire_time,json=issuerExpireTime,proto3" json:"issuer_expire_time,omitempty"`
-	RootExpireTime   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=root_expire_time,json=rootExpireTime,proto3" json:"root_expire_time,omitempty"`
+	StoredBytes int64 `protobuf:"varint,4,opt,name=stored_bytes,json=storedBytes,proto3" json:"stored_bytes,omitempty"`
+	FreeBytes   int64 `protobuf:"varint,5,opt,name=free_bytes,json=freeBytes,proto3" json:"free_bytes,omitempty"`
+	// Unset if the node's certificate does not chain to a root.
+	RootExpireTime *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=root_expire_time,json=rootExpireTime,proto3" json:"root_expire_time,omitempty"`
 	// The agents that reported to this node in its latest term as the leader.
 	Contacts []*AgentContact `protobuf:"bytes,9,rep,name=contacts,proto3" json:"contacts,omitempty"`
 	// The feeds to which sites subscribe on this node.
@@ -197,7 +237,7 @@ type NodeStatus struct {
 
 func (x *NodeStatus) Reset() {
 	*x = NodeStatus{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -209,7 +249,7 @@ func (x *NodeStatus) String() string {
 func (*NodeStatus) ProtoMessage() {}
 
 func (x *NodeStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[2]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -222,7 +262,7 @@ func (x *NodeStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeStatus.ProtoReflect.Descriptor instead.
 func (*NodeStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{2}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *NodeStatus) GetNode() string {
@@ -232,18 +272,11 @@ func (x *NodeStatus) GetNode() string {
 	return ""
 }
 
-func (x *NodeStatus) GetUnhealthy() string {
+func (x *NodeStatus) GetTime() *timestamppb.Timestamp {
 	if x != nil {
-		return x.Unhealthy
+		return x.Time
 	}
-	return ""
-}
-
-func (x *NodeStatus) GetDisputed() bool {
-	if x != nil {
-		return x.Disputed
-	}
-	return false
+	return nil
 }
 
 func (x *NodeStatus) GetStoredBytes() int64 {
@@ -258,20 +291,6 @@ func (x *NodeStatus) GetFreeBytes() int64 {
 		return x.FreeBytes
 	}
 	return 0
-}
-
-func (x *NodeStatus) GetDiskLevel() NodeStatus_DiskLevel {
-	if x != nil {
-		return x.DiskLevel
-	}
-	return NodeStatus_DISK_LEVEL_UNSPECIFIED
-}
-
-func (x *NodeStatus) GetIssuerExpireTime() *timestamppb.Timestamp {
-	if x != nil {
-		return x.IssuerExpireTime
-	}
-	return nil
 }
 
 func (x *NodeStatus) GetRootExpireTime() *timestamppb.Timestamp {
@@ -311,17 +330,19 @@ func (x *NodeStatus) GetProblems() []*Problem {
 
 // AgentContact is an agent's last report to a leader.
 type AgentContact struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Site          string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
-	Agent         string                 `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Site  string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
+	Agent string                 `protobuf:"bytes,2,opt,name=agent,proto3" json:"agent,omitempty"`
+	Time  *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// True if the report is recent enough for the agent to count as running.
+	Online        bool `protobuf:"varint,4,opt,name=online,proto3" json:"online,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AgentContact) Reset() {
 	*x = AgentContact{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -333,7 +354,7 @@ func (x *AgentContact) String() string {
 func (*AgentContact) ProtoMessage() {}
 
 func (x *AgentContact) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -346,7 +367,7 @@ func (x *AgentContact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentContact.ProtoReflect.Descriptor instead.
 func (*AgentContact) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *AgentContact) GetSite() string {
@@ -370,6 +391,13 @@ func (x *AgentContact) GetTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *AgentContact) GetOnline() bool {
+	if x != nil {
+		return x.Online
+	}
+	return false
+}
+
 // FeedLag is the lag of a site's slowest subscription to the feed of a pact.
 type FeedLag struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -383,7 +411,7 @@ type FeedLag struct {
 
 func (x *FeedLag) Reset() {
 	*x = FeedLag{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -395,7 +423,7 @@ func (x *FeedLag) String() string {
 func (*FeedLag) ProtoMessage() {}
 
 func (x *FeedLag) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -408,7 +436,7 @@ func (x *FeedLag) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedLag.ProtoReflect.Descriptor instead.
 func (*FeedLag) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FeedLag) GetSite() string {
@@ -446,16 +474,14 @@ type BackupStatus struct {
 	LastSuccess *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=last_success,json=lastSuccess,proto3" json:"last_success,omitempty"`
 	LastBytes   int64                  `protobuf:"varint,6,opt,name=last_bytes,json=lastBytes,proto3" json:"last_bytes,omitempty"`
 	// The number of failed attempts.
-	Failures uint64 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"`
-	// Why the last attempt failed. Empty if it succeeded.
-	Error         string `protobuf:"bytes,8,opt,name=error,proto3" json:"error,omitempty"`
+	Failures      uint64 `protobuf:"varint,7,opt,name=failures,proto3" json:"failures,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BackupStatus) Reset() {
 	*x = BackupStatus{}
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -467,7 +493,7 @@ func (x *BackupStatus) String() string {
 func (*BackupStatus) ProtoMessage() {}
 
 func (x *BackupStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_hub_status_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -480,7 +506,7 @@ func (x *BackupStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
 func (*BackupStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_hub_status_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *BackupStatus) GetInterval() *durationpb.Duration {
@@ -532,52 +558,42 @@ func (x *BackupStatus) GetFailures() uint64 {
 	return 0
 }
 
-func (x *BackupStatus) GetError() string {
-	if x != nil {
-		return x.Error
-	}
-	return ""
-}
-
 var File_entente_admin_v1_hub_status_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_hub_status_proto_rawDesc = "" +
 	"\n" +
-	"!entente/admin/v1/hub_status.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"*\n" +
+	"!entente/admin/v1/hub_status.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1aentente/admin/v1/hub.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
+	"\x13GetHubStatusRequest\"\xba\x01\n" +
+	"\x14GetHubStatusResponse\x127\n" +
+	"\x03hub\x18\x01 \x01(\v2%.entente.admin.v1.ListMembersResponseR\x03hub\x122\n" +
+	"\x05nodes\x18\x02 \x03(\v2\x1c.entente.admin.v1.NodeStatusR\x05nodes\x125\n" +
+	"\bproblems\x18\x03 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"*\n" +
 	"\x14GetNodeStatusRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"M\n" +
 	"\x15GetNodeStatusResponse\x124\n" +
-	"\x06status\x18\x01 \x01(\v2\x1c.entente.admin.v1.NodeStatusR\x06status\"\xb6\x05\n" +
+	"\x06status\x18\x01 \x01(\v2\x1c.entente.admin.v1.NodeStatusR\x06status\"\xb6\x03\n" +
 	"\n" +
 	"NodeStatus\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1c\n" +
-	"\tunhealthy\x18\x02 \x01(\tR\tunhealthy\x12\x1a\n" +
-	"\bdisputed\x18\x03 \x01(\bR\bdisputed\x12!\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x12.\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12!\n" +
 	"\fstored_bytes\x18\x04 \x01(\x03R\vstoredBytes\x12\x1d\n" +
 	"\n" +
-	"free_bytes\x18\x05 \x01(\x03R\tfreeBytes\x12E\n" +
-	"\n" +
-	"disk_level\x18\x06 \x01(\x0e2&.entente.admin.v1.NodeStatus.DiskLevelR\tdiskLevel\x12H\n" +
-	"\x12issuer_expire_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\x10issuerExpireTime\x12D\n" +
+	"free_bytes\x18\x05 \x01(\x03R\tfreeBytes\x12D\n" +
 	"\x10root_expire_time\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\x0erootExpireTime\x12:\n" +
 	"\bcontacts\x18\t \x03(\v2\x1e.entente.admin.v1.AgentContactR\bcontacts\x12/\n" +
 	"\x05feeds\x18\n" +
 	" \x03(\v2\x19.entente.admin.v1.FeedLagR\x05feeds\x128\n" +
 	"\abackups\x18\v \x01(\v2\x1e.entente.admin.v1.BackupStatusR\abackups\x125\n" +
-	"\bproblems\x18\f \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"c\n" +
-	"\tDiskLevel\x12\x1a\n" +
-	"\x16DISK_LEVEL_UNSPECIFIED\x10\x00\x12\x11\n" +
-	"\rDISK_LEVEL_OK\x10\x01\x12\x12\n" +
-	"\x0eDISK_LEVEL_LOW\x10\x02\x12\x13\n" +
-	"\x0fDISK_LEVEL_FULL\x10\x03\"h\n" +
+	"\bproblems\x18\f \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\"\x80\x01\n" +
 	"\fAgentContact\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12.\n" +
-	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"d\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
+	"\x06online\x18\x04 \x01(\bR\x06online\"d\n" +
 	"\aFeedLag\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x121\n" +
-	"\x06behind\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x06behind\"\xc8\x02\n" +
+	"\x06behind\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x06behind\"\xb2\x02\n" +
 	"\fBackupStatus\x125\n" +
 	"\binterval\x18\x01 \x01(\v2\x19.google.protobuf.DurationR\binterval\x12\x1d\n" +
 	"\n" +
@@ -587,10 +603,10 @@ const file_entente_admin_v1_hub_status_proto_rawDesc = "" +
 	"\flast_success\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\vlastSuccess\x12\x1d\n" +
 	"\n" +
 	"last_bytes\x18\x06 \x01(\x03R\tlastBytes\x12\x1a\n" +
-	"\bfailures\x18\a \x01(\x04R\bfailures\x12\x14\n" +
-	"\x05error\x18\b \x01(\tR\x05error2z\n" +
+	"\bfailures\x18\a \x01(\x04R\bfailures2\xde\x01\n" +
 	"\x11NodeStatusService\x12e\n" +
-	"\rGetNodeStatus\x12&.entente.admin.v1.GetNodeStatusRequest\x1a'.entente.admin.v1.GetNodeStatusResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\rGetNodeStatus\x12&.entente.admin.v1.GetNodeStatusRequest\x1a'.entente.admin.v1.GetNodeStatusResponse\"\x03\x90\x02\x01\x12b\n" +
+	"\fGetHubStatus\x12%.entente.admin.v1.GetHubStatusRequest\x1a&.entente.admin.v1.GetHubStatusResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_hub_status_proto_rawDescOnce sync.Once
@@ -604,41 +620,46 @@ func file_entente_admin_v1_hub_status_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_hub_status_proto_rawDescData
 }
 
-var file_entente_admin_v1_hub_status_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_hub_status_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_entente_admin_v1_hub_status_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_entente_admin_v1_hub_status_proto_goTypes = []any{
-	(NodeStatus_DiskLevel)(0),     // 0: entente.admin.v1.NodeStatus.DiskLevel
-	(*GetNodeStatusRequest)(nil),  // 1: entente.admin.v1.GetNodeStatusRequest
-	(*GetNodeStatusResponse)(nil), // 2: entente.admin.v1.GetNodeStatusResponse
-	(*NodeStatus)(nil),            // 3: entente.admin.v1.NodeStatus
-	(*AgentContact)(nil),          // 4: entente.admin.v1.AgentContact
-	(*FeedLag)(nil),               // 5: entente.admin.v1.FeedLag
-	(*BackupStatus)(nil),          // 6: entente.admin.v1.BackupStatus
-	(*timestamppb.Timestamp)(nil), // 7: google.protobuf.Timestamp
-	(*Problem)(nil),               // 8: entente.admin.v1.Problem
-	(*durationpb.Duration)(nil),   // 9: google.protobuf.Duration
+	(*GetHubStatusRequest)(nil),   // 0: entente.admin.v1.GetHubStatusRequest
+	(*GetHubStatusResponse)(nil),  // 1: entente.admin.v1.GetHubStatusResponse
+	(*GetNodeStatusRequest)(nil),  // 2: entente.admin.v1.GetNodeStatusRequest
+	(*GetNodeStatusResponse)(nil), // 3: entente.admin.v1.GetNodeStatusResponse
+	(*NodeStatus)(nil),            // 4: entente.admin.v1.NodeStatus
+	(*AgentContact)(nil),          // 5: entente.admin.v1.AgentContact
+	(*FeedLag)(nil),               // 6: entente.admin.v1.FeedLag
+	(*BackupStatus)(nil),          // 7: entente.admin.v1.BackupStatus
+	(*ListMembersResponse)(nil),   // 8: entente.admin.v1.ListMembersResponse
+	(*Problem)(nil),               // 9: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil), // 10: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
 }
 var file_entente_admin_v1_hub_status_proto_depIdxs = []int32{
-	3,  // 0: entente.admin.v1.GetNodeStatusResponse.status:type_name -> entente.admin.v1.NodeStatus
-	0,  // 1: entente.admin.v1.NodeStatus.disk_level:type_name -> entente.admin.v1.NodeStatus.DiskLevel
-	7,  // 2: entente.admin.v1.NodeStatus.issuer_expire_time:type_name -> google.protobuf.Timestamp
-	7,  // 3: entente.admin.v1.NodeStatus.root_expire_time:type_name -> google.protobuf.Timestamp
-	4,  // 4: entente.admin.v1.NodeStatus.contacts:type_name -> entente.admin.v1.AgentContact
-	5,  // 5: entente.admin.v1.NodeStatus.feeds:type_name -> entente.admin.v1.FeedLag
-	6,  // 6: entente.admin.v1.NodeStatus.backups:type_name -> entente.admin.v1.BackupStatus
-	8,  // 7: entente.admin.v1.NodeStatus.problems:type_name -> entente.admin.v1.Problem
-	7,  // 8: entente.admin.v1.AgentContact.time:type_name -> google.protobuf.Timestamp
-	9,  // 9: entente.admin.v1.FeedLag.behind:type_name -> google.protobuf.Duration
-	9,  // 10: entente.admin.v1.BackupStatus.interval:type_name -> google.protobuf.Duration
-	9,  // 11: entente.admin.v1.BackupStatus.keep_age:type_name -> google.protobuf.Duration
-	7,  // 12: entente.admin.v1.BackupStatus.last_success:type_name -> google.protobuf.Timestamp
-	1,  // 13: entente.admin.v1.NodeStatusService.GetNodeStatus:input_type -> entente.admin.v1.GetNodeStatusRequest
-	2,  // 14: entente.admin.v1.NodeStatusService.GetNodeStatus:output_type -> entente.admin.v1.GetNodeStatusResponse
-	14, // [14:15] is the sub-list for method output_type
-	13, // [13:14] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	8,  // 0: entente.admin.v1.GetHubStatusResponse.hub:type_name -> entente.admin.v1.ListMembersResponse
+	4,  // 1: entente.admin.v1.GetHubStatusResponse.nodes:type_name -> entente.admin.v1.NodeStatus
+	9,  // 2: entente.admin.v1.GetHubStatusResponse.problems:type_name -> entente.admin.v1.Problem
+	4,  // 3: entente.admin.v1.GetNodeStatusResponse.status:type_name -> entente.admin.v1.NodeStatus
+	10, // 4: entente.admin.v1.NodeStatus.time:type_name -> google.protobuf.Timestamp
+	10, // 5: entente.admin.v1.NodeStatus.root_expire_time:type_name -> google.protobuf.Timestamp
+	5,  // 6: entente.admin.v1.NodeStatus.contacts:type_name -> entente.admin.v1.AgentContact
+	6,  // 7: entente.admin.v1.NodeStatus.feeds:type_name -> entente.admin.v1.FeedLag
+	7,  // 8: entente.admin.v1.NodeStatus.backups:type_name -> entente.admin.v1.BackupStatus
+	9,  // 9: entente.admin.v1.NodeStatus.problems:type_name -> entente.admin.v1.Problem
+	10, // 10: entente.admin.v1.AgentContact.time:type_name -> google.protobuf.Timestamp
+	11, // 11: entente.admin.v1.FeedLag.behind:type_name -> google.protobuf.Duration
+	11, // 12: entente.admin.v1.BackupStatus.interval:type_name -> google.protobuf.Duration
+	11, // 13: entente.admin.v1.BackupStatus.keep_age:type_name -> google.protobuf.Duration
+	10, // 14: entente.admin.v1.BackupStatus.last_success:type_name -> google.protobuf.Timestamp
+	2,  // 15: entente.admin.v1.NodeStatusService.GetNodeStatus:input_type -> entente.admin.v1.GetNodeStatusRequest
+	0,  // 16: entente.admin.v1.NodeStatusService.GetHubStatus:input_type -> entente.admin.v1.GetHubStatusRequest
+	3,  // 17: entente.admin.v1.NodeStatusService.GetNodeStatus:output_type -> entente.admin.v1.GetNodeStatusResponse
+	1,  // 18: entente.admin.v1.NodeStatusService.GetHubStatus:output_type -> entente.admin.v1.GetHubStatusResponse
+	17, // [17:19] is the sub-list for method output_type
+	15, // [15:17] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_hub_status_proto_init() }
@@ -647,19 +668,19 @@ func file_entente_admin_v1_hub_status_proto_init() {
 		return
 	}
 	file_entente_admin_v1_common_proto_init()
+	file_entente_admin_v1_hub_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_hub_status_proto_rawDesc), len(file_entente_admin_v1_hub_status_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   6,
+			NumEnums:      0,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
 		GoTypes:           file_entente_admin_v1_hub_status_proto_goTypes,
 		DependencyIndexes: file_entente_admin_v1_hub_status_proto_depIdxs,
-		EnumInfos:         file_entente_admin_v1_hub_status_proto_enumTypes,
 		MessageInfos:      file_entente_admin_v1_hub_status_proto_msgTypes,
 	}.Build()
 	File_entente_admin_v1_hub_status_proto = out.File

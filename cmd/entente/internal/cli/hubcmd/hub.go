@@ -27,7 +27,7 @@ distributes them to agents.
 
 Most commands call a running node through its admin socket. They use hub.yaml in the current
 directory, unless you select a node with -f, --socket or --context.`,
-		newInit(), newRun(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
+		newInit(), newRun(), newStatus(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
 		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
 }
 

@@ -43,10 +43,24 @@ func AddOutputFlag(c *cobra.Command, nameKeys ...string) {
 	cobra.CheckErr(c.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)))
 }
 
+// nagiosAnnotation marks an --output flag that accepts "nagios".
+const nagiosAnnotation = "entente_nagios"
+
+// AllowNagios makes the --output flag of c accept "nagios".
+func AllowNagios(c *cobra.Command) {
+	c.Flags().Lookup("output").Usage += "; or nagios, which prints a check and exits with 0 (OK), 1 (WARNING), 2 (CRITICAL) or 3 (UNKNOWN)"
+	cobra.CheckErr(c.Flags().SetAnnotation("output", nagiosAnnotation, []string{"true"}))
+}
+
+// Nagios reports whether the user asked for a Nagios check, and c can print one.
+func Nagios(c *cobra.Command) bool {
+	return format(c) == "nagios" && c.Flags().Lookup("output").Annotations[nagiosAnnotation] != nil
+}
+
 // CheckOutputFlag reports an error if c does not support the requested format.
 func CheckOutputFlag(c *cobra.Command) error {
 	switch f := format(c); {
-	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0:
+	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0, Nagios(c):
 		return nil
 	case f == "name":
 		return errors.New("--output: this command does not list names")

@@ -6,8 +6,6 @@ import (
 	"context"
 	"embed"
 	"net/http"
-	"sync"
-	"time"
 
 	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -23,8 +21,7 @@ var files embed.FS
 // API is the part of a node's admin API that the page reads. The Client of package hub/admin
 // implements it.
 type API interface {
-	Members(context.Context) (*adminv1.ListMembersResponse, error)
-	GetNodeStatus(context.Context, *adminv1.GetNodeStatusRequest) (*adminv1.GetNodeStatusResponse, error)
+	GetHubStatus(context.Context, *adminv1.GetHubStatusRequest) (*adminv1.GetHubStatusResponse, error)
 	Enrollments(context.Context) (*adminv1.ListEnrollmentsResponse, error)
 	ListHubPacts(context.Context, *adminv1.ListHubPactsRequest) (*adminv1.ListHubPactsResponse, error)
 }
@@ -33,7 +30,7 @@ type API interface {
 func Register(site *web.Site, api API) {
 	views := site.Parse(files, nil)
 	site.Handle("GET /{$}", func(r *http.Request) (web.Response, error) {
-		v, err := load(r, api, site.Now())
+		v, err := load(r, api)
 		if err != nil {
 			return nil, err
 		}
@@ -41,9 +38,9 @@ func Register(site *web.Site, api API) {
 	})
 }
 
-func load(r *http.Request, api API, now time.Time) (*view, error) {
+func load(r *http.Request, api API) (*view, error) {
 	ctx, query := r.Context(), r.URL.Query()
-	members, err := api.Members(ctx)
+	status, err := api.GetHubStatus(ctx, &adminv1.GetHubStatusRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -55,22 +52,10 @@ func load(r *http.Request, api API, now time.Time) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &view{now: now, Hub: members, Pacts: pacts, Nodes: make([]node, len(members.Members))}
-	var calls sync.WaitGroup
-	for i, m := range members.Members {
-		v.Nodes[i].Member = m
-		if m.Alive != nil && !*m.Alive {
-			continue // the call would only time out
-		}
-		calls.Go(func() {
-			resp, _ := api.GetNodeStatus(ctx, &adminv1.GetNodeStatusRequest{Node: m.Name}) // shown as not responding
-			v.Nodes[i].Status = resp.GetStatus()
-		})
-	}
-	calls.Wait()
+	v := &view{Hub: status.Hub, Problems: status.Problems, Pacts: pacts}
+	v.addNodes(status.Nodes)
 	v.addAgents(agents.Enrollments)
 	v.mergeBackups()
-	v.addProblems()
 	page := &adminv1.ListEnrollmentsRequest{PageSize: pageSize, PageToken: query.Get("agents")}
 	v.Agents, v.NextAgents, err = adminrpc.Paginate(page, v.Agents, func(a agent) string { return a.Site + "/" + a.Agent })
 	return v, err
