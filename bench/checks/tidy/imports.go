@@ -100,7 +100,7 @@ func Restrictions() []Restriction {
 		{"github.com/coreos/go-oidc", []string{"cmd/entente/internal/console/access"}},
 		{"github.com/kardianos/service", []string{"cmd/entente/internal/winservice"}},
 		{"github.com/spf13/cobra", []string{"cmd", "deploy/release"}},
-		{"google.golang.org/protobuf", []string{"proto/wire", "proto/ledger", "proto/entente", "proto/adminrpc", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
+		{"google.golang.org/protobuf", []string{"proto/wire", "proto/ledger", "proto/entente", "proto/adminrpc", "proto/problem", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
 		{"connectrpc.com/connect", []string{"proto/adminrpc", "proto/entente", "agent", "hub", "cmd", "bench"}},
 		{"github.com/coder/websocket", []string{"proto/hubdial", "hub/internal/gateway"}},
 		{"google.golang.org/grpc", []string{"proto/wire", "proto/hubdial", "proto/entente", "hub", "agent", "cmd", "bench", "connectors/salesforce", "connectors/sim/salesforcesim", "connectors/external"}},
