@@ -175,6 +175,7 @@ nav:
           - Backup: operate/backup.md
           - Storage limits: operate/storage-limits.md
           - Monitoring: operate/monitoring.md
+          - Problems: operate/problems.md
           - Runbooks: operate/runbooks.md
           - Troubleshooting: operate/troubleshooting.md
   - Security: security.md

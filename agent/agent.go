@@ -32,6 +32,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/driver/transfer"
 	"github.com/entente-sync/entente/agent/internal/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/internal/driver/writer"
+	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/agent/internal/service/status"
 	"github.com/entente-sync/entente/agent/internal/systems"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -92,7 +93,8 @@ func Open(c Config) (*Agent, error) {
 	if err != nil {
 		return nil, datadir.AddAdvice(&c, err)
 	}
-	c.Hooks.Metrics = monitor.NewMetrics(c.Process)
+	c.Hooks.Health = &health.Tracker{}
+	c.Hooks.Metrics = monitor.NewMetrics(c.Process, c.Hooks.Health.Last)
 	a, err := build(c, db, nil)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -267,6 +269,7 @@ func (a *Agent) start(opened event.Opened) error {
 	a.spawn(a.wakeTimer.Run)
 	a.spawn(a.webhooks.Run)
 	a.spawn(a.cleanSpool)
+	a.spawn(a.status.WatchProblems)
 	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
 	for _, h := range a.hubs {
 		a.spawn(h.uplink.Run)

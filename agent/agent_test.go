@@ -46,12 +46,12 @@ func TestReadinessNamesTheProblem(t *testing.T) {
 			func(h *hub, desk *sandbox.System, _ *Config) {
 				h.deferOps.Store(true)
 				desk.Create("ana", titled("printer"), time.Time{})
-			}, "pact tickets: the hub defers this agent's edits, which are retried: " + string(wire.ReasonLeaderNone),
+			}, "pact tickets: the hub defers this agent's edits: " + string(wire.ReasonLeaderNone),
 		},
 		"system is down": {
 			func(_ *hub, desk *sandbox.System, _ *Config) {
 				desk.SetFaults(sandbox.Fault{Kind: sandbox.Denied, Calls: []sandbox.Call{sandbox.CallList}})
-			}, "system desk: polling failed and is retried (system.denied)",
+			}, "system desk: polling failed and is retried: desk: list: denied",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func headKey(site crdt.Site) crdt.Key {
@@ -47,14 +47,14 @@ func TestHostileHeadsRaiseAlarms(t *testing.T) {
 	wantAlarm := func(text string) {
 		t.Helper()
 		status := a.waitUntilIdle(0)
-		if p := status.Problems; len(p) != 1 || p[0].Code != admin.CodeFeedAlarm || !strings.Contains(p[0].Message, text) {
+		if p := status.Problems; !problem.NeedsAction(p) || p[0].Code != status.Pacts[0].Alarms[0].Code || !strings.Contains(problem.Line(p[0]), text) {
 			t.Errorf("got the problems %v, want an alarm with %q", p, text)
 		}
 		a.wantMetrics(`entente_agent_feed_alarms{pact="tickets"} 1`)
 	}
 
 	s.deliver(a, s.op(globex, "globex", headKey("globex"), value.Text("nonsense")))
-	wantAlarm("feed.bad_head: the head of globex/main")
+	wantAlarm("the head of globex/main is malformed")
 	s.deliver(a, s.op(globex, "globex", headKey("globex"), value.Map(parts)))
 	wantAlarm("either the hub or globex/main is at fault; run entente backfill resync tickets")
 	a.stop()

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
@@ -37,7 +38,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 	waitForProblem := func(parts ...string) {
 		a.waitFor(parts[0], func(s *adminv1.AgentStatus) bool {
 			for _, p := range s.Problems {
-				if p.Code == admin.CodeKeyMissing && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(p.Message, part) }) {
+				if p.Code == admin.CodeKeyMissing && !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(problem.Text(p), part) }) {
 					return true
 				}
 			}

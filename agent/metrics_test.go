@@ -15,9 +15,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	dto "github.com/prometheus/client_model/go"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func TestMetricsPassLintAndDoNotGrowWithRecords(t *testing.T) {
@@ -84,6 +88,17 @@ func (a *runningAgent) awaitMetricAbove(series string, limit float64) {
 	eventually(a.t, fmt.Sprintf("%s to exceed %v", series, limit), func() bool { return a.metric(series) > limit })
 }
 
+// awaitProblem waits until the metrics have a problem. A severity of "" waits until they have none with that code.
+func (a *runningAgent) awaitProblem(severity, code string) {
+	a.t.Helper()
+	eventually(a.t, fmt.Sprintf("%s with the severity %q", code, severity), func() bool {
+		_, body := a.get("/metrics")
+		_, rest, _ := strings.Cut(body, `entente_problem{code="`+code+`",role="agent",severity="`)
+		got, _, _ := strings.Cut(rest, `"`)
+		return got == severity
+	})
+}
+
 // outage is a system that can be switched off.
 type outage struct {
 	*sandbox.Connector
@@ -135,10 +150,9 @@ func TestLagMetricsFollowAChangeFromThePartner(t *testing.T) {
 	a.awaitMetricAbove(`ops_received_total{pact="tickets"}`, 0)
 	b.awaitMetricAbove(`ops_sent_total{pact="tickets"}`, 0)
 
-	a.awaitMetric("polls_failing"+ofDesk, 0)
 	ours.down.Store(true)
 	a.awaitMetric("system_up"+ofDesk, 0)
-	a.awaitMetric("polls_failing"+ofDesk, 1)
+	a.awaitProblem("info", "system.unavailable")
 	theirs.Create("ana", titled("scanner"), time.Time{})
 	a.awaitMetricAbove(pendingAge, 2)
 	ours.down.Store(false)
@@ -183,16 +197,22 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	ours.broken.Store(true)
 	c, partner := newConfig(t, h, newDesk()), newConfig(t, h, theirs)
 	c.Systems[0].Object, partner.Site = ours, "globex"
+	var ahead atomic.Int64
+	c.Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 	a, b := start(t, c), start(t, partner)
 	a.waitUntilIdle(0)
 	b.waitUntilIdle(0)
 
 	theirs.Create("ana", titled("printer"), time.Time{})
 	a.awaitMetricAbove(`events_total{kind="in_doubt",system="desk"}`, 0)
-	a.awaitMetric("writes_failing"+ofDesk, 0)
+	a.awaitProblem("info", "system.ambiguous")
 	theirs.Create("ana", titled("scanner"), time.Time{})
 	theirs.Create("ana", titled("monitor"), time.Time{})
-	a.awaitMetric("writes_failing"+ofDesk, 1)
+	a.waitFor("failing writes", func(s *adminv1.AgentStatus) bool {
+		return strings.Contains(admin.ProblemText(s), "all recent writes failed")
+	})
+	ahead.Store(int64(20 * time.Second))
+	a.awaitProblem("critical", "system.ambiguous")
 	status, err := a.agent.status.Status()
 	if err != nil {
 		t.Fatal(err)
@@ -200,8 +220,8 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	if got := status.Systems[0].LastFailure.GetMessage(); got != "HTTP 500" {
 		t.Errorf("the cause of the last failure is %q", got)
 	}
-	if got := fmt.Sprint(status.Notices); !strings.Contains(got, "system desk: all recent writes failed") {
-		t.Errorf("the notices are %s", got)
+	if got := problem.Line(status.Problems[0]); status.Ready || !strings.Contains(got, "critical: system desk: all recent writes failed") {
+		t.Errorf("ready: %v, first problem: %s", status.Ready, got)
 	}
 	if a.agent.status.Syncing(a.agent.hubs[0].uplink.Status())["tickets"] {
 		t.Error("the agent reports to its partners that it syncs")
@@ -209,7 +229,7 @@ func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 
 	ours.broken.Store(false)
 	theirs.Create("ana", titled("keyboard"), time.Time{})
-	a.awaitMetric("writes_failing"+ofDesk, 0)
+	a.waitFor("a successful write", func(s *adminv1.AgentStatus) bool { return s.Ready && !s.Systems[0].WritesFailing })
 }
 
 // writeOnly hides all methods of a system but those of a Sink and a Checker.
@@ -246,9 +266,57 @@ func TestSeriesOfARemovedSystemDisappear(t *testing.T) {
 	eventually(t, "the series of crm", func() bool {
 		return strings.Contains(s.metrics(), `sync_lag_seconds_count{pact="tickets",system="crm"}`)
 	})
-	const bindings = `entente_agent_pact_bindings{agent="main",pact="tickets",site="acme"} `
-	eventually(t, "one binding", func() bool { return strings.Contains(s.metrics(), bindings+"1") })
+	const unbound = `entente_problem{code="binding.none",role="agent",severity="warning",subject="tickets"} 1`
+	eventually(t, "one binding", func() bool { return !strings.Contains(s.metrics(), unbound) })
 	s.save("crm", "")
-	eventually(t, "no binding", func() bool { return strings.Contains(s.metrics(), bindings+"0") })
+	eventually(t, "no binding", func() bool { return strings.Contains(s.metrics(), unbound) })
 	eventually(t, "the series of crm to disappear", func() bool { return !strings.Contains(s.metrics(), `"crm"`) })
+}
+
+// hiddenComments is a system whose ACLs hide the comments while hidden is set.
+type hiddenComments struct {
+	*sandbox.Connector
+	hidden atomic.Bool
+}
+
+func (h *hiddenComments) Check(context.Context) error {
+	if h.hidden.Load() {
+		return &connectors.Error{Class: connectors.ClassInvalid, Message: "ACLs hide rows of the journal"}
+	}
+	return nil
+}
+
+func (h *hiddenComments) Changes(ctx context.Context, q connectors.Query) (connectors.Page, error) {
+	page, err := h.Connector.Changes(ctx, q)
+	for i := range page.Items {
+		page.Items[i].Record = nil // so that it is read
+	}
+	return page, err
+}
+
+func (h *hiddenComments) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	results := h.Connector.Read(ctx, keys, sel)
+	for i := range results {
+		results[i].Record.Partial = []connectors.Collection{connectors.Comments}
+	}
+	return results
+}
+
+func TestHiddenCommentsAreAProblem(t *testing.T) {
+	t.Parallel()
+	desk := newDesk()
+	ours := &hiddenComments{Connector: desk.Connector()}
+	ours.hidden.Store(true)
+	h := &hub{}
+	c := newConfig(t, h, desk)
+	p := c.Pacts[0]
+	p.Fields = append([]pact.Field{{Name: "comments", Type: pact.TypeComments, Since: 1}}, p.Fields...)
+	h.document, c.Systems[0].Binding = p.Encode(), loadBinding(t, bindingText+"  comments: comments\n", p)
+	c.Systems[0].Object, c.ProbeInterval = ours, 30*time.Millisecond
+	a := start(t, c)
+	desk.Create("ana", titled("printer"), time.Time{})
+	a.waitFor("the vendor's reason", func(s *adminv1.AgentStatus) bool { return strings.Contains(admin.ProblemText(s), "ACLs hide rows") })
+	a.awaitProblem("warning", admin.CodeEntriesHidden)
+	ours.hidden.Store(false)
+	a.awaitProblem("", admin.CodeEntriesHidden)
 }

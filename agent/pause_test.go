@@ -29,7 +29,7 @@ func TestPauseSurvivesRestartAndLosesNothing(t *testing.T) {
 	if s.Systems[0].Pause == nil || s.Systems[0].Linked != 0 {
 		t.Errorf("status = %v", s)
 	}
-	if code, body := a.get("/readyz"); code != 200 || !strings.Contains(body, "ok\nsystem desk is paused since ") || !strings.Contains(body, "by "+operator) {
+	if code, body := a.get("/readyz"); code != 200 || !strings.Contains(body, "ok\nwarning: system desk is paused ") || !strings.Contains(body, "by "+operator) {
 		t.Errorf("/readyz = %d %s", code, body)
 	}
 	a.wantMetrics(`entente_agent_system_paused{pact="tickets",system="desk"} 1`, `entente_agent_detached_records{pact="tickets",system="desk"} 0`)

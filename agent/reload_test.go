@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/internal/supervisor"
@@ -34,6 +35,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // site is a supervised agent whose systems sync with each other through a fake hub. It is the
@@ -135,10 +137,9 @@ func (s *site) Synced(string) <-chan struct{} { return closedChannel() }
 
 func (*site) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
 
-func (s *site) IsOver(crdt.Pact) bool     { return s.over.Load() }
-func (s *site) Count() monitor.PactCounts { return monitor.PactCounts{} }
-func (s *site) Problems() []string        { return nil }
-func (s *site) Notices() []string         { return nil }
+func (s *site) IsOver(crdt.Pact) bool        { return s.over.Load() }
+func (s *site) Count() monitor.PactCounts    { return monitor.PactCounts{} }
+func (s *site) Problems() []*adminv1.Problem { return nil }
 
 // slowWrites makes it likely that a reload finds a write in progress. A canceled one is ambiguous.
 type slowWrites struct{ *sandbox.Connector }
@@ -221,7 +222,7 @@ func (s *site) waitForValues(system, field string, want ...string) {
 func (s *site) waitForLine(text string) *adminv1.AgentStatus {
 	s.t.Helper()
 	return s.waitFor(text, func(status *adminv1.AgentStatus) bool {
-		return slices.ContainsFunc(slices.Concat(status.Problems, status.Notices), func(p *adminv1.Problem) bool { return strings.Contains(p.Message, text) })
+		return slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return strings.Contains(problem.Text(p), text) })
 	})
 }
 
@@ -327,11 +328,13 @@ func TestInvalidBindingChangesNothing(t *testing.T) {
 		}
 		s.waitForValues("crm", "title", want)
 	}
-	if metrics := s.metrics(); !strings.Contains(metrics, "entente_agent_config_rejected 1") {
+	if metrics := s.metrics(); !strings.Contains(metrics, `entente_problem{code="config.rejected",role="agent",severity="warning"`) {
 		t.Errorf("metrics:\n%s", metrics)
 	}
 	s.save("desk", bindingOf("desk"))
-	s.waitFor("the notice to go", func(status *adminv1.AgentStatus) bool { return status.Ready && len(status.Notices) == 0 })
+	s.waitFor("the notice to go", func(status *adminv1.AgentStatus) bool {
+		return status.Ready && !problem.Has(status.Problems, admin.CodeConfigRejected)
+	})
 }
 
 func TestPactVersionThatAddsAField(t *testing.T) {

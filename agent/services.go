@@ -2,9 +2,9 @@ package agent
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/audit"
@@ -36,7 +36,7 @@ func (a *Agent) buildServices() {
 		a.status.Hubs = append(a.status.Hubs, status.Hub{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
 	}
 	a.status.StoppedSystems = a.systems.Stopped()
-	a.status.Stopped, a.status.Notices, a.status.PactProblems = a.systems.Problems, a.notices, c.Hooks.Problems
+	a.status.Reports, a.status.Health = a.reports, c.Hooks.Health
 	a.status.Activity, a.status.CertificateExpiry = a.activity, c.FirstExpiry
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
@@ -70,30 +70,24 @@ func (a *Agent) buildServices() {
 	}
 }
 
-// notices returns the notices of the status.
-func (a *Agent) notices() (all []*adminv1.Problem) {
-	if a.config.Hooks.Notices != nil {
-		all = a.config.Hooks.Notices()
+// reports returns health.Facts.Reports.
+func (a *Agent) reports() (all []*adminv1.Problem) {
+	if a.config.Hooks.Reports != nil {
+		all = a.config.Hooks.Reports()
 	}
-	if len(a.config.Pacts) == 0 && len(a.status.StoppedSystems) == 0 {
-		all = append(all, pactNotice("", "no pact is active; invite a partner with entente pact invite, or accept an invitation with entente pact accept"))
-	}
-	for _, p := range a.config.Pacts {
-		if len(a.status.StoppedSystems) == 0 && len(a.status.Env.SystemsOf(p.Name)) == 0 {
-			all = append(all, pactNotice(p.Name, fmt.Sprintf("pact %s has no binding, so nothing syncs here; write one with entente binding init", p.Name)))
+	unfinished := map[string][]string{} // by pact
+	for _, s := range a.config.Systems {
+		if pact := string(s.BindingHeader().Pact()); s.AwaitStart {
+			unfinished[pact] = append(unfinished[pact], s.Name)
 		}
 	}
-	for _, s := range a.status.Systems {
-		if class, failing := s.Streak.Failing(); failing {
-			all = append(all, pactNotice(s.Pact.Name, fmt.Sprintf(
-				"system %s: all recent writes failed, the last with system.%s; run entente explain system.%[2]s", s.Name, class)))
-		}
+	for _, pact := range slices.Sorted(maps.Keys(unfinished)) {
+		all = append(all, &adminv1.Problem{
+			Code: admin.CodeSetupUnfinished, Subject: unfinished[pact][0], Pacts: []string{pact},
+			Message: "the setup of " + strings.Join(unfinished[pact], ", ") + " is not finished",
+		})
 	}
-	return append(all, a.webhooks.Notices()...)
-}
-
-func pactNotice(name crdt.Pact, message string) *adminv1.Problem {
-	return &adminv1.Problem{Code: admin.CodePactNotice, Subject: string(name), Message: message}
+	return slices.Concat(all, a.systems.Problems(), a.webhooks.Notices())
 }
 
 // serviceHooks implements bindings.Agent, editor.Agent and records.Agent.
@@ -102,6 +96,6 @@ type serviceHooks struct {
 	agent *Agent
 }
 
-func (h serviceHooks) Go(task func(context.Context) error) { h.agent.spawn(task) }
-func (h serviceHooks) Problems() []*adminv1.Problem        { return h.agent.status.Problems() }
-func (h serviceHooks) HubConnected(name crdt.Pact) bool    { return h.agent.hubs.isConnected(name) }
+func (h serviceHooks) Go(task func(context.Context) error)   { h.agent.spawn(task) }
+func (h serviceHooks) HubConnected(name crdt.Pact) bool      { return h.agent.hubs.isConnected(name) }
+func (h serviceHooks) Status() (*adminv1.AgentStatus, error) { return h.agent.status.Status() }

@@ -28,7 +28,7 @@ func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull 
 		t.Helper()
 		eventually(t, "the pause", func() bool {
 			s, err := client.Status(t.Context())
-			return err == nil && s.DiskFull && !s.Ready && strings.Contains(s.Problems[0].Message, "free some space on the volume of "+c.Dir)
+			return err == nil && s.DiskFull && !s.Ready && strings.Contains(s.Problems[0].Message, "the volume of "+c.Dir+" is full")
 		})
 	}
 
@@ -45,13 +45,13 @@ func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull 
 	for round := 1; round <= 2; round++ {
 		awaitPause()
 		desk.Create("ana", titled("printer"), time.Time{})
-		if code, body := get("/readyz"); code != 503 || !strings.Contains(body, "the disk is full") {
+		if code, body := get("/readyz"); code != 503 || !strings.Contains(body, admin.CodeDiskFull) {
 			t.Errorf("/readyz: %d %s", code, body)
 		}
 		if code, _ := get("/healthz"); code != 200 {
 			t.Errorf("/healthz: %d", code)
 		}
-		if _, body := get("/metrics"); !strings.Contains(body, "entente_agent_disk_full 1") {
+		if _, body := get("/metrics"); !strings.Contains(body, `entente_problem{code="agent.disk_full",role="agent",severity="critical"`) {
 			t.Errorf("/metrics: %s", body)
 		}
 		if _, err := client.Holds(t.Context(), nil); err == nil || !strings.Contains(err.Error(), admin.CodeDiskFull) {
@@ -63,7 +63,7 @@ func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull 
 			s, err := client.Status(t.Context())
 			return err == nil && s.Ready && s.Systems[0].Linked == uint32(2*round-1) && s.Pacts[0].Outbox == 0
 		})
-		if _, body := get("/metrics"); !strings.Contains(body, "entente_agent_disk_full 0") {
+		if _, body := get("/metrics"); strings.Contains(body, admin.CodeDiskFull) {
 			t.Errorf("/metrics: %s", body)
 		}
 		desk.Create("ana", titled("lamp"), time.Time{})

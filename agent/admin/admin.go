@@ -10,7 +10,6 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"strings"
 	"time"
 
 	"connectrpc.com/connect"
@@ -113,10 +112,13 @@ func Handler(api *API) http.Handler {
 // DiskFullHandler serves the API of an agent whose disk is full. It answers
 // GetAgentStatus, and fails all other calls with the status's first problem.
 func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
-	return StatusOnlyHandler(status, func() error {
-		message := strings.TrimPrefix(status().Problems[0].Message, CodeDiskFull+": ")
-		return &adminrpc.Error{Status: adminrpc.Unavailable, Code: CodeDiskFull, Message: message}
-	})
+	return StatusOnlyHandler(status, func() error { return DiskFullError(status()) })
+}
+
+// DiskFullError returns the error for a call to an agent that has the given status because its disk is full.
+func DiskFullError(status *adminv1.AgentStatus) error {
+	p := status.Problems[0]
+	return adminrpc.Errorf(adminrpc.Unavailable, CodeDiskFull, "%s", p.Message).WithHint("%s", p.Remedy)
 }
 
 // StatusOnlyHandler answers GetAgentStatus, and fails all other calls with the result of refusal.

@@ -1,24 +1,49 @@
 package admin
 
-// Codes of an agent's problems. "entente explain" describes each.
+// Codes of an agent's problems. "entente explain" describes each. A problem may also have the code of a hold,
+// of a pact's notice, of a hub's refusal, or "system." and the class of a connector's error.
 const (
-	CodeEngineFailed    = "agent.stopped"
-	CodeEngineStalled   = "agent.stalled"
-	CodeHubDisconnected = "agent.hub_unreachable"
-	CodeHubSilent       = "agent.hub_silent"
-	CodePactRefused     = "pact.refused"
-	CodeReseeding       = "pact.reseeding"
-	CodeOpsDelayed      = "pact.send_delayed"
-	CodeFeedBehind      = "feed.behind"
+	CodeEngineFailed        = "agent.stopped"
+	CodeEngineStalled       = "agent.stalled"
+	CodeNotResponding       = "agent.not_responding" // reported by the caller
+	CodeHubDisconnected     = "agent.hub_unreachable"
+	CodeHubSilent           = "agent.hub_silent"
+	CodeCertificateExpiring = "agent.certificate_expiring"
+	CodeCertificateExpired  = "agent.certificate_expired"
+	CodeClockSkew           = "clock.skew"
+	CodeConfigRejected      = "config.rejected"
+	CodeCopiesDiffer        = "failover.copies_differ"
+	CodeStandbyCheckFailed  = "failover.check_failed"
+
+	CodeNoPact        = "pact.none"
+	CodeNoBinding     = "binding.none"
+	CodePactRefused   = "pact.refused"
+	CodeReseeding     = "pact.reseeding"
+	CodeOpsDelayed    = "pact.send_delayed"
+	CodeFeedBehind    = "feed.behind"
+	CodeKeyMissing    = "key.missing"
+	CodeOverLimit     = "op.over_limit"
+	CodeConflictsOpen = "conflict.open"
+
+	CodePartnerOffline    = "partner.offline"
+	CodePartnerNotSyncing = "partner.not_syncing"
+	CodePartnerPaused     = "partner.paused"
+
 	CodeAuthFailed      = "system.unauthenticated"
-	CodePollFailed      = "poll.failed"
-	CodePollOverdue     = "poll.overdue"
-	CodeKeyMissing      = "key.missing"
 	CodeSystemStopped   = "system.stopped"
-	CodeConfigRejected  = "config.rejected"
-	CodePactNotice      = "pact.notice"
-	CodeFeedAlarm       = "feed.alarm"
-	CodeCopiesDiffer    = "failover.copies_differ"
-	CodeWebhookDeleting = "webhook.deleting"
-	CodeWebhookLeft     = "webhook.left"
+	CodeSystemPaused    = "system.paused"
+	CodeSystemSlow      = "system.slow"
+	CodeSystemWarning   = "system.needs_change"
+	CodeEntriesHidden   = "system.hidden_entries"
+	CodeFieldMissing    = "field.missing"
+	CodeQuotaLow        = "system.quota_low"
+	CodeJobRunning      = "job.in_progress"
+	CodeSetupUnfinished = "setup.unfinished"
+
+	CodeVerifyDifferent  = "verify.different"
+	CodeVerifyUnreadable = "verify.unreadable"
+
+	CodeWebhookDeleting     = "webhook.deleting"
+	CodeWebhookLeft         = "webhook.left"
+	CodeWebhookUnregistered = "webhook.unregistered"
 )

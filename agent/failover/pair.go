@@ -30,8 +30,6 @@ import (
 
 // Codes of failover.
 const (
-	codeCheckFailed   = "failover.check_failed"
-	codeCopiesDiffer  = "failover.copies_differ"
 	codeNotHandedOver = "failover.not_handed_over"
 	codeApplyRefused  = "failover.apply"
 )
@@ -245,7 +243,7 @@ func loginIDs(c *spec.Config) map[string]string {
 // differences returns a line for each thing that would not work as on the active copy.
 func (p *Pair) differences() (lines []string) {
 	add := func(format string, args ...any) {
-		lines = append(lines, codeCopiesDiffer+": "+fmt.Sprintf(format, args...))
+		lines = append(lines, fmt.Sprintf(format, args...))
 	}
 	theirs, err := p.file.Received()
 	if err != nil {

@@ -3,6 +3,7 @@ package failover
 import (
 	"fmt"
 	"os"
+	"strconv"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/datadir"
@@ -57,28 +58,26 @@ func (p *Pair) PurgeStandby(db *store.Badger) error {
 	return p.CountPurges(db)
 }
 
-// StandbyStatus returns the status of a copy that runs no agent. It is ready if it could take over.
-func (p *Pair) StandbyStatus(notices []*adminv1.Problem) *adminv1.AgentStatus {
+// StandbyStatus returns the status of a copy that runs no agent, without its problems, and the reports for them.
+func (p *Pair) StandbyStatus() (status *adminv1.AgentStatus, reports []*adminv1.Problem) {
 	c, last := p.config(), p.last.Load()
-	status := &adminv1.AgentStatus{
+	status = &adminv1.AgentStatus{
 		Site: string(c.Site), Agent: string(c.Name), Software: c.Software, ConfigFile: c.File,
-		Hub: &adminv1.UplinkStatus{Connected: last.err == nil}, Failover: p.status(), Notices: notices,
+		Hub: &adminv1.UplinkStatus{Connected: last.err == nil}, Failover: p.status(),
 	}
 	if last.err != nil {
 		status.Hub.Error = last.err.Error()
-		status.Problems = []*adminv1.Problem{{
+		reports = append(reports, &adminv1.Problem{
 			Code: admin.CodeHubDisconnected, Message: fmt.Sprintf("this standby cannot take over, because it cannot reach the hub's leader: %v", last.err),
-		}}
+		})
 	}
-	status.Problems = append(status.Problems, p.checks.Load().problems()...)
-	status.Ready = len(status.Problems) == 0
-	for _, line := range p.differences() {
-		status.Notices = append(status.Notices, &adminv1.Problem{Code: admin.CodeCopiesDiffer, Message: line})
+	for i, line := range p.differences() {
+		reports = append(reports, &adminv1.Problem{Code: admin.CodeCopiesDiffer, Instance: strconv.Itoa(i), Message: line})
 	}
-	return status
+	return status, append(reports, p.checks.Load().problems()...)
 }
 
 // Role returns this copy's part of the metrics.
 func (p *Pair) Role() monitor.Role {
-	return monitor.Role{Active: p.IsActive(), Failover: !p.config().Alone, Checks: p.checks.Load().results()}
+	return monitor.Role{Active: p.IsActive(), Failover: !p.config().Alone}
 }

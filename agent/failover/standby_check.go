@@ -49,7 +49,7 @@ func (p *Pair) StartChecks() (stop func()) {
 					continue
 				}
 				if err := check.run(ctx, time.Now()); ctx.Err() == nil && checks.record(conn.Name, err) {
-					p.log.Warn("this standby cannot use a connection; checking again later", "code", codeCheckFailed, "connection", conn.Name, "error", err)
+					p.log.Warn("this standby cannot use a connection; checking again later", "code", admin.CodeStandbyCheckFailed, "connection", conn.Name, "error", err)
 				}
 			}
 		})
@@ -86,12 +86,12 @@ func (c *connectionChecks) problems() (all []*adminv1.Problem) {
 		if err == nil {
 			continue
 		}
-		kind, next := admin.CodePollFailed, "it is checked again every minute"
+		remedy := "It is checked again every minute."
 		if isRejection(err) {
-			kind, next = admin.CodeAuthFailed, "correct its secret file or permissions, and run entente agent reload here"
+			remedy = "Correct its secret file or permissions, and run entente agent reload here."
 		}
 		all = append(all, &adminv1.Problem{
-			Code: kind, Subject: name, Message: fmt.Sprintf("%s: this standby cannot use connection %s: %v; %s", codeCheckFailed, name, err, next),
+			Code: admin.CodeStandbyCheckFailed, Subject: name, Message: fmt.Sprintf("this standby cannot use connection %s: %v", name, err), Remedy: remedy,
 		})
 	}
 	return all

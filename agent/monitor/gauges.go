@@ -3,7 +3,6 @@ package monitor
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -76,10 +75,6 @@ var (
 			"1 while the agent has a session with the hub, or with each if it has several.",
 		},
 		{
-			"hub_revoked", func(s agentStatus) float64 { return slices.Max(ofHubs(s, hubRevoked)) },
-			"1 while a hub refuses the agent's key because it is revoked.",
-		},
-		{
 			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubLastContact)) },
 			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
 		},
@@ -88,7 +83,6 @@ var (
 		{"joined_hub_connected", hubConnected, "1 while the agent has a session with this hub. The first hub is named default."},
 	})
 	pactGauges = newGauges([]string{"pact"}, []gauge[pactStatus]{
-		{"pact_refused", func(p pactStatus) float64 { return flag(p.Refused != "") }, "1 while the pact cannot run, because the hub refuses it or has another version."},
 		{"conflicts_open", func(p pactStatus) float64 { return float64(p.Conflicts) }, "Open conflicts."},
 		{"feed_alarms", func(p pactStatus) float64 { return float64(len(p.Alarms)) }, "Findings that the hub withholds changes or shows members different histories."},
 		{
@@ -133,7 +127,6 @@ var (
 	memberGauges = newGauges([]string{"pact", "site"}, []gauge[memberStatus]{
 		{"member_stored_bytes", func(m memberStatus) float64 { return float64(m.Bytes) }, "Size of the site's current versions in this agent's store."},
 		{"member_dropping", func(m memberStatus) float64 { return flag(m.Dropping) }, "1 while this agent drops the site's ops because of its own storage limit."},
-		{"member_full_at_hub", func(m memberStatus) float64 { return flag(m.HubRefusal != "") }, "1 while the hub refuses the site's ops because of a storage limit."},
 	})
 	systemGauges = newGauges([]string{"pact", "system"}, []gauge[systemStatus]{
 		{"system_up", func(s systemStatus) float64 { return flag(s.Up) }, "0 while the system refuses connections, hangs or reports server errors, else 1."},
@@ -159,23 +152,15 @@ var (
 	holdsByCodeDesc   = desc("holds_by_code", "Holds that need an operator, for each error code that has any.", "code")
 	partnerPausedDesc = desc("partner_paused", "1 while the partner has announced a pause.", "pact", "partner")
 	memberLimitDesc   = desc("member_limit_bytes", "This agent's storage limit for another site.", "pact", "site")
-	stoppedDesc       = desc("system_stopped", "1 if the system's binding does not run. The system then has no other series.", "pact", "system")
-	bindingsDesc      = desc("pact_bindings", "Bindings of an active pact, including those that do not run.", "pact", "site", "agent")
-	pollsFailingDesc  = desc("polls_failing",
-		"1 while the last poll has failed, unless the credentials are rejected or a listing of all records waits for a rate limit.", "pact", "system")
-	writesFailingDesc = desc("writes_failing", "1 if the writes of three records have failed within an hour, and none has succeeded since.", "pact", "system")
 	brakeDesc         = desc("brake_engaged", "1 while a brake is engaged or has waiting changes.", "pact", "system", "kind")
 	backfillDesc      = desc("backfill_records", "Records of the newest backfill, resync or rebind, by state: listed, and of these done or waiting.", "pact", "system", "state")
-	progressDesc      = desc("backfill_last_progress_timestamp_seconds",
-		"Time of the first scrape after the newest backfill, resync or rebind last started, ended or advanced, or 0.", "pact", "system")
-	authFailedDesc = desc("connection_auth_failed", "1 while a connection is paused because its credentials are rejected.", "connection")
-	deliveriesDesc = desc("webhook_deliveries_total",
+	authFailedDesc    = desc("connection_auth_failed", "1 while a connection is paused because its credentials are rejected.", "connection")
+	deliveriesDesc    = desc("webhook_deliveries_total",
 		"Webhook deliveries by result: accepted, signature, oversized, incomplete, malformed, rate_limited or unavailable.", "connection", "result")
 	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "system")
 )
 
 func hubConnected(h hubStatus) float64   { return flag(h.GetConnected()) }
-func hubRevoked(h hubStatus) float64     { return flag(h.GetRevoked()) }
 func hubLastContact(h hubStatus) float64 { return unix(h.GetLastContact()) }
 
 // ofHubs returns a value for each hub. There is at least one.
@@ -186,47 +171,31 @@ func ofHubs(s agentStatus, value func(hubStatus) float64) (all []float64) {
 	return all
 }
 
-// statusDescs returns the descriptions of all metrics that collectStatus and collectFailing send.
+// statusDescs returns the descriptions of all metrics that collectStatus sends.
 func statusDescs() []*prometheus.Desc {
 	return slices.Concat(agentGauges.descs, hubGauges.descs, pactGauges.descs, partnerGauges.descs, memberGauges.descs, systemGauges.descs, []*prometheus.Desc{
-		stepsDesc, holdsByCodeDesc, partnerPausedDesc, memberLimitDesc, stoppedDesc, brakeDesc, backfillDesc, progressDesc,
-		authFailedDesc, deliveriesDesc, registeredDesc, bindingsDesc, pollsFailingDesc, writesFailingDesc,
+		stepsDesc, holdsByCodeDesc, partnerPausedDesc, memberLimitDesc, brakeDesc, backfillDesc,
+		authFailedDesc, deliveriesDesc, registeredDesc,
 	})
 }
 
-func collectStatus(out sink, s *snapshot) {
-	out.counter(stepsDesc, s.status.Steps)
-	agentGauges.collect(out, s.status)
-	for _, h := range admin.Hubs(s.status) {
+func collectStatus(out sink, s agentStatus) {
+	out.counter(stepsDesc, s.Steps)
+	agentGauges.collect(out, s)
+	for _, h := range admin.Hubs(s) {
 		hubGauges.collect(out, h, cmp.Or(h.GetName(), admin.FirstHub))
 	}
-	for code, n := range s.status.HoldsByCode {
+	for code, n := range s.HoldsByCode {
 		out.gauge(holdsByCodeDesc, float64(n), code)
 	}
-	bindings := map[string]float64{}
-	for _, system := range slices.Concat(s.status.Systems, s.status.StoppedSystems) {
-		bindings[system.Pact]++
+	for _, p := range s.Pacts {
+		collectPact(out, p, s.Site)
 	}
-	for _, p := range s.status.Pacts {
-		collectPact(out, p, s.status.Site)
-		out.gauge(bindingsDesc, bindings[p.Pact], p.Pact, s.status.Site, s.status.Agent)
+	for _, system := range s.Systems {
+		collectSystem(out, system)
 	}
-	for _, system := range s.status.Systems {
-		collectSystem(out, system, s.progress[system.System])
-	}
-	for _, system := range s.status.StoppedSystems {
-		out.gauge(stoppedDesc, 1, system.Pact, system.System)
-	}
-	for _, c := range s.status.Connections {
+	for _, c := range s.Connections {
 		collectConnection(out, c)
-	}
-}
-
-func collectFailing(out sink, scope Scope) {
-	for system, failing := range scope.Failing {
-		polls, writes := failing()
-		out.gauge(pollsFailingDesc, flag(polls), string(scope.Systems[system]), system)
-		out.gauge(writesFailingDesc, flag(writes), string(scope.Systems[system]), system)
 	}
 }
 
@@ -245,10 +214,8 @@ func collectPact(out sink, p pactStatus, ownSite string) {
 	}
 }
 
-func collectSystem(out sink, s systemStatus, progress time.Time) {
+func collectSystem(out sink, s systemStatus) {
 	systemGauges.collect(out, s, s.Pact, s.System)
-	out.gauge(stoppedDesc, 0, s.Pact, s.System)
-	out.gauge(progressDesc, float64(max(progress.Unix(), 0)), s.Pact, s.System)
 	for state, n := range map[string]uint64{"listed": s.Job.GetListed(), "done": s.Job.GetDone(), "waiting": s.Job.GetWaiting()} {
 		out.gauge(backfillDesc, float64(n), s.Pact, s.System, state)
 	}

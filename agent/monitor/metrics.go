@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // statusTimeout is how long a scrape waits for the agent's status. Prometheus gives up after 10 s.
@@ -26,7 +26,6 @@ type Process struct {
 	Software string
 	// CertificateExpiry and RootExpiry are zero if they are unknown.
 	CertificateExpiry, RootExpiry time.Time
-	DiskFull, ConfigRejected      bool
 	Pacts                         PactCounts
 }
 
@@ -47,11 +46,6 @@ var (
 	staleDesc  = desc("status_stale", "1 if the agent is reloading, or its state could not be read within 3 seconds. Gauges then repeat their last values.")
 
 	processGauges = newGauges(nil, []gauge[*Process]{
-		{"disk_full", func(p *Process) float64 { return flag(p.DiskFull) }, "1 while the agent is paused because its disk is full."},
-		{
-			"config_rejected", func(p *Process) float64 { return flag(p.ConfigRejected) },
-			"1 while the configuration files are invalid and the previous configuration is running.",
-		},
 		{"proposals_pending", func(p *Process) float64 { return float64(p.Pacts.Proposals) }, "Proposed versions of pacts that need this site's answer."},
 	})
 )
@@ -60,15 +54,14 @@ var (
 type Scope struct {
 	Pacts   []crdt.Pact
 	Systems map[string]crdt.Pact
-	// Failing reports for each system whether its polls and its writes fail. The functions must not block.
-	Failing map[string]func() (polls, writes bool)
 }
 
 // Metrics is the prometheus.Collector of an agent's process. It outlives the agents that the process
 // builds one after another, so that counters survive a reload. It is safe for concurrent use.
 type Metrics struct {
-	process func() Process
-	timeout time.Duration
+	process  func() Process
+	problems *problem.Collector
+	timeout  time.Duration
 
 	events, sent, received, conflicts *prometheus.CounterVec
 	lag                               *prometheus.HistogramVec
@@ -77,7 +70,7 @@ type Metrics struct {
 	scope   Scope
 	status  func() (*adminv1.AgentStatus, error) // nil while no agent is attached
 	reading *read                                // the call of status in progress, or nil
-	last    *snapshot                            // nil if there is none
+	last    *adminv1.AgentStatus                 // nil if there is none
 }
 
 // read is one call for the status, which concurrent scrapes share.
@@ -86,19 +79,14 @@ type read struct {
 	ok   bool
 }
 
-// snapshot is a status together with what follows from comparing it with earlier ones.
-type snapshot struct {
-	status   *adminv1.AgentStatus
-	progress map[string]time.Time // when the job of each system last changed
-}
-
-// NewMetrics returns the collector. Each scrape calls process, which must not block.
-func NewMetrics(process func() Process) *Metrics {
+// NewMetrics returns the collector. Each scrape calls process and, after it has read the status, problems.
+// Neither may block.
+func NewMetrics(process func() Process, problems func() []*adminv1.Problem) *Metrics {
 	counter := func(name, help string, labels ...string) *prometheus.CounterVec {
 		return prometheus.NewCounterVec(prometheus.CounterOpts{Name: prefix + name, Help: help}, labels)
 	}
 	return &Metrics{
-		process: process, timeout: statusTimeout,
+		process: process, problems: problem.NewCollector("agent", problems), timeout: statusTimeout,
 		events:    counter("events_total", "Sync events by kind, such as edited, shared, created, confirmed, held and braked.", "system", "kind"),
 		sent:      counter("ops_sent_total", "Ops of this agent that the hub has acknowledged.", "pact"),
 		received:  counter("ops_received_total", "Ops of other agents that this agent has read from the feed.", "pact"),
@@ -208,6 +196,7 @@ func (m *Metrics) counters() []prometheus.Collector {
 
 // Describe implements prometheus.Collector.
 func (m *Metrics) Describe(out chan<- *prometheus.Desc) {
+	m.problems.Describe(out)
 	for _, c := range m.counters() {
 		c.Describe(out)
 	}
@@ -223,11 +212,8 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	sink(out).gauge(staleDesc, flag(stale))
 	if s != nil {
 		collectStatus(out, s)
-		m.mu.Lock()
-		scope := m.scope
-		m.mu.Unlock()
-		collectFailing(out, scope)
 	}
+	m.problems.Collect(out)
 	for _, c := range m.counters() {
 		c.Collect(out)
 	}
@@ -248,7 +234,7 @@ func collectProcess(out sink, p Process) {
 }
 
 // snapshot returns the current status or, if that cannot be read in time, the last one or nil.
-func (m *Metrics) snapshot() (s *snapshot, stale bool) {
+func (m *Metrics) snapshot() (s *adminv1.AgentStatus, stale bool) {
 	m.mu.Lock()
 	if m.status == nil {
 		defer m.mu.Unlock()
@@ -277,30 +263,23 @@ func (m *Metrics) readStatus(r *read, get func() (*adminv1.AgentStatus, error)) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reading, r.ok = nil, err == nil; r.ok {
-		m.last = nextSnapshot(m.last, status, time.Now())
+		inheritTimes(status, m.last)
+		m.last = status
 	}
 }
 
-// nextSnapshot takes the times that a reload has reset from the previous snapshot, which may be nil.
-func nextSnapshot(previous *snapshot, status *adminv1.AgentStatus, now time.Time) *snapshot {
-	previous = cmp.Or(previous, &snapshot{})
-	next := &snapshot{status, map[string]time.Time{}}
+// inheritTimes takes the times that a reload has reset from the previous status, which may be nil.
+func inheritTimes(status, previous *adminv1.AgentStatus) {
 	for _, h := range admin.Hubs(status) {
-		if old := admin.HubNamed(previous.status, h.GetName()); h != nil && old.GetName() == h.Name {
+		if old := admin.HubNamed(previous, h.GetName()); h != nil && old.GetName() == h.Name {
 			h.LastContact = cmp.Or(h.LastContact, old.GetLastContact())
 		}
 	}
 	before := map[string]*adminv1.SystemStatus{}
-	for _, s := range previous.status.GetSystems() {
+	for _, s := range previous.GetSystems() {
 		before[s.System] = s
 	}
 	for _, s := range status.Systems {
-		old := before[s.System]
-		s.LastPoll = cmp.Or(s.LastPoll, old.GetLastPoll())
-		next.progress[s.System] = previous.progress[s.System]
-		if s.Job != nil && !proto.Equal(s.Job, old.GetJob()) {
-			next.progress[s.System] = now
-		}
+		s.LastPoll = cmp.Or(s.LastPoll, before[s.System].GetLastPoll())
 	}
-	return next
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestAScrapeDoesNotWaitForAStuckAgent(t *testing.T) {
-	m, registry := NewMetrics(func() Process { return Process{} }), prometheus.NewRegistry()
+	m, registry := NewMetrics(func() Process { return Process{} }, func() []*adminv1.Problem { return nil }), prometheus.NewRegistry()
 	registry.MustRegister(m)
 	scrape := func() string {
 		w := httptest.NewRecorder()

@@ -5,28 +5,32 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // Source provides the state of an agent. It is implemented by status.Service.
 type Source interface {
 	LivenessProblems() []*adminv1.Problem
-	Problems() []*adminv1.Problem
-	Pauses() ([]*adminv1.Pause, error)
+	Status() (*adminv1.AgentStatus, error)
 }
 
 // Handler returns the endpoints of a running agent.
 func Handler(gatherer prometheus.Gatherer, source Source) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", MetricsHandler(gatherer))
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, messages(source.LivenessProblems())) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, lines(source.LivenessProblems())) })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		WriteHealth(w, messages(source.Problems()), describePauses(source)...)
+		status, err := source.Status()
+		if err != nil {
+			WriteHealth(w, []string{"cannot read the agent's state: " + err.Error()})
+			return
+		}
+		writeReadiness(w, status)
 	})
 	return mux
 }
@@ -38,10 +42,10 @@ func MetricsHandler(gatherer prometheus.Gatherer) http.Handler {
 
 // DiskFullHandler returns the health checks of an agent that is paused because its disk is
 // full. /healthz passes, because a restart would not help.
-func DiskFullHandler(problem func() string) http.Handler {
+func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, nil, problem()) })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, []string{problem()}) })
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, nil, lines(status().Problems)...) })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeReadiness(w, status()) })
 	return mux
 }
 
@@ -49,28 +53,22 @@ func DiskFullHandler(problem func() string) http.Handler {
 // any, and otherwise with "ok" and the notes.
 func WriteHealth(w http.ResponseWriter, problems []string, notes ...string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-	lines := append([]string{"ok"}, notes...)
+	text := append([]string{"ok"}, notes...)
 	if len(problems) > 0 {
 		w.WriteHeader(http.StatusServiceUnavailable)
-		lines = problems
+		text = problems
 	}
-	fmt.Fprintln(w, strings.Join(lines, "\n"))
+	fmt.Fprintln(w, strings.Join(text, "\n"))
 }
 
-func messages(problems []*adminv1.Problem) (lines []string) {
-	for _, p := range problems {
-		lines = append(lines, p.Message)
-	}
-	return lines
+// writeReadiness fails with the blocking problems if there are any. Otherwise it lists the notes and the other problems.
+func writeReadiness(w http.ResponseWriter, status *adminv1.AgentStatus, notes ...string) {
+	WriteHealth(w, lines(problem.Blocking(status.Problems)), append(notes, lines(status.Problems)...)...)
 }
 
-func describePauses(source Source) (lines []string) {
-	pauses, err := source.Pauses()
-	if err != nil {
-		return []string{"cannot read the pauses: " + err.Error()}
+func lines(problems []*adminv1.Problem) (all []string) {
+	for _, p := range problems { // without the detail, because probes need no login
+		all = append(all, problem.SeverityName(p.Severity)+": "+p.Message+" ("+p.Code+")")
 	}
-	for _, p := range pauses {
-		lines = append(lines, fmt.Sprintf("system %s is paused since %s by %s", p.System, p.Since.AsTime().Format(time.RFC3339), p.By))
-	}
-	return lines
+	return all
 }

@@ -13,7 +13,7 @@ import (
 func StandbyHandler(status func() *adminv1.AgentStatus) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, nil, "standby") })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { WriteHealth(w, messages(status().Problems), "standby") })
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) { writeReadiness(w, status(), "standby") })
 	return mux
 }
 
@@ -21,8 +21,6 @@ func StandbyHandler(status func() *adminv1.AgentStatus) http.Handler {
 type Role struct {
 	Active   bool
 	Failover bool // a second copy is expected
-	// Checks has the result of a standby's last check of each connection, by name.
-	Checks map[string]error
 }
 
 // RoleMetrics returns the gauges that tell an active copy of an agent from a standby. The labels site
@@ -33,33 +31,28 @@ func RoleMetrics(site, agent string, role func() Role) prometheus.Collector {
 		role:    role,
 		active:  prometheus.NewDesc(prefix+"active", "1 on the copy that syncs, and 0 on a standby. Always 1 without failover.", nil, labels),
 		enabled: prometheus.NewDesc(prefix+"failover_enabled", "1 if the agent is configured to run as an active and a standby copy. 0 with failover.alone.", nil, labels),
-		failed:  prometheus.NewDesc(prefix+"standby_check_failed", "1 if a standby's last check of a connection failed, and 0 if it passed.", []string{"connection"}, labels),
 	}
 }
 
 type roleCollector struct {
-	role                    func() Role
-	active, enabled, failed *prometheus.Desc
+	role            func() Role
+	active, enabled *prometheus.Desc
 }
 
 func (c roleCollector) Describe(out chan<- *prometheus.Desc) {
 	out <- c.active
 	out <- c.enabled
-	out <- c.failed
 }
 
 func (c roleCollector) Collect(out chan<- prometheus.Metric) {
-	gauge := func(desc *prometheus.Desc, set bool, labels ...string) {
+	gauge := func(desc *prometheus.Desc, set bool) {
 		var value float64
 		if set {
 			value = 1
 		}
-		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value, labels...)
+		out <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, value)
 	}
 	role := c.role()
 	gauge(c.active, role.Active)
 	gauge(c.enabled, role.Failover)
-	for connection, err := range role.Checks {
-		gauge(c.failed, err != nil, connection)
-	}
 }

@@ -1,10 +1,8 @@
 package notify
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -51,19 +49,23 @@ func (c *Config) TestMessage(now time.Time) Message {
 func (c *Config) message(e entry, records []string) Message {
 	m := Message{Type: TypeOpened, Agent: c.Agent, Problem: &e.Problem}
 	since := e.Since.UTC().Format("2006-01-02 15:04 UTC")
-	title, cleared, command := describe(e.Problem)
+	cause := oneLine(e.Message)
+	title := fmt.Sprintf("%.*s (%s)", maxTitleCause, cause, e.Code)
 	if e.cleared() {
-		m.Type, title = TypeCleared, "cleared: "+cleared
+		m.Type, title = TypeCleared, "cleared: "+title
 		m.Text = "The problem that began at " + since + " no longer needs attention."
 	} else {
-		m.Records, m.Command = records, command+" --socket "+shellWord(c.Socket)
-		var lines []string
-		if detail := cmp.Or(e.Detail, c.Meanings[e.Code]); detail != "" {
-			lines = append(lines, "Cause: "+detail)
+		title, m.Records, m.Command = e.Severity+": "+title, records, c.command(e.Arguments)
+		lines := []string{"Cause: " + cause}
+		if meaning := c.Meanings[e.Code]; e.hasHolds() && meaning != "" {
+			lines[0] += ". " + meaning
 		}
 		lines = append(lines, "Since: "+since)
 		if len(records) > 0 {
 			lines = append(lines, "For example: "+listRecords(records))
+		}
+		if e.Remedy != "" {
+			lines = append(lines, "What to do: "+e.Remedy)
 		}
 		m.Text = strings.Join(append(lines, "Run: "+m.Command), "\n")
 	}
@@ -71,36 +73,24 @@ func (c *Config) message(e entry, records []string) Message {
 	return m
 }
 
-// describe returns the titles for when p begins and ends, and the command that shows more.
-func describe(p Problem) (opened, cleared, command string) {
-	switch p.Kind {
-	case KindConnection:
-		name := "connection " + p.Subject
-		return name + " is paused", name + " is no longer paused", "entente status"
-	case KindAlarm:
-		name := "alarm " + p.Code + " in pact " + p.Subject
-		return name, name, "entente status"
-	case KindPact:
-		name := "pact " + p.Subject
-		return name + " needs attention (" + p.Code + ")", name + " (" + p.Code + ")", "entente pact show " + shellWord(p.Subject)
-	case KindBrake:
-		kind := strings.TrimPrefix(p.Code, brakePrefix)
-		name := "brake " + kind + " in " + p.Subject
-		return name + " stopped " + count(p.Count, "change"), name, "entente brakes show " + shellWord(p.Subject) + " " + kind
+// maxTitleCause limits the characters of a problem's message in a title.
+const maxTitleCause = 120
+
+// command returns the command line that shows more about a problem.
+func (c *Config) command(arguments []string) string {
+	if len(arguments) == 0 || arguments[0] == "doctor" { // which takes a file instead of a socket
+		arguments = []string{"status"}
 	}
-	cause := p.Code
-	if p.Field != "" {
-		cause += ", field " + p.Field
+	line := "entente"
+	for _, word := range arguments {
+		line += " " + shellWord(word)
 	}
-	where := " in " + p.Subject + " (" + cause + ")"
-	return count(p.Count, "hold") + where, "holds" + where, "entente holds show --system " + shellWord(p.Subject) + " --code " + p.Code
+	return line + " --socket " + shellWord(c.Socket)
 }
 
-func count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
+// oneLine keeps the text of a vendor or a partner from posing as another line of a message.
+func oneLine(text string) string {
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) }), " ")
 }
 
 // listRecords quotes unusual keys, so that a key cannot pose as another line of the message.

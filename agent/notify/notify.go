@@ -1,4 +1,4 @@
-// Package notify notifies administrators of holds, brakes, alarms, pact events and paused connections
+// Package notify sends the warnings and critical entries of an agent's list of problems to administrators
 // by Slack, webhook or email. Run sends one message when a problem appears and one when it is gone.
 //
 // The package only reads the agent's admin API, so a slow or failing destination cannot delay
@@ -19,7 +19,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -57,9 +56,6 @@ type Config struct {
 // agentAPI is the part of admin.API that a watcher uses.
 type agentAPI interface {
 	Status(context.Context) (*adminv1.AgentStatus, error)
-	HoldGroups(context.Context) ([]*adminv1.HoldGroup, error)
-	Brakes(context.Context) ([]*adminv1.Brake, error)
-	Pacts(context.Context) ([]*adminv1.PactInfo, error)
 	ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error)
 }
 
@@ -118,9 +114,6 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if o == nil {
-		return nil
-	}
 	w.entries = track(w.entries, o)
 	w.save()
 	for _, e := range slices.Clone(w.entries) {
@@ -136,37 +129,22 @@ func (w *watcher) check(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// observe reads the agent's state. It returns nil while the agent's disk is full and its holds are
-// unavailable.
-func (w *watcher) observe(ctx context.Context, now time.Time) (_ *observation, err error) {
+// observe reads the agent's state.
+func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, error) {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
-	o := &observation{at: now}
-	if o.status, err = w.agent.Status(ctx); err != nil {
-		return nil, err
-	}
-	if o.status.DiskFull || o.status.Failover.GetStandby() {
-		return nil, nil
-	}
-	if o.groups, err = w.agent.HoldGroups(ctx); err != nil {
-		return nil, err
-	}
-	// An agent with fixed pacts does not serve the pact API.
-	if o.pacts, err = w.agent.Pacts(ctx); err != nil && adminrpc.CodeOf(err) != adminrpc.CodeUnknownMethod {
-		return nil, err
-	}
-	o.brakes, err = w.agent.Brakes(ctx)
-	return o, err
+	status, err := w.agent.Status(ctx)
+	return &observation{now, status}, err
 }
 
 func (w *watcher) deliver(ctx context.Context, e entry) error {
 	ctx, cancel := context.WithTimeout(ctx, Timeout)
 	defer cancel()
 	var records []string
-	if (e.Kind == KindHolds || e.Kind == KindBrake) && !e.cleared() {
-		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code, Cause: e.Holds}})
-		if err != nil && adminrpc.CodeOf(err) != service.CodeUnknownName { // the system may have been removed since
-			return err
+	if e.hasHolds() && !e.cleared() {
+		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code, Cause: e.Instance}})
+		if err != nil { // the system may have been removed since, or the disk is full
+			w.log.Debug("cannot list examples for a notification", "error", err)
 		}
 		records = examples(page.GetHolds())
 	}

@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // fixture is both the agent and the destination of a watcher.
@@ -26,10 +27,7 @@ type fixture struct {
 	attempts []Message
 }
 
-func (f *fixture) Status(context.Context) (*adminv1.AgentStatus, error)     { return f.status, nil }
-func (f *fixture) HoldGroups(context.Context) ([]*adminv1.HoldGroup, error) { return f.groups, nil }
-func (f *fixture) Brakes(context.Context) ([]*adminv1.Brake, error)         { return f.brakes, nil }
-func (f *fixture) Pacts(context.Context) ([]*adminv1.PactInfo, error)       { return f.pacts, nil }
+func (f *fixture) Status(context.Context) (*adminv1.AgentStatus, error) { return f.status, nil }
 
 // ListHolds takes a hold's field for its cause.
 func (f *fixture) ListHolds(_ context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
@@ -60,8 +58,15 @@ func newFixture(t *testing.T) *fixture {
 
 func (f *fixture) restart() { f.watcher = newWatcher(f.config, "test", f) }
 
+func (f *fixture) set(problems ...*adminv1.Problem) { f.status.Problems = problems }
+
 func (f *fixture) setHolds(n int) {
-	f.groups = []*adminv1.HoldGroup{{System: "jira", Code: "value.unmapped", Field: "priority", Cause: "priority", Waiting: uint32(n), Oldest: &adminv1.Hold{Since: timestamppb.New(noon)}}}
+	if f.set(); n > 0 {
+		f.set(&adminv1.Problem{
+			Code: "value.unmapped", Severity: problem.Warning, Subject: "jira", Instance: "priority", Count: uint32(n), Since: timestamppb.New(noon),
+			Message: fmt.Sprint(n, " held"), Detail: "private value", Remedy: "Map it.", Command: []string{"holds", "show", "--system", "jira"},
+		})
+	}
 }
 
 // check makes n checks, and compares the titles of the messages that they try to deliver.
@@ -84,8 +89,8 @@ func (f *fixture) check(n int, want ...string) {
 }
 
 const (
-	oneHold     = "1 hold in jira (value.unmapped, field priority)"
-	holdCleared = "cleared: holds in jira (value.unmapped, field priority)"
+	oneHold     = "warning: 1 held (value.unmapped)"
+	holdCleared = "cleared: 1 held (value.unmapped)"
 )
 
 func TestExamplesPreferNumbers(t *testing.T) {
@@ -97,15 +102,18 @@ func TestExamplesPreferNumbers(t *testing.T) {
 }
 
 func TestEachPactNoticeIsOneMessage(t *testing.T) {
-	const title = "pact ops needs attention (pact.proposal)"
+	const title = "info: a new agent (pact.agents_changed)"
 	f := newFixture(t)
-	f.pacts = []*adminv1.PactInfo{{Name: "ops", Notices: []*adminv1.PactNotice{{Code: "pact.proposal", Subject: "a", Message: "version 2 needs a signature"}}}}
+	f.set(&adminv1.Problem{
+		Code: "pact.agents_changed", Severity: problem.Info, Announce: true, Subject: "ops", Instance: "a", Since: timestamppb.New(noon),
+		Message: "a new\nagent", Command: []string{"pact", "show", "ops"},
+	})
 	f.check(5, title)
-	if want := "Cause: version 2 needs a signature\nSince: 2026-03-01 12:01 UTC\nRun: entente pact show ops --socket /run/a.sock"; f.attempts[0].Text != want {
+	if want := "Cause: a new agent\nSince: 2026-03-01 12:00 UTC\nRun: entente pact show ops --socket /run/a.sock"; f.attempts[0].Text != want {
 		t.Errorf("text = %q, want %q", f.attempts[0].Text, want)
 	}
-	f.pacts[0].Notices[0].Subject = "b"
-	f.check(5, "cleared: pact ops (pact.proposal)", title)
+	f.status.Problems[0].Instance = "b"
+	f.check(5, "cleared: a new agent (pact.agents_changed)", title)
 }
 
 func TestThousandHoldsAreOneMessage(t *testing.T) {
@@ -118,11 +126,12 @@ func TestThousandHoldsAreOneMessage(t *testing.T) {
 		f.setHolds(n)
 		f.check(1)
 	}
-	f.check(5, "1000 holds in jira (value.unmapped, field priority)")
-	const want = `Cause: A value has no mapping.
+	f.check(5, "warning: 1000 held (value.unmapped)")
+	const want = `Cause: 1000 held. A value has no mapping.
 Since: 2026-03-01 12:00 UTC
 For example: "a\nRun: x", 0, 1, 2, 3
-Run: entente holds show --system jira --code value.unmapped --socket /run/a.sock`
+What to do: Map it.
+Run: entente holds show --system jira --socket /run/a.sock`
 	if got := f.attempts[0].Text; got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
@@ -130,7 +139,7 @@ Run: entente holds show --system jira --code value.unmapped --socket /run/a.sock
 	f.setHolds(2000)
 	f.check(5)
 	f.setHolds(0)
-	f.check(5, holdCleared)
+	f.check(5, "cleared: 2000 held (value.unmapped)")
 	f.restart()
 	f.check(5)
 	f.setHolds(1)
@@ -147,7 +156,7 @@ func TestGrowingProblemIsReported(t *testing.T) {
 		f.check(1)
 	}
 	f.setHolds(50)
-	f.check(1, "50 holds in jira (value.unmapped, field priority)")
+	f.check(1, "warning: 50 held (value.unmapped)")
 }
 
 func TestBriefChangesAreIgnored(t *testing.T) {
@@ -197,40 +206,39 @@ func TestDamagedStateIsReplaced(t *testing.T) {
 	f.check(3)
 }
 
-func TestGrouping(t *testing.T) {
+func TestAnOutageIsReportedOnceWhenItBecomesSevere(t *testing.T) {
 	f := newFixture(t)
-	f.brakes = []*adminv1.Brake{{System: "jira", Kind: "delete_out", Waiting: 70}, {System: "jira", Kind: "create_in", Discarded: 3}}
-	f.groups = []*adminv1.HoldGroup{
-		{System: "jira", Code: "brake.delete_out", Waiting: 70},
-		{System: "jira", Code: "system.invalid", Field: "labels", Cause: "a", Waiting: 2},
-		{System: "jira", Code: "system.invalid", Field: "labels", Cause: "b", Waiting: 3},
-		{System: "desk", Code: "system.invalid", Waiting: 1},
-		{System: "desk", Code: "value.unmapped", Holds: 9},
-	}
-	f.check(2, "brake delete_out in jira stopped 70 changes", "2 holds in jira (system.invalid, field labels)",
-		"3 holds in jira (system.invalid, field labels)", "1 hold in desk (system.invalid)")
+	p := &adminv1.Problem{Code: "system.unavailable", Severity: problem.Info, Subject: "jira", Instance: "read", Since: timestamppb.New(noon), Message: "down"}
+	f.set(p)
+	f.check(5)
+	p.Severity = problem.Critical
+	f.check(1)
+	p.Code = "system.malformed"
+	f.check(3, "critical: down (system.malformed)")
+	f.restart()
+	p.Severity, p.Since = problem.Info, timestamppb.New(f.at)
+	f.check(3)
+	f.set()
+	f.check(3, "cleared: down (system.malformed)")
+}
+
+func TestFullDiskIsReportedAndClearsNothing(t *testing.T) {
+	f := newFixture(t)
+	f.setHolds(1)
+	f.check(3, oneHold)
+	f.status.DiskFull = true
+	f.set(&adminv1.Problem{Code: "agent.disk_full", Severity: problem.Critical, Message: "full"})
+	f.check(5, "critical: full (agent.disk_full)")
 }
 
 func TestRestartDoesNotClearPausedConnection(t *testing.T) {
 	f := newFixture(t)
 	f.status.Systems = []*adminv1.SystemStatus{{Connection: "jira", LastPoll: timestamppb.New(noon.Add(-time.Hour))}}
-	f.status.Connections = []*adminv1.ConnectionStatus{{Connection: "jira", AuthFailure: &adminv1.CallFailure{At: timestamppb.New(noon), Code: "system.unauthenticated"}}}
-	f.check(3, "connection jira is paused")
+	f.set(&adminv1.Problem{Code: "system.unauthenticated", Severity: problem.Critical, Subject: "jira", Since: timestamppb.New(noon), Message: "rejected"})
+	f.check(3, "critical: rejected (system.unauthenticated)")
 	f.restart()
-	f.status.Connections[0].AuthFailure = nil
+	f.set()
 	f.check(5)
 	f.status.Systems[0].LastPoll = timestamppb.New(f.at)
-	f.check(3, "cleared: connection jira is no longer paused")
-}
-
-func TestAlarmIsReportedAndCleared(t *testing.T) {
-	f := newFixture(t)
-	alarm := &adminv1.FeedAlarm{Code: "feed.withheld", Partner: "globex/main", Since: timestamppb.New(noon), Message: "either the hub or globex/main is at fault"}
-	f.status.Pacts = []*adminv1.PactStatus{{Pact: "tickets", Alarms: []*adminv1.FeedAlarm{alarm}}}
-	f.check(3, "alarm feed.withheld in pact tickets")
-	if text := f.attempts[0].Text; !strings.Contains(text, "Cause: "+alarm.Message) {
-		t.Errorf("the message lacks the finding:\n%s", text)
-	}
-	f.status.Pacts[0].Alarms = nil
-	f.check(3, "cleared: alarm feed.withheld in pact tickets")
+	f.check(3, "cleared: rejected (system.unauthenticated)")
 }

@@ -3,10 +3,12 @@ package notify
 import (
 	"slices"
 	"time"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // maxGrowingChecks limits how many checks a problem may wait while its count grows.
-const maxGrowingChecks = 10
+const maxGrowingChecks = 4
 
 // entry is the notification state of one problem at one destination. Entries are stored as JSON.
 type entry struct {
@@ -14,6 +16,8 @@ type entry struct {
 	// Noticed is when the problem was first seen. It distinguishes occurrences of the same cause.
 	Noticed time.Time `json:"noticed"`
 	State   state     `json:"state"`
+	// Standby means that a standby has noticed the problem.
+	Standby bool `json:"standby,omitempty"`
 	// Checks counts the checks in stateGrowing.
 	Checks int `json:"checks,omitempty"`
 	// Missing counts the consecutive checks that did not show the problem.
@@ -37,23 +41,25 @@ func (e entry) needsMessage() bool { return e.cleared() || e.State == stateDue &
 
 // track returns the entries after one more check. It does not change its arguments.
 func track(entries []entry, o *observation) []entry {
-	problems := o.problems()
+	problems := slices.Clone(o.status.Problems)
 	var next []entry
 	for _, e := range entries {
-		i := slices.IndexFunc(problems, func(p Problem) bool { return p.Cause == e.Cause })
+		i := slices.IndexFunc(problems, func(p *adminv1.Problem) bool { return continues(p, &e.Problem) })
 		switch {
-		case i >= 0:
-			e = e.seen(problems[i])
+		case e.State == stateGrowing && (i < 0 || !o.deserves(problems[i])):
+			continue // it passed before it was reported
+		case i >= 0: // even as information, which it is for a while after a restart
+			e = e.seen(problemOf(problems[i]))
 			problems = slices.Delete(problems, i, i+1)
-		case e.State == stateGrowing:
-			continue // it disappeared before it was reported
-		case !e.cleared() && !o.mayPersist(e.Problem):
+		case !e.cleared() && !o.mayPersist(&e):
 			e.Missing++
 		}
 		next = append(next, e)
 	}
 	for _, p := range problems {
-		next = append(next, entry{Problem: p, Noticed: o.at, State: stateGrowing})
+		if o.deserves(p) {
+			next = append(next, entry{Problem: problemOf(p), Noticed: o.at, State: stateGrowing, Standby: o.status.Failover.GetStandby()})
+		}
 	}
 	return next
 }
@@ -64,9 +70,6 @@ func (e entry) seen(p Problem) entry {
 		if e.Checks++; p.Count <= e.Count || e.Checks >= maxGrowingChecks {
 			e.State, e.Checks = stateDue, 0
 		}
-	}
-	if p.Kind == KindPact {
-		p.Since = e.Since // a notice has no time of its own
 	}
 	e.Problem, e.Missing = p, 0
 	return e

@@ -156,11 +156,29 @@ func (s *Service) IsOver(name crdt.Pact) bool {
 	return r.isOver() || r.state == adminv1.PactState_PACT_STATE_LEFT
 }
 
-// Notices returns a line for each notice of each pact, starting with its code, except those of Problems.
-func (s *Service) Notices() []string { return s.noticeLines(false) }
+// Problems reports the notices of all pacts, for the agent's list of problems.
+func (s *Service) Problems() (all []*adminv1.Problem) {
+	for _, r := range s.all() {
+		name := string(r.name)
+		for _, n := range r.notices {
+			all = append(all, &adminv1.Problem{
+				Code: n.Code, Subject: name, Instance: n.Subject, Pacts: []string{name}, Blocking: n.isProblem,
+				Message: "pact " + name + ": " + n.Message, Command: []string{"pact", "show", name},
+			})
+		}
+	}
+	return all
+}
 
-// Problems is like Notices, for the pacts that list other keys under this agent's name.
-func (s *Service) Problems() []string { return s.noticeLines(true) }
+// Notices returns a line for each of the Problems that is not blocking.
+func (s *Service) Notices() (lines []string) {
+	for _, p := range s.Problems() {
+		if !p.Blocking {
+			lines = append(lines, p.Code+": "+p.Message)
+		}
+	}
+	return lines
+}
 
 // Count counts the pacts by state, and the proposals that need this site's answer. It does
 // not wait while a pact's file is being written, but returns the previous result then.
@@ -188,17 +206,6 @@ func (s *Service) Count() (n monitor.PactCounts) {
 		}
 	}
 	return n
-}
-
-func (s *Service) noticeLines(problems bool) (lines []string) {
-	for _, r := range s.all() {
-		for _, n := range r.notices {
-			if n.isProblem == problems {
-				lines = append(lines, n.Code+": pact "+string(r.name)+": "+n.Message)
-			}
-		}
-	}
-	return lines
 }
 
 // Handle registers the PactService on the mux of the admin socket.

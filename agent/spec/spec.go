@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/internal/driver/poller"
+	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/monitor"
 	"github.com/entente-sync/entente/connectors"
@@ -128,12 +129,12 @@ type Config struct {
 type Hooks struct {
 	// Metrics is the collector that Open or the supervisor has registered with Metrics.
 	Metrics *monitor.Metrics
-	// Notices returns the supervisor's notices for the status. It may be nil.
-	Notices func() []*adminv1.Problem
+	// Health decides the problems of all agents of the process.
+	Health *health.Tracker
+	// Reports returns the supervisor's part of health.Facts.Reports. It may be nil.
+	Reports func() []*adminv1.Problem
 	// IsOver is supervisor.PactSource.IsOver. It may be nil.
 	IsOver func(crdt.Pact) bool
-	// Problems is supervisor.PactSource.Problems. It may be nil.
-	Problems func() []string
 	// AwaitKeys waits until the supervisor has passed on the keys that follow from a hub's ledgers. It
 	// may be nil.
 	AwaitKeys func(ctx context.Context, hub string) error

@@ -51,7 +51,7 @@ test('overview, backfills and hub page', async (t) => {
     await acme.type(acme.field('Message to your partners'), hostile);
     await acme.inspect('overview-pause');
     await acme.open(acme.button('Pause syncing'));
-    await acme.see('was paused by');
+    await acme.see('is paused by');
 
     await acme.open(acme.link('Backfills'));
     await acme.confirm(acme.button('Start backfill'));

@@ -18,7 +18,15 @@ func Line(p *adminv1.Problem) string {
 	if p.Since != nil {
 		since = ", since " + p.Since.AsTime().Format(time.RFC3339)
 	}
-	return printable(fmt.Sprintf("%s: %s (%s%s)", SeverityName(p.Severity), p.Message, p.Code, since))
+	return printable(fmt.Sprintf("%s: %s (%s%s)", SeverityName(p.Severity), Cause(p), p.Code, since))
+}
+
+// Cause returns the message of p together with its detail.
+func Cause(p *adminv1.Problem) string {
+	if p.Detail == "" {
+		return p.Message
+	}
+	return p.Message + ": " + p.Detail
 }
 
 // Text returns the Line of p and, on an indented second line, its remedy. It has no final newline.
@@ -62,7 +70,7 @@ func WriteNagios(w io.Writer, ok string, reports ...Report) (exitCode int, err e
 	var measures strings.Builder
 	for _, r := range reports {
 		for _, p := range r.Problems {
-			message := strings.TrimPrefix(r.Name+": "+p.Message, ": ")
+			message := strings.TrimPrefix(r.Name+": "+Cause(p), ": ")
 			all = append(all, &adminv1.Problem{Code: p.Code, Severity: p.Severity, Since: p.Since, Message: message, Remedy: p.Remedy})
 		}
 		for _, m := range r.Measures {

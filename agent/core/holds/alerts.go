@@ -45,6 +45,17 @@ func CountAlertingByCode(tx store.Tx) (map[string]uint32, error) {
 	})
 }
 
+// CountAlertingByCause is like CountAlertingByCode, by [Hold.Cause].
+func CountAlertingByCause(tx store.Tx) (map[string]int, error) {
+	counts := map[string]int{}
+	return counts, table.AlertCounts.Range().Scan(tx, func(key table.Key, count *agentv1.AlertCount) error {
+		if count.Holds > 0 {
+			counts[key.Text(2)] += int(count.Holds)
+		}
+		return nil
+	})
+}
+
 // HasEverAlerted reports whether any system has had an alerting hold whose code starts with prefix.
 func HasEverAlerted(tx store.Tx, prefix string) (found bool, err error) {
 	err = table.AlertCounts.Range().Keys(tx, func(key table.Key) error {

@@ -24,6 +24,7 @@ func (l *Loop) handshake(ctx context.Context, client *wire.Client, address strin
 	if err != nil {
 		return response, fmt.Errorf("handshake with %s: %w", address, err)
 	}
+	ahead := l.clockAhead(response.TimeMillis)
 	if err := checkIncarnations(&response, l.config.Now()); err != nil {
 		return response, fmt.Errorf("handshake with %s: %w", address, err)
 	}
@@ -33,7 +34,7 @@ func (l *Loop) handshake(ctx context.Context, client *wire.Client, address strin
 		}
 	}
 	status := Status{
-		Connected: true, Address: address, Path: response.Path, Hub: response.Hub, Epoch: response.Epoch,
+		Connected: true, Address: address, Path: response.Path, Hub: response.Hub, Epoch: response.Epoch, ClockAhead: ahead,
 		Pacts: make(map[crdt.Pact]PactStatus, len(response.Pacts)),
 	}
 	for i := range response.Pacts {

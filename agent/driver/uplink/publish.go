@@ -213,6 +213,9 @@ func (p *publisher) receiveOne(ctx context.Context) (a answer, err error) {
 		return a, fmt.Errorf("publish: %w", streamError(ctx, err))
 	}
 	p.loop.recordContact()
+	if ahead := p.loop.clockAhead(a.result.TimeMillis); a.result.TimeMillis != 0 && (ahead-p.loop.status.Load().ClockAhead).Abs() > time.Second {
+		p.loop.updateStatus(func(s *Status) { s.ClockAhead = ahead })
+	}
 	select {
 	case a.sent = <-p.inFlight:
 	default:

@@ -114,6 +114,11 @@ type Status struct {
 	AllRefused bool
 	// Revoked means that the hub has refused this agent's key since the last session.
 	Revoked bool
+	// Refusal is why a node that responded has last ended an attempt since the last session, or "".
+	Refusal   wire.Reason
+	RefusedAt time.Time
+	// ClockAhead is how far the hub's clock was ahead of the local one at its last handshake or answer.
+	ClockAhead time.Duration
 }
 
 // PactStatus is the state of one pact.
@@ -202,6 +207,9 @@ func (l *Loop) Run(ctx context.Context) error {
 			s.Connecting = s.Problem == notConnectedYet && isRedirect(err) // the first node need not be the leader
 			s.Connected, s.Problem, s.AllRefused = false, err.Error(), errors.Is(err, errAllRefused)
 			s.Revoked = s.Revoked || isRevoked(err)
+			if reason := wire.ReasonOf(err); reason != "" && reason != wire.ReasonHubUnreachable && !isRedirect(err) {
+				s.Refusal, s.RefusedAt = reason, l.config.Now()
+			}
 		})
 		l.config.Log.Warn("session with the hub ended; reconnecting", "error", err, "wait", wait)
 		l.sleep(ctx, wait)
@@ -324,6 +332,14 @@ func (l *Loop) nextAddress() string {
 }
 
 func (l *Loop) recordContact() { l.lastContactUnix.Store(l.config.Now().Unix()) }
+
+// clockAhead returns how far a time that the hub has just sent is ahead of the local clock.
+func (l *Loop) clockAhead(hubMillis int64) time.Duration {
+	if hubMillis == 0 {
+		return 0
+	}
+	return time.UnixMilli(hubMillis).Sub(l.config.Now())
+}
 
 // updateStatus changes the status. The goroutines of a session call it concurrently.
 func (l *Loop) updateStatus(change func(*Status)) {

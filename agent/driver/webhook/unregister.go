@@ -7,14 +7,13 @@ import (
 	"maps"
 	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
-
-const codeLeft = "webhook.left"
 
 // subscription returns what a system needs at the given URL. The systems of a connection share a
 // webhook that was created by hand.
@@ -84,7 +83,7 @@ func (s *Service) deleteUnneeded(ctx context.Context) (delay time.Duration, fail
 		log, e := s.config.Log.With("connection", sub.Connection), s.endpoints[sub.Connection]
 		if sub.ByHand {
 			if _, known := s.reminders.Swap(path, sub); !known {
-				log.Warn("no binding needs the webhook that was created by hand; delete it in the system", "code", codeLeft)
+				log.Warn("no binding needs the webhook that was created by hand; delete it in the system", "code", admin.CodeWebhookLeft)
 			}
 			if e == nil || len(e.Systems) > 0 { // no setting is left whose removal could end the reminder
 				_ = os.Remove(path) // otherwise the next start repeats it
@@ -101,7 +100,7 @@ func (s *Service) deleteUnneeded(ctx context.Context) (delay time.Duration, fail
 		case err != nil:
 			delay, failed = max(delay, retryAfter(err)), true
 			if _, known := s.failures.Swap(path, err); !known {
-				log.Warn("a webhook that no binding needs could not be deleted; retrying", "code", codeLeft, "error", err)
+				log.Warn("a webhook that no binding needs could not be deleted; retrying", "code", admin.CodeWebhookLeft, "error", err)
 			}
 		default:
 			log.Info("webhook deleted, because no binding needs it")
@@ -115,13 +114,13 @@ func (s *Service) deleteUnneeded(ctx context.Context) (delay time.Duration, fail
 
 // Notices returns a notice for each webhook that may still exist although no binding needs it.
 func (s *Service) Notices() (notices []*adminv1.Problem) {
-	add := func(kind string, pact, format string, args ...any) {
-		notices = append(notices, &adminv1.Problem{Code: kind, Subject: pact, Message: fmt.Sprintf(format, args...)})
+	add := func(code, pact, format string, args ...any) {
+		notices = append(notices, &adminv1.Problem{Code: code, Subject: pact, Instance: strconv.Itoa(len(notices)), Message: fmt.Sprintf(format, args...)})
 	}
 	const left = admin.CodeWebhookLeft
 	all, err := s.unneeded()
 	if err != nil {
-		add(left, "", codeLeft+": a webhook's file is damaged; check the webhooks in that system, and delete the file: %v", err)
+		add(left, "", "a webhook's file is damaged; check the webhooks in that system, and delete the file: %v", err)
 	}
 	for path, sub := range s.reminders.Range {
 		if !s.isNeeded(sub.(subscription)) {
@@ -132,10 +131,10 @@ func (s *Service) Notices() (notices []*adminv1.Problem) {
 		sub := all[path]
 		switch failure, failed := s.failures.Load(path); {
 		case sub.ByHand:
-			add(left, sub.Pact, codeLeft+": connection %s: no binding needs the webhook to %s, which was created by hand; "+
+			add(left, sub.Pact, "connection %s: no binding needs the webhook to %s, which was created by hand; "+
 				"delete it at %s, and remove the connection's webhook key unless another webhook uses it", sub.Connection, cmp.Or(sub.URL, "this agent"), sub.Address)
 		case failed:
-			add(left, sub.Pact, codeLeft+": connection %s: the webhook to %s could not be deleted: %v; "+
+			add(left, sub.Pact, "connection %s: the webhook to %s could not be deleted: %v; "+
 				"the agent retries, or you can delete it at %s and then delete the file %s", sub.Connection, sub.URL, failure, sub.Address, path)
 		default:
 			add(admin.CodeWebhookDeleting, sub.Pact, "connection %s: a webhook is being deleted; keep the agent running until entente status no longer shows this", sub.Connection)

@@ -2,17 +2,147 @@ package health
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
-func (l *list) addAlarms(p *adminv1.PactStatus) {
-	for _, a := range p.Alarms {
+func (l *list) addPacts() {
+	if len(l.Status.Pacts)+len(l.Status.StoppedSystems) == 0 {
 		l.add(&adminv1.Problem{
-			Code: admin.CodeFeedAlarm, Severity: problem.Critical, Since: a.Since, Subject: p.Pact, Instance: a.Partner, Pacts: []string{p.Pact},
-			Message: fmt.Sprintf("pact %s: %s: %s", p.Pact, a.Code, a.Message),
+			Code: admin.CodeNoPact, Severity: problem.Info, Message: "no pact is active",
+			Remedy: "Invite a partner with entente pact invite, or accept an invitation with entente pact accept.",
 		})
 	}
+	for _, p := range l.Status.Pacts {
+		up := l.Hubs[p.Hub]
+		switch at := up.Pacts[crdt.Pact(p.Pact)]; {
+		case at.Refused != "":
+			l.add(aboutPact(p, &adminv1.Problem{
+				Code: admin.CodePactRefused, Severity: problem.Critical, Blocking: true, Message: "refused: " + at.Refused,
+				Remedy: "The pact does not sync. Check its state, or ask the hub's operator.", Command: []string{"pact", "show", p.Pact},
+			}))
+		case up.Connected:
+			l.addSending(p, &at)
+			l.addReceiving(p, &at)
+			l.addPartners(p)
+		}
+		l.addAlarms(p)
+		l.addStorage(p)
+		l.addUnbound(p)
+		if p.Conflicts > 0 {
+			l.add(aboutPact(p, &adminv1.Problem{
+				Code: admin.CodeConflictsOpen, Severity: problem.Info, Count: p.Conflicts, Message: count(p.Conflicts, "open conflict"),
+				Remedy: "Both sides changed the same field. One value won, and you can keep it or restore the other.", Command: []string{"conflicts"},
+			}))
+		}
+	}
+}
+
+// aboutPact makes a pact the subject of p.
+func aboutPact(pact *adminv1.PactStatus, p *adminv1.Problem) *adminv1.Problem {
+	p.Subject, p.Pacts, p.Message = pact.Pact, []string{pact.Pact}, "pact "+pact.Pact+": "+p.Message
+	return p
+}
+
+// addSending lists why the hub has not accepted this agent's changes.
+func (l *list) addSending(pact *adminv1.PactStatus, at *uplink.PactStatus) {
+	p := &adminv1.Problem{
+		Severity: problem.Warning, Instance: "sending", Blocking: true,
+		Remedy: "They are sent again, and nothing is lost. If this lasts, ask the hub's operator to run entente hub status.",
+	}
+	lag := pact.Lag.AsDuration()
+	switch {
+	case at.Reseeding:
+		p.Code, p.Remedy = admin.CodeReseeding, "Nothing is lost. If the numbers stop changing, ask the hub's operator."
+		p.Message = fmt.Sprintf("the hub was restored or lost data, or the pact has moved; edits wait until this agent has uploaded its state: "+
+			"%d registers accepted, %d refused, at most %d remaining", pact.ReseedAccepted, pact.ReseedRefused, pact.ReseedRemaining)
+		if at.Delayed != "" {
+			p.Message += "; the hub defers the upload: " + describeReason(at.Delayed)
+		}
+	case at.Delayed != "":
+		p.Code, p.Message = string(at.Delayed), "the hub defers this agent's edits: "+describeReason(at.Delayed)
+		if isRateLimit := at.Delayed == wire.ReasonQuotaOps || at.Delayed == wire.ReasonQuotaBytes; isRateLimit && lag < longDelay {
+			p.Severity = problem.Info // as in every large initial sync
+		}
+	case at.Waiting != "":
+		p.Code, p.Message = string(at.Waiting), "this site's edits wait until there is room at the hub: "+describeReason(at.Waiting)
+	case lag > maxDelay:
+		p.Code, p.Blocking, p.Message = admin.CodeOpsDelayed, false, fmt.Sprintf("the hub has not confirmed a change for %s", lag.Round(time.Second))
+	default:
+		return
+	}
+	l.inheritStart(aboutPact(pact, p))
+	if p.Severity == problem.Warning && (p.Code == string(wire.ReasonHubDiskLow) || lag > longDelay && !at.Reseeding) {
+		p.Severity = problem.Critical
+	}
+	l.addAfter(delayGrace, p)
+}
+
+func describeReason(r wire.Reason) string { return string(r) + ": " + wire.Describe(r).Text }
+
+// addReceiving lists why this agent has not read the changes of its partners.
+func (l *list) addReceiving(pact *adminv1.PactStatus, at *uplink.PactStatus) {
+	p := &adminv1.Problem{Code: admin.CodeFeedBehind, Severity: problem.Warning, Blocking: true, Remedy: "If this lasts, ask the hub's operator."}
+	switch {
+	case at.Reseeding:
+		return
+	case at.AwaitedVersion != 0:
+		p.Message = fmt.Sprintf("incoming edits wait until this agent has received version %d of the pact", at.AwaitedVersion)
+	case at.Cursor < at.Head:
+		p.Instance = fmt.Sprint(at.Cursor) // so that the wait starts anew with each step
+		p.Message = fmt.Sprintf("reading the feed, at %d of %d", at.Cursor, at.Head)
+	default:
+		return
+	}
+	l.addAfter(delayGrace, aboutPact(pact, p))
+}
+
+func (l *list) addAlarms(pact *adminv1.PactStatus) {
+	for _, a := range pact.Alarms {
+		l.add(aboutPact(pact, &adminv1.Problem{Code: a.Code, Severity: problem.Critical, Since: a.Since, Instance: a.Partner, Message: a.Message}))
+	}
+}
+
+func (l *list) addStorage(pact *adminv1.PactStatus) {
+	add := func(code, site, message string) {
+		l.add(aboutPact(pact, &adminv1.Problem{
+			Code: code, Severity: problem.Warning, Instance: site, Message: site + " has reached " + message,
+			Remedy: "Its changes do not sync until the limit is raised or records are deleted.", Command: []string{"pact", "show", pact.Pact},
+		}))
+	}
+	for _, m := range pact.Storage {
+		if m.HubRefusal != "" {
+			add(m.HubRefusal, m.Site, "a storage limit, and the hub refuses its changes")
+		}
+		if m.Dropping {
+			add(admin.CodeOverLimit, m.Site, fmt.Sprintf("this agent's limit of %d bytes, and its changes are dropped", m.LimitBytes))
+		}
+	}
+}
+
+// addUnbound lists a pact that has no binding.
+func (l *list) addUnbound(pact *adminv1.PactStatus) {
+	inPact := func(s *adminv1.SystemStatus) bool { return s.Pact == pact.Pact }
+	if slices.ContainsFunc(l.Status.Systems, inPact) || slices.ContainsFunc(l.Status.StoppedSystems, inPact) {
+		return
+	}
+	l.add(&adminv1.Problem{
+		Code: admin.CodeNoBinding, Severity: problem.Warning, Subject: pact.Pact, Pacts: []string{pact.Pact},
+		Message: "pact " + pact.Pact + " has no binding, so nothing syncs here",
+		Remedy:  "Connect a system in the console, write a binding with entente binding init, or restore the one that was removed.",
+	})
+}
+
+func count[N uint32 | int](n N, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
 }

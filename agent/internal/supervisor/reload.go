@@ -29,8 +29,6 @@ const (
 	retryChecks = 10
 )
 
-const codeRejected = "config.rejected"
-
 // Loader reads the configuration of a running agent. A supervisor calls one method at a time.
 type Loader interface {
 	// Load reads the files. It must reject a change of the identity, the data directory or the admin
@@ -106,12 +104,12 @@ func (s *Supervisor) reload(ctx context.Context, by string) error {
 		return nil
 	}
 	findings := findingsOf(err, s.setup.Config.File)
-	line := fmt.Sprintf(codeRejected+": the previous configuration keeps running until the files are corrected: %v", findings[0])
+	line := fmt.Sprintf("the previous configuration keeps running until the files are corrected: %v", findings[0])
 	if len(findings) > 1 {
 		line += fmt.Sprintf("; entente agent reload lists %d more", len(findings)-1)
 	}
 	if old := s.rejected.Swap(&line); old == nil || *old != line {
-		s.log().Error("the changed configuration was not applied", "problem", line)
+		s.log().Error("the changed configuration was not applied", "code", admin.CodeConfigRejected, "problem", line)
 	}
 	return err
 }

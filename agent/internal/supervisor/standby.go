@@ -105,6 +105,7 @@ func (s *Supervisor) standBy(ctx context.Context) (*failover.Tenure, error) {
 			if err := s.pair.PurgeStandby(s.db); err != nil {
 				return nil, err
 			}
+			s.standbyStatus() // for the metrics
 			poll.Reset(s.pair.Config().Interval())
 		}
 	}
@@ -168,7 +169,10 @@ func (s *Supervisor) runTakingOver(ctx context.Context) error {
 	}
 }
 
-func (s *Supervisor) standbyStatus() *adminv1.AgentStatus { return s.pair.StandbyStatus(s.notices()) }
+func (s *Supervisor) standbyStatus() *adminv1.AgentStatus {
+	status, reports := s.pair.StandbyStatus()
+	return s.decide(status, append(reports, s.reports()...))
+}
 
 // refusePactChanges keeps a standby from changing pacts. Invitations and the bindings that the
 // commands write would exist only on a copy that does not sync.

@@ -27,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/agent/failover"
 	"github.com/entente-sync/entente/agent/internal/driver/engine"
 	"github.com/entente-sync/entente/agent/internal/driver/transfer/spool"
+	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/agent/internal/systems"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/monitor"
@@ -53,10 +54,8 @@ type PactSource interface {
 	// Terms returns the version of a pact that a new binding is written for, which may be only
 	// proposed, and its agents. It returns nil if there is none.
 	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
-	// Notices returns lines for the agent's status, such as a proposal that needs an answer.
-	Notices() []string
-	// Problems returns the lines that keep the agent from being ready.
-	Problems() []string
+	// Problems reports what needs attention in the pacts, such as a proposal. See health.Facts.Reports.
+	Problems() []*adminv1.Problem
 	// Count counts the pacts by state. It must not block.
 	Count() monitor.PactCounts
 }
@@ -135,7 +134,7 @@ type Supervisor struct {
 	current atomic.Pointer[spec.Config] // that of setup
 	// rejected is the status line for the last reload if it failed, or else nil.
 	rejected atomic.Pointer[string]
-	diskFull atomic.Bool
+	health   health.Tracker
 	metrics  *monitor.Metrics
 	// metricsErr is why metrics could not be registered.
 	metricsErr error
@@ -170,7 +169,7 @@ func New(c Config, build Builder) *Supervisor {
 	if c.Failover != nil {
 		s.pair = failover.NewPair(*c.Failover, s.current.Load, func() <-chan struct{} { return c.Pacts.Synced("") })
 	}
-	s.metrics = monitor.NewMetrics(s.process)
+	s.metrics = monitor.NewMetrics(s.process, s.health.Last)
 	s.metricsErr = c.Setup.Config.Metrics.Register(s.metrics)
 	return s
 }
@@ -178,7 +177,7 @@ func New(c Config, build Builder) *Supervisor {
 // process returns the part of the metrics that needs no running agent.
 func (s *Supervisor) process() monitor.Process {
 	p := s.current.Load().Process()
-	p.Pacts, p.DiskFull, p.ConfigRejected = s.config.Pacts.Count(), s.diskFull.Load(), s.rejected.Load() != nil
+	p.Pacts = s.config.Pacts.Count()
 	return p
 }
 
@@ -380,8 +379,8 @@ func (s *Supervisor) agentConfig() spec.Config {
 	c.Pacts, c.Keyring = s.config.Pacts.Active()
 	c.PactHubs = c.Keyring.Hubs()
 	c.Log, c.Metrics, c.PausedBy, c.TakeOver = first.Log, first.Metrics, first.PausedBy, first.TakeOver && s.agent == nil
-	c.AdminSocket, c.Hooks.Notices, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.notices, s.config.Pacts.IsOver, s.awaitKeys
-	c.Hooks.Problems, c.Hooks.Metrics = s.config.Pacts.Problems, s.metrics
+	c.AdminSocket, c.Hooks.Reports, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.reports, s.config.Pacts.IsOver, s.awaitKeys
+	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
 	c.Systems, c.Hooks.Terms = c.Hooks.Saved.Apply(c.Systems), s.config.Pacts.Terms
 	c.Hooks.Rebuild = func() {
 		select {
@@ -548,15 +547,19 @@ func (s *Supervisor) applyPacts(ctx context.Context) {
 	}
 }
 
-// notices returns the supervisor's lines for the status.
-func (s *Supervisor) notices() (all []*adminv1.Problem) {
+// reports returns the supervisor's part of health.Facts.Reports.
+func (s *Supervisor) reports() []*adminv1.Problem {
+	all := s.config.Pacts.Problems()
 	if line := s.rejected.Load(); line != nil {
 		all = append(all, &adminv1.Problem{Code: admin.CodeConfigRejected, Message: *line})
 	}
-	for _, line := range s.config.Pacts.Notices() {
-		all = append(all, &adminv1.Problem{Code: admin.CodePactNotice, Message: line})
-	}
 	return all
+}
+
+// decide completes the status of a process that runs no agent.
+func (s *Supervisor) decide(status *adminv1.AgentStatus, reports []*adminv1.Problem) *adminv1.AgentStatus {
+	s.health.Decide(&health.Facts{Now: s.config.Setup.Config.Now(), Status: status, Reports: reports})
+	return status
 }
 
 // do runs a function in the goroutine of supervise, while an agent is running.

@@ -2,6 +2,7 @@ package systems
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
@@ -79,17 +80,20 @@ type stoppedSystem struct {
 	header    *binding.Header
 }
 
-// Problems describes the stopped systems. A pact that is not active can end without the agent being
+// Problems reports the stopped systems. A pact that is not active can end without the agent being
 // rebuilt, so that is checked on each call.
 func (set *Set) Problems() (all []*adminv1.Problem) {
 	for _, s := range set.stopped {
 		if u := set.unloaded[s.name]; u != nil {
 			s.why = *u.why.Load()
 		}
+		code, _, _ := strings.Cut(s.why, ":")
 		if h := s.header; set.config.Hooks.IsOver != nil && set.config.Hooks.IsOver(h.Pact()) {
-			s.why = fmt.Sprintf(spec.CodeWaiting+": this agent no longer takes part in pact %s; remove %s", h.Pact(), h.File())
+			code, s.why = "", fmt.Sprintf(spec.CodeWaiting+": this agent no longer takes part in pact %s; remove %s", h.Pact(), h.File())
 		}
-		all = append(all, &adminv1.Problem{Code: admin.CodeSystemStopped, Subject: s.name, Message: "system " + s.name + " is stopped: " + s.why})
+		all = append(all, &adminv1.Problem{
+			Code: admin.CodeSystemStopped, Subject: s.name, Instance: code, Pacts: []string{string(s.header.Pact())}, Message: "system " + s.name + " is stopped: " + s.why,
+		})
 	}
 	return all
 }

@@ -69,8 +69,11 @@ func (set *Set) buildDrivers(s *System) {
 	s.Poller = poller.New(poller.Config{
 		System: s.Name, Connector: s.Source, ReadBatch: s.Capabilities().ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
 		Engine: set.drivers.Engine, Cursors: queries.Store{DB: set.store}, Now: c.Now, Log: c.Log, Failures: s.Failures, Gate: readGate, Reach: readReach, Listed: listed, Slots: slots,
-		Pace:     func() { set.paceListing(s.Pact.Name) },
-		Inspect:  func(ctx context.Context, rec *connectors.Record) { set.learnValues(ctx, s, rec) },
+		Pace: func() { set.paceListing(s.Pact.Name) },
+		Inspect: func(ctx context.Context, rec *connectors.Record) {
+			set.noteIncomplete(s, rec)
+			set.learnValues(ctx, s, rec)
+		},
 		PageSize: s.Capabilities().PageSize, Summarize: s.summaryFields, Past: set.pastOf(s), Shadows: shadows,
 	})
 	s.Writer = writer.New(writer.Config{

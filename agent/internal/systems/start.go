@@ -58,6 +58,7 @@ func (set *Set) Start(spawn func(func(context.Context) error)) {
 		}
 		spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
 		spawn(func(ctx context.Context) error { set.probe(ctx, s); return nil })
+		spawn(func(ctx context.Context) error { set.watchHidden(ctx, s); return nil })
 	}
 	for _, conn := range set.config.Connections {
 		spawn(func(ctx context.Context) error { set.watchTables(ctx, conn); return nil })

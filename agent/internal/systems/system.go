@@ -32,12 +32,8 @@ type System struct {
 	behind bool
 	// accountShared means that the log has a warning about edits under the agent's account.
 	accountShared atomic.Bool
-}
-
-// failing is an element of monitor.Scope.Failing.
-func (s *System) failing() (polls, writes bool) {
-	_, writes = s.Streak.Failing()
-	return s.Poller.Failing() && s.Gate.Failure() == nil, writes
+	// incomplete means that a record has lacked some of its comments or files since watchHidden last looked.
+	incomplete atomic.Bool
 }
 
 // HandleNotice updates the counters, the lag and the notes of the system that a notice is about. It returns the notice
@@ -63,6 +59,7 @@ func (s *System) countNotice(kind effect.NoticeKind, counts *activity.Counts, no
 	case effect.NoticeEdit, effect.NoticeShared:
 		s.Sent.Add(1)
 		counts.Add(s.Name, now(), 1, 0)
+		s.LastSentMillis.Store(now().UnixMilli())
 	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
 		s.Written.Add(1)
 		counts.Add(s.Name, now(), 0, 1)
@@ -72,9 +69,9 @@ func (s *System) countNotice(kind effect.NoticeKind, counts *activity.Counts, no
 
 // MetricsScope returns the systems and the given pacts as the metrics need them.
 func (set *Set) MetricsScope(pacts []crdt.Pact) monitor.Scope {
-	scope := monitor.Scope{Pacts: pacts, Systems: map[string]crdt.Pact{}, Failing: map[string]func() (polls, writes bool){}}
+	scope := monitor.Scope{Pacts: pacts, Systems: map[string]crdt.Pact{}}
 	for name, s := range set.Running {
-		scope.Systems[name], scope.Failing[name] = s.Pact.Name, s.failing
+		scope.Systems[name] = s.Pact.Name
 	}
 	return scope
 }
@@ -87,6 +84,7 @@ func (set *Set) Inherit(previous *Set) {
 			s.Sent.Store(old.Sent.Load())
 			s.Written.Store(old.Written.Load())
 			s.LastWriteMillis.Store(old.LastWriteMillis.Load())
+			s.Hidden.Store(old.Hidden.Load())
 			s.Lag = old.Lag
 			s.Reach.Inherit(old.Reach)
 			s.Streak.Inherit(old.Streak)

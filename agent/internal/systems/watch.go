@@ -2,6 +2,7 @@ package systems
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -58,6 +59,40 @@ func (set *Set) probe(ctx context.Context, s *System) {
 		s.Reach.Begin()
 		s.Reach.End(call(connectors.WithPriority(ctx, connectors.PrioritySweep)))
 		probed = s.Reach.LastResult()
+	}
+}
+
+// noteIncomplete remembers that a record may lack entries of a collection that the binding syncs.
+func (set *Set) noteIncomplete(s *System, rec *connectors.Record) {
+	if len(rec.Partial) > 0 && !s.incomplete.Load() && slices.ContainsFunc(rec.Partial, set.readSelection(s).HasCollection) {
+		s.incomplete.Store(true)
+	}
+}
+
+// watchHidden finds out whether the records of a system are incomplete because the account lacks a permission. They may
+// also be so by design, such as without internal notes, and only the connector's check can tell.
+func (set *Set) watchHidden(ctx context.Context, s *System) {
+	checker, ok := s.Object.(connectors.Checker)
+	if !ok {
+		return
+	}
+	interval := set.config.ProbeInterval
+	for wait := interval / 6; retry.Sleep(ctx, wait); {
+		if wait = interval / 6; !s.incomplete.Swap(false) && s.Hidden.Load() == nil {
+			continue
+		}
+		s.Gate.Wait(ctx)
+		switch err := checker.Check(connectors.WithPriority(ctx, connectors.PrioritySweep)); connectors.ClassOf(err) {
+		case "":
+			s.Hidden.Store(nil)
+			wait = 3 * interval
+		case connectors.ClassDenied, connectors.ClassInvalid:
+			s.Hidden.Store(&err)
+			wait = interval
+		default:
+			s.incomplete.Store(true)
+			wait = interval
+		}
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/reference/metrics.md")
@@ -91,7 +92,7 @@ func table(metrics map[string]metric) string {
 
 func collectAll(t *testing.T) map[string]map[string]metric {
 	agent, connector, node := prometheus.NewRegistry(), prometheus.NewRegistry(), prometheus.NewRegistry()
-	collector := monitor.NewMetrics(func() monitor.Process { return monitor.Process{} })
+	collector := monitor.NewMetrics(func() monitor.Process { return monitor.Process{} }, func() []*adminv1.Problem { return nil })
 	collector.Attach(nil, monitor.Scope{Systems: map[string]crdt.Pact{"desk": "tickets"}})
 	agent.MustRegister(collector, monitor.RoleMetrics("acme", "main", func() monitor.Role { return monitor.Role{} }))
 	env := connectors.Env{Name: "desk", URL: "https://desk.example", Metrics: connector}

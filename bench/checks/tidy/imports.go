@@ -39,7 +39,7 @@ func Layers() [][]string {
 		},
 		{
 			"agent/atrest", "agent/audit", "agent/keyring", "agent/store/internal/rowlog", "agent/internal/store/sorted", "agent/store", "agent/store/table", "agent/internal/threeway", "agent/internal/notemark", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/store/pactrows", "agent/core", "agent/binding", "agent/internal/binding/tables",
-			"agent/internal/driver/engine", "agent/internal/driver/batcher", "agent/internal/driver/authgate", "agent/internal/driver/mirror", "agent/internal/driver/poller", "agent/internal/driver/writer", "agent/driver/uplink", "agent/internal/driver/presence", "agent/internal/driver/queries", "agent/internal/lag", "agent/internal/activity", "agent/admin",
+			"agent/internal/driver/engine", "agent/internal/driver/batcher", "agent/internal/driver/authgate", "agent/internal/driver/mirror", "agent/internal/driver/poller", "agent/internal/driver/writer", "agent/driver/uplink", "agent/internal/driver/presence", "agent/internal/driver/queries", "agent/internal/lag", "agent/internal/activity", "agent/admin", "agent/internal/health",
 			"agent/internal/notes", "agent/driver/webhook", "agent/service", "agent/internal/service/lookup", "agent/internal/service/pairing", "agent/internal/service/plan",
 			"agent/internal/service/holds", "agent/internal/service/conflicts", "agent/internal/service/history", "agent/internal/service/erasures", "agent/internal/service/undo", "agent/internal/service/jobs",
 			"agent/internal/bindingfile", "agent/internal/service/editor", "agent/internal/service/bindings", "agent/internal/service/people", "agent/internal/service/records", "agent/internal/service/status", "agent/monitor",

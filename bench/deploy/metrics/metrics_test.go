@@ -53,6 +53,13 @@ func (s scraper) exceeds(series string, limit float64) {
 	s.await(series, fmt.Sprint("> ", limit), func(v float64) bool { return v > limit })
 }
 
+// hasProblem waits for a problem of the whole agent.
+func (s scraper) hasProblem(code, severity string) {
+	s.t.Helper()
+	s.prefix = ""
+	s.is(fmt.Sprintf(`entente_problem{code=%q,role="agent",severity=%q,subject=""}`, code, severity), 1)
+}
+
 func startPair(t *testing.T) (p *deploytest.Pair, hub, acme, globex scraper) {
 	binary := deploytest.Binary(t)
 	node := deploytest.StartHub(t, binary)
@@ -83,10 +90,10 @@ func TestAnIdleAgentSeesItsPartnerFail(t *testing.T) {
 	acme.is("partner_syncing"+ofGlobex, 1)
 
 	hub.Entente("hub", "revoke", "globex/main")
-	globex.is("hub_revoked", 1)
+	globex.hasProblem("agent.revoked", "critical")
 	globex.is("hub_connected", 0)
 	acme.is("partner_connected"+ofGlobex, 0)
-	if out := acme.Entente("status"); !strings.Contains(out, "globex is not connected to the hub (last seen ") {
+	if out := acme.Entente("status"); !strings.Contains(out, "globex is not connected to the hub (partner.offline, since ") {
 		t.Errorf("the status does not mention the partner's agent:\n%s", out)
 	}
 }
@@ -122,11 +129,10 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	acme.Entente("backfill", "start", "tracker")
 	acme.is(`backfill_records{pact="tickets",state="done",system="tracker"}`, 1)
 	acme.is("backfill_running"+ofTracker, 0)
-	acme.exceeds("backfill_last_progress_timestamp_seconds"+ofTracker, 0)
 
 	deploytest.WriteFile(t, filepath.Join(acme.Dir, "secret"), "wrong")
 	acme.is(`connection_auth_failed{connection="tracker"}`, 1)
 	acme.is("system_up"+ofTracker, 1)
 	acme.AppendConfig("unknown: key")
-	acme.is("config_rejected", 1)
+	acme.hasProblem("config.rejected", "warning")
 }

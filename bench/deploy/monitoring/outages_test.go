@@ -31,14 +31,14 @@ func TestAlertWhenASystemIsDown(t *testing.T) {
 	t.Parallel()
 	_, pair, p := startIdle(t)
 	pair.Acme.System.Stop()
-	p.awaitAlerts("EntenteAgentSystemDown "+pair.Acme.Agent.Metrics, "EntenteAgentPartnerNotSyncing "+pair.Globex.Agent.Metrics)
+	p.awaitAlerts("system.unavailable "+pair.Acme.Agent.Metrics, "partner.not_syncing "+pair.Globex.Agent.Metrics)
 	pair.Acme.System.Start()
 	p.awaitAlerts()
 }
 
 func TestAlertWhenEveryWriteFails(t *testing.T) {
 	t.Parallel()
-	for _, status := range []int{http.StatusInternalServerError, http.StatusForbidden} {
+	for status, code := range map[int]string{http.StatusInternalServerError: "system.ambiguous", http.StatusForbidden: "system.denied"} {
 		t.Run(http.StatusText(status), func(t *testing.T) {
 			t.Parallel()
 			_, pair, p := startIdle(t)
@@ -46,10 +46,10 @@ func TestAlertWhenEveryWriteFails(t *testing.T) {
 			for _, title := range []string{"printer", "scanner", "monitor"} {
 				pair.Globex.System.Create(title)
 			}
-			p.awaitFiring("EntenteAgentWritesFailing "+pair.Acme.Agent.Metrics, "EntenteAgentPartnerNotSyncing "+pair.Globex.Agent.Metrics)
+			p.awaitFiring(code+" "+pair.Acme.Agent.Metrics, "partner.not_syncing "+pair.Globex.Agent.Metrics)
 			pair.Acme.System.Fail(0, 0)
 			pair.Globex.System.Create("keyboard")
-			p.await("the recovery", "sum(entente_agent_writes_failing) == 0")
+			p.await("the recovery", `absent(entente_problem{severity="critical"})`)
 		})
 	}
 }
@@ -58,7 +58,7 @@ func TestAlertWhenEveryRequestIsThrottled(t *testing.T) {
 	t.Parallel()
 	_, pair, p := startIdle(t)
 	pair.Acme.System.Fail(http.StatusTooManyRequests, http.StatusTooManyRequests)
-	p.awaitFiring("EntenteAgentPollsFailing " + pair.Acme.Agent.Metrics)
+	p.awaitFiring("system.throttled " + pair.Acme.Agent.Metrics)
 }
 
 func TestAlertWhenABindingIsRemoved(t *testing.T) {
@@ -66,7 +66,7 @@ func TestAlertWhenABindingIsRemoved(t *testing.T) {
 	_, pair, p := startIdle(t)
 	path := filepath.Join(pair.Acme.Agent.Dir, "bindings", "tracker.yaml")
 	must(t, os.Remove(path))
-	p.awaitAlerts("EntenteAgentBindingRemoved", "EntenteAgentPartnerNotSyncing "+pair.Globex.Agent.Metrics)
+	p.awaitAlerts("binding.none "+pair.Acme.Agent.Metrics, "partner.not_syncing "+pair.Globex.Agent.Metrics)
 	deploytest.WriteFile(t, path, deploytest.Binding)
 	p.awaitAlerts()
 }
@@ -88,7 +88,7 @@ func TestAlertWhenAPartnerIsDown(t *testing.T) {
 	t.Parallel()
 	_, pair, p := startIdle(t)
 	must(t, pair.Globex.Agent.Kill())
-	p.awaitAlerts("EntenteAgentPartnerDown "+pair.Acme.Agent.Metrics, "EntenteAgentNotScraped", "EntenteHubWarning")
+	p.awaitAlerts("partner.offline "+pair.Acme.Agent.Metrics, "EntenteAgentNotScraped", "EntenteHubWarning")
 	pair.Globex.Agent.Start()
 	p.awaitAlerts()
 }
@@ -100,7 +100,7 @@ func TestAlertWhenTheHubIsDown(t *testing.T) {
 	must(t, pair.Globex.Agent.Kill())
 	must(t, hub.Kill())
 	pair.Globex.Agent.Start()
-	p.awaitAlerts("EntenteAgentHubUnreachable "+pair.Acme.Agent.Metrics, "EntenteAgentHubUnreachable "+pair.Globex.Agent.Metrics, "EntenteHubNotScraped")
+	p.awaitAlerts("agent.hub_unreachable "+pair.Acme.Agent.Metrics, "agent.hub_unreachable "+pair.Globex.Agent.Metrics, "EntenteHubNotScraped")
 	hub.Start()
 	p.awaitAlerts()
 }

@@ -128,8 +128,8 @@ func (p *prometheus) await(what, expr string) {
 	deploytest.Eventually(p.t, what, func() error { return p.hasData(expr, false) })
 }
 
-// alerts returns the alerts that are pending or firing, as "STATE NAME INSTANCE", sorted.
-// It fails until every rule was evaluated
+// alerts returns the alerts that are pending or firing, as "STATE NAME INSTANCE", sorted. The name of an agent's
+// problem is its code. It fails until every rule was evaluated
 // without an error.
 func (p *prometheus) alerts() (alerts []string, err error) {
 	var data struct {
@@ -155,7 +155,11 @@ func (p *prometheus) alerts() (alerts []string, err error) {
 				if text := a.Annotations["description"]; strings.Contains(text, "<") || strings.Contains(text, "  ") {
 					return nil, fmt.Errorf("%s: a value is missing in %q", r.Name, text)
 				}
-				alerts = append(alerts, strings.TrimSpace(a.State+" "+r.Name+" "+a.Labels["instance"]))
+				name := r.Name
+				if name == "EntenteAgentProblem" {
+					name = a.Labels["code"]
+				}
+				alerts = append(alerts, strings.TrimSpace(a.State+" "+name+" "+a.Labels["instance"]))
 			}
 		}
 	}
@@ -182,7 +186,7 @@ func (p *prometheus) awaitMatch(names []string, exact bool) {
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		want = append(want, "firing "+name)
 	}
-	timeout := deploytest.Timeout
+	timeout := deploytest.Timeout + 2*time.Minute // an agent waits up to that long before it warns
 	if realTime {
 		timeout += 15 * time.Minute
 	}

@@ -22,7 +22,8 @@ func TestEveryAlertHasARunbook(t *testing.T) {
 			if !strings.HasPrefix(strings.ToLower(r.Alert), "entente"+role) {
 				t.Errorf("%s: the name does not start with Entente and the role", r.Alert)
 			}
-			if !slices.Contains([]string{"info", "warning", "critical"}, r.Labels["severity"]) {
+			inherits := r.Labels["severity"] == "" && strings.Contains(r.Expr, "entente_problem")
+			if !inherits && !slices.Contains([]string{"info", "warning", "critical"}, r.Labels["severity"]) {
 				t.Errorf("%s: the severity is %q", r.Alert, r.Labels["severity"])
 			}
 			if r.Annotations["summary"] == "" || !strings.Contains(r.Annotations["description"], "$labels.") {

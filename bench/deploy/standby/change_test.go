@@ -27,16 +27,14 @@ func (s *site) awaitMetric(c *deploytest.Server, want string) {
 func TestStandbyReportsRejectedCredentials(t *testing.T) {
 	s := start(t, timeout, deploytest.Binding)
 	_, standby := s.roles()
-	const failed = `entente_agent_standby_check_failed{agent="main",connection="tracker",site="acme"} `
-	s.awaitMetric(standby, failed+"0")
+	standby.Await("/readyz")
 	deploytest.WriteFile(t, filepath.Join(standby.Dir, "secret"), "rotated")
-	s.awaitMetric(standby, failed+"1")
+	s.awaitMetric(standby, `entente_problem{code="failover.check_failed",role="agent",severity="info",subject="tracker"} 1`)
 	s.await(standby, "failover.check_failed", "status")
 	if _, err := deploytest.Get("http://" + standby.Metrics + "/readyz"); err == nil {
 		t.Error("the standby is ready")
 	}
 	deploytest.WriteFile(t, filepath.Join(standby.Dir, "secret"), deploytest.SystemToken)
-	s.awaitMetric(standby, failed+"0")
 	standby.Await("/readyz")
 }
 

@@ -80,7 +80,7 @@ func TestStandbyReportsAnotherBindingAndCanBeChecked(t *testing.T) {
 	s := start(t, timeout, deploytest.Binding)
 	active, standby := s.roles()
 	standby.Entente("doctor")
-	standby.Entente("agent", "monitor", "--format", "nagios")
+	standby.Entente("status", "-o", "nagios")
 	changed := strings.Replace(deploytest.Binding, "create_out: none", "create_out: 500", 1)
 	deploytest.WriteFile(t, filepath.Join(standby.Dir, "bindings", "tracker.yaml"), changed)
 	standby.Entente("agent", "reload")

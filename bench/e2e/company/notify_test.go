@@ -88,7 +88,7 @@ func TestNotifications(t *testing.T) {
 	}
 	stop := start()
 	defer func() { stop() }()
-	expect("20 holds in tracker (create.refused)")
+	expect("warning: system tracker: 20 holds (create.refused)")
 	company.Eventually(t, "the delivery is stored", func() bool {
 		stored, _ := os.ReadFile(filepath.Join(dir, "notifications-slack.json"))
 		return strings.Contains(string(stored), "reported")
@@ -102,12 +102,12 @@ func TestNotifications(t *testing.T) {
 	if _, err := globex.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{Code: "create.refused"}}); err != nil {
 		t.Fatal(err)
 	}
-	expect("cleared: holds in tracker")
+	expect("cleared: system tracker: ")
 	company.Eventually(t, "20 writes", func() bool { return globex.Status().Systems[0].Written >= 20 })
 
 	status.Store(http.StatusUnauthorized)
 	acme.Retitle("private title 1", "private edit")
-	expect("is paused\nCause: authentication failed (HTTP 401)")
+	expect("critical: tracker: authentication failed (HTTP 401)")
 	status.Store(http.StatusOK)
-	expect("is no longer paused")
+	expect("cleared: tracker: authentication failed")
 }

@@ -30,6 +30,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const bindingText = `apiVersion: entente/v1
@@ -214,9 +215,9 @@ func (s *site) awaitStatus(t *testing.T, code, subject, remedy string) {
 	t.Helper()
 	await(t, func() error {
 		status := must(s.Status(s.ctx()))
-		for _, p := range slices.Concat(status.Problems, status.Notices) {
-			if strings.Contains(p.Message, code) && strings.Contains(p.Message, subject) {
-				wantRemedy(t, code, p.Message, remedy)
+		for _, p := range status.Problems {
+			if text := problem.Text(p); strings.Contains(text, code) && strings.Contains(text, subject) {
+				wantRemedy(t, code, text, remedy)
 				return nil
 			}
 		}

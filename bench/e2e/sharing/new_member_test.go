@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // admitThird adds initech to the pact support of two sites.
@@ -87,7 +88,7 @@ func TestHostileNewMemberReadsNoOverwrittenValue(t *testing.T) {
 	for _, s := range w.sites {
 		status, err := s.api.Status(t.Context())
 		w.must(err)
-		if len(status.Problems) > 0 || slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Conflicts > 0 }) {
+		if !status.Ready || problem.NeedsAction(status.Problems) || slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Conflicts > 0 }) {
 			t.Errorf("%s: %v", s.name, status)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 // The nil source would panic if counting read the agent's status.
 func TestNoticesAreCountedWithoutReadingTheStore(t *testing.T) {
-	s, metrics := &worker{counters: prometheus.NewRegistry()}, monitor.NewMetrics(nil)
+	s, metrics := &worker{counters: prometheus.NewRegistry()}, monitor.NewMetrics(nil, nil)
 	if err := s.Register(metrics); err != nil {
 		t.Fatal(err)
 	}

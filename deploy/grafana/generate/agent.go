@@ -22,10 +22,14 @@ var agentOverview = row{"Is it syncing?", []panel{
 		queries: []query{{"Hub", `min(entente_agent_hub_connected{SCOPE})`}},
 	},
 	{
-		title: "Systems not syncing", description: "Systems that are down, paused or stopped, and connections whose credentials are rejected.",
+		title: "Critical problems", description: "Reasons why changes do not sync, by code. entente status shows the cause and the remedy.",
 		unit: "none", colors: above(1, "red"),
-		queries: []query{{"Systems", `sum(entente_agent_system_stopped{SCOPE, pact=~"$pact"} == 1 or entente_agent_system_paused{SCOPE, pact=~"$pact"} == 1 or ` +
-			`1 - entente_agent_system_up{SCOPE, pact=~"$pact"} or entente_agent_connection_auth_failed{SCOPE})`}},
+		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, severity="critical"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
+	},
+	{
+		title: "Warnings", description: "Problems that need an administrator, such as holds, brakes and pauses, by code.",
+		unit: "none", colors: above(1, "orange"),
+		queries: []query{{"{{code}}", `sum by (code) (entente_problem{SCOPE, severity="warning"}) or on () 0 * max(entente_agent_info{SCOPE})`}},
 	},
 	{
 		title: "Partners not syncing", description: "Partners whose agent is offline or reports that it cannot sync. Unknown while the hub is unreachable.",
@@ -41,11 +45,6 @@ var agentOverview = row{"Is it syncing?", []panel{
 		title: "Holds", description: "Fields and records that do not sync until an administrator acts. See entente holds.",
 		unit: "none", colors: above(1, "orange"),
 		queries: []query{{"Holds", `sum(entente_agent_holds{SCOPE})`}},
-	},
-	{
-		title: "Brakes", description: "Mass changes that wait for a decision. See entente brakes.",
-		unit: "none", colors: above(1, "orange"),
-		queries: []query{{"Brakes", `sum(entente_agent_brake_engaged{SCOPE, pact=~"$pact"})`}},
 	},
 }}
 

@@ -206,9 +206,9 @@ func (l *Loop) Run(ctx context.Context) error {
 	return nil
 }
 
-// Failing reports whether the last poll failed. A listing of all records that waits for a rate limit
-// does not count, because it gets only a part of the quota and may wait for hours.
-func (l *Loop) Failing() bool { return l.ListFailure() != nil && !l.bulkThrottled.Load() }
+// AwaitsBulkQuota reports whether ListFailure is the rate limit of a listing of all records, which
+// gets only a part of the quota and may wait for hours.
+func (l *Loop) AwaitsBulkQuota() bool { return l.bulkThrottled.Load() }
 
 // backOff records a failed listing and waits before the next attempt.
 func (l *Loop) backOff(ctx context.Context, failure *connectors.Error, wait time.Duration) {

@@ -3,6 +3,7 @@ package poller
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -20,6 +21,7 @@ type Reachability struct {
 
 	mu      sync.Mutex
 	up      bool
+	last    error     // the result of the call that last set up
 	decided time.Time // when a call last set up
 	calls   int       // in progress
 	waiting time.Time // since when calls have been in progress without any returning
@@ -31,7 +33,9 @@ func NewReachability(now func() time.Time, up bool) *Reachability {
 }
 
 // Inherit takes over the state of previous, which is no longer used. It must be called before r is used.
-func (r *Reachability) Inherit(previous *Reachability) { r.up = previous.Up() }
+func (r *Reachability) Inherit(previous *Reachability) {
+	r.up, r.last = previous.Up(), previous.Outage()
+}
 
 // Begin records the start of a call. Pass its result to End.
 func (r *Reachability) Begin() {
@@ -63,7 +67,7 @@ func (r *Reachability) End(err error) {
 		r.up = classified && e.Status < 500 &&
 			e.Class != connectors.ClassUnavailable && e.Class != connectors.ClassAmbiguous && e.Class != connectors.ClassMalformed
 	}
-	r.decided = r.now()
+	r.decided, r.last = r.now(), err
 }
 
 // Up reports whether the last call got an answer other than a server error, and no call hangs.
@@ -71,6 +75,19 @@ func (r *Reachability) Up() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.up && (r.calls == 0 || r.now().Sub(r.waiting) < maxCallDuration)
+}
+
+// Outage returns why the system is not up. It returns nil if it is, or if the first call has only just begun.
+func (r *Reachability) Outage() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if waited := r.now().Sub(r.waiting); r.calls > 0 && waited >= maxCallDuration {
+		return &connectors.Error{Class: connectors.ClassUnavailable, Op: "call", Message: fmt.Sprintf("no call has returned for %s", waited.Round(time.Second))}
+	}
+	if r.up {
+		return nil
+	}
+	return r.last
 }
 
 // LastResult returns when a call last showed whether the system is up, or the zero time.

@@ -26,7 +26,7 @@ type Streak struct {
 
 	mu     sync.Mutex
 	failed map[string]time.Time // the last failures since a write succeeded, by record; at most streakRecords
-	class  connectors.Class     // of the last failure
+	last   error
 }
 
 // NewStreak returns a Streak without failures.
@@ -38,7 +38,7 @@ func NewStreak(now func() time.Time) *Streak {
 func (s *Streak) Inherit(previous *Streak) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
-	s.failed, s.class = maps.Clone(previous.failed), previous.class
+	s.failed, s.last = maps.Clone(previous.failed), previous.last
 }
 
 // record records the result of a write. It ignores failures that are specific to a record, rejected
@@ -49,8 +49,7 @@ func (s *Streak) record(w *effect.Write, err error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	class := connectors.ClassOf(err)
-	switch class {
+	switch connectors.ClassOf(err) {
 	case "":
 		clear(s.failed)
 		return
@@ -66,7 +65,7 @@ func (s *Streak) record(w *effect.Write, err error) {
 	if newest == "" { // a create in a system without correlation keys; its retry has the same fields
 		newest = fmt.Sprint(w.Write.Fields)
 	}
-	s.failed[newest], s.class = s.now(), class
+	s.failed[newest], s.last = s.now(), err
 	if len(s.failed) > streakRecords {
 		oldest := newest
 		for record, at := range s.failed {
@@ -78,9 +77,9 @@ func (s *Streak) record(w *effect.Write, err error) {
 	}
 }
 
-// Failing reports whether the writes of three records have failed within the last hour, and no write
-// has succeeded since. It also returns the class of the last failure.
-func (s *Streak) Failing() (connectors.Class, bool) {
+// Failure returns the last error if the writes of three records have failed within the last hour, and no write
+// has succeeded since. Otherwise it returns nil.
+func (s *Streak) Failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	recent := 0
@@ -89,5 +88,8 @@ func (s *Streak) Failing() (connectors.Class, bool) {
 			recent++
 		}
 	}
-	return s.class, recent >= streakRecords
+	if recent < streakRecords {
+		return nil
+	}
+	return s.last
 }

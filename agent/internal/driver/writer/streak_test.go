@@ -44,7 +44,7 @@ func TestStreak(t *testing.T) {
 		}
 		reloaded := NewStreak(s.now)
 		reloaded.Inherit(s)
-		if _, got := reloaded.Failing(); got != test.want {
+		if got := reloaded.Failure() != nil; got != test.want {
 			t.Errorf("%s: failing is %t, want %t", test.name, got, test.want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestStreakTellsCreatesApartWithoutCorrelationKeys(t *testing.T) {
 	for _, title := range []string{"a", "a", "a", "b", "c"} {
 		create := connectors.Write{Kind: connectors.WriteCreate, Fields: map[string]value.Value{"title": value.Text(title)}}
 		s.record(&effect.Write{Write: create}, &connectors.Error{Class: connectors.ClassAmbiguous})
-		if _, failing := s.Failing(); failing != (title == "c") {
+		if failing := s.Failure() != nil; failing != (title == "c") {
 			t.Errorf("after %s: failing is %t", title, failing)
 		}
 	}

@@ -39,8 +39,8 @@ type Agent interface {
 	// Apply is like Save for a binding that is not in its file yet. It refuses to overwrite changes
 	// that the agent has not loaded.
 	Apply(ctx context.Context, b *binding.Binding, reason, planHash string) (uint64, error)
-	// Problems returns the reasons why the agent is not ready.
-	Problems() []*adminv1.Problem
+	// Status returns the state of the agent.
+	Status() (*adminv1.AgentStatus, error)
 }
 
 // Service implements adminv1.BindingServiceHandler.

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // run is one running or finished plan.
@@ -78,7 +79,11 @@ func (s *Service) execute(ctx context.Context, r *run) error {
 
 // compute runs the plan and stores its outcome in r.plan.
 func (s *Service) compute(ctx context.Context, r *run) (hash string, err error) {
-	p, problems := r.system.Pact, s.agent.Problems()
+	status, err := s.agent.Status()
+	if err != nil {
+		return "", err
+	}
+	p, problems := r.system.Pact, problem.Blocking(status.Problems)
 	request := plan.Request{
 		System: r.system.Name, Candidate: s.env.DryRunConfig(r.candidate), Active: s.env.DryRunConfig(nil),
 		Source: r.system.Source, Store: s.env.Store, Now: s.env.Now, Sample: int(r.req.Sample),

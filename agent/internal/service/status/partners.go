@@ -42,6 +42,5 @@ func (s *Service) Syncing(up uplink.Status) map[crdt.Pact]bool {
 }
 
 func (s *System) works() bool {
-	_, writesFail := s.Streak.Failing()
-	return !writesFail && s.Reach.Up() && s.Gate.Failure() == nil && s.Poller.ListFailure() == nil
+	return s.Streak.Failure() == nil && s.Reach.Up() && s.Gate.Failure() == nil && s.Poller.ListFailure() == nil
 }

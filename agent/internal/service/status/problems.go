@@ -2,124 +2,121 @@ package status
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/internal/driver/authgate"
+	"github.com/entente-sync/entente/agent/internal/driver/poller"
+	"github.com/entente-sync/entente/agent/internal/health"
+	"github.com/entente-sync/entente/agent/internal/store/verified"
+	"github.com/entente-sync/entente/agent/store"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/wire"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
-
-// Health depends on progress. These are the longest delays that still count as progress.
-const (
-	maxStepDuration = 30 * time.Second
-	maxHubSilence   = time.Minute
-	maxPollAge      = time.Minute // longer if the system has a long poll interval
-)
-
-func problemf(kind string, subject, format string, args ...any) *adminv1.Problem {
-	return &adminv1.Problem{Code: kind, Severity: adminv1.Problem_SEVERITY_CRITICAL, Blocking: true, Subject: subject, Message: fmt.Sprintf(format, args...)}
-}
 
 // LivenessProblems returns the problems that a restart might fix.
 func (s *Service) LivenessProblems() []*adminv1.Problem {
-	if s.Engine.Failed() {
-		return []*adminv1.Problem{problemf(admin.CodeEngineFailed, "", "the agent has stopped; see its log")}
-	}
-	if _, stuck := s.Engine.Progress(); stuck > maxStepDuration {
-		return []*adminv1.Problem{
-			problemf(admin.CodeEngineStalled, "", "a sync step has been running for %s; check the disk", stuck.Round(time.Second)),
+	return health.Liveness(s.engineFacts(), s.Env.Now())
+}
+
+func (s *Service) engineFacts() health.Engine {
+	_, running := s.Engine.Progress()
+	return health.Engine{Failed: s.Engine.Failed(), StepRunning: running}
+}
+
+// WatchProblems decides the problems periodically until ctx ends, so that each has its true start when somebody asks.
+func (s *Service) WatchProblems(ctx context.Context) error {
+	for retry.Sleep(ctx, health.Interval) {
+		if _, err := s.Status(); err != nil {
+			s.Env.Log.Debug("cannot read the status", "error", err)
 		}
 	}
 	return nil
 }
 
-// Problems returns all reasons why edits cannot sync now. The agent is ready if there
-// are none. A pause is not a problem.
-func (s *Service) Problems() []*adminv1.Problem {
-	problems := s.LivenessProblems()
+// facts returns what package health needs besides the status.
+func (s *Service) facts(tx store.Tx, status *adminv1.AgentStatus) (f *health.Facts, err error) {
+	f = &health.Facts{
+		Now: s.Env.Now(), Status: status, Engine: s.engineFacts(),
+		Hubs: map[string]uplink.Status{}, Systems: map[string]health.System{},
+	}
 	for _, h := range s.Hubs {
-		up, label := h.Uplink.Status(), "the hub"
-		if len(s.Hubs) > 1 {
-			label = "hub " + cmp.Or(h.Name, admin.FirstHub)
-		}
-		switch silence := s.Env.Now().Sub(time.Unix(h.Uplink.LastContactUnix(), 0)); {
-		case up.AllRefused: // reported for each pact
-		case !up.Connected:
-			problems = append(problems, problemf(admin.CodeHubDisconnected, h.Name, "not connected to %s: %s", label, up.Problem))
-		case silence > maxHubSilence:
-			problems = append(problems, problemf(admin.CodeHubSilent, h.Name, "no message from %s for %s", label, silence.Round(time.Second)))
-		}
-		for _, name := range h.Pacts {
-			problems = append(problems, pactProblem(string(name), up.Pacts[name], up.Connected), s.keyProblem(name))
-		}
-	}
-	if s.PactProblems != nil {
-		for _, line := range s.PactProblems() {
-			problems = append(problems, problemf(admin.CodePactRefused, "", "%s", line))
-		}
-	}
-	problems = append(problems, s.Stopped()...)
-	for _, c := range s.Connections {
-		if f := c.Gate.Failure(); f != nil {
-			problems = append(problems, problemf(admin.CodeAuthFailed, c.Name,
-				"%s: %s; the connection is paused and resumes when the credentials work", c.Name, describeAuthFailure(f)))
-		}
+		f.Hubs[h.Name] = h.Uplink.Status()
 	}
 	for _, system := range s.Systems {
-		problems = append(problems, pollProblem(system, s.Env.Now()))
-	}
-	return slices.DeleteFunc(problems, func(p *adminv1.Problem) bool { return p == nil })
-}
-
-// pactProblem returns the reason why a pact does not sync, or nil.
-func pactProblem(name string, up uplink.PactStatus, connected bool) *adminv1.Problem {
-	var delay string
-	if up.Delayed != "" {
-		delay = fmt.Sprintf(": %s: %s", up.Delayed, wire.Describe(up.Delayed).Text)
-	}
-	switch {
-	case up.Refused != "":
-		return problemf(admin.CodePactRefused, name, "pact %s: refused: %s", name, up.Refused)
-	case !connected:
-	case up.Reseeding:
-		if delay != "" {
-			delay = "; the hub defers the upload" + delay
+		if f.Systems[system.Name], err = system.facts(tx); err != nil {
+			return nil, err
 		}
-		return problemf(admin.CodeReseeding, name,
-			"pact %s: the hub was restored or lost data, or the pact has moved; edits wait until this agent has uploaded its state%s", name, delay)
-	case up.AwaitedVersion != 0:
-		return problemf(admin.CodeFeedBehind, name,
-			"pact %s: incoming edits wait until this agent has received version %d of the pact; if this lasts, ask the hub's operator", name, up.AwaitedVersion)
-	case delay != "":
-		return problemf(admin.CodeOpsDelayed, name, "pact %s: the hub defers this agent's edits, which are retried%s", name, delay)
-	case up.Waiting != "":
-		return problemf(admin.CodeOpsDelayed, name, "pact %s: this site's edits wait until there is room at the hub: %s: %s",
-			name, up.Waiting, wire.Describe(up.Waiting).Text)
-	case up.Cursor < up.Head:
-		return problemf(admin.CodeFeedBehind, name, "pact %s: reading the feed, at %d of %d", name, up.Cursor, up.Head)
 	}
-	return nil
+	for _, p := range s.Env.Pacts {
+		wait, err := s.keyWait(tx, p.Name)
+		if err != nil {
+			return nil, err
+		}
+		if wait != nil {
+			f.Reports = append(f.Reports, wait)
+		}
+	}
+	f.Holds, err = s.holds.summarize(tx)
+	return f, err
 }
 
-// pollProblem returns the reason why the changes of a system are not detected, or nil.
-func pollProblem(s *System, now time.Time) *adminv1.Problem {
-	lastPoll := s.Poller.ListedUnix()
-	age := now.Sub(time.Unix(lastPoll, 0))
-	switch failure := s.Poller.ListFailure(); {
-	case s.AwaitStart: // it is not polled
-	case s.Gate.Failure() != nil: // reported for the connection
-	case failure != nil:
-		return problemf(admin.CodePollFailed, s.Name, "system %s: polling failed and is retried (system.%s): %v", s.Name, failure.Class, failure)
-	case lastPoll == 0:
-		return problemf(admin.CodePollOverdue, s.Name, "system %s: the first poll has not finished", s.Name)
-	case age > max(maxPollAge, 10*s.Poll, 3*s.IdlePoll):
-		return problemf(admin.CodePollOverdue, s.Name, "system %s: the last poll finished %s ago", s.Name, age.Round(time.Second))
+func (s *System) facts(tx store.Tx) (health.System, error) {
+	f := health.System{
+		AwaitStart: s.AwaitStart, Poll: s.Poll, IdlePoll: s.IdlePoll,
+		PollFailure: s.Poller.ListFailure(), PollIsBulk: s.Poller.AwaitsBulkQuota(), Outage: s.Reach.Outage(), WriteFailure: s.Streak.Failure(),
+		LastProgress: time.UnixMilli(max(s.LastSentMillis.Load(), s.LastWriteMillis.Load())), ClockAhead: poller.ClockOffset(s.Source),
 	}
-	return nil
+	if hidden := s.Hidden.Load(); hidden != nil {
+		f.Hidden = *hidden
+	}
+	last, _, err := verified.Latest(tx, s.Name)
+	f.Verified = health.Verified{At: time.UnixMilli(last.FinishedMillis), Checked: last.Checked(), Differing: last.Differing, Unreadable: last.Unreadable}
+	return f, err
+}
+
+// holdSummary describes the causes of holds. The store counts the alerting holds of each cause, but the rest
+// takes a scan of all holds, whose result is therefore reused.
+type holdSummary struct {
+	mu      sync.Mutex
+	groups  []holds.Group
+	expires time.Time
+}
+
+// scanFraction limits the time for scans of holds to 1/scanFraction, unless new causes appear.
+const scanFraction = 200
+
+func (h *holdSummary) summarize(tx store.Tx) (all []health.Holds, err error) {
+	alerting, err := holds.CountAlertingByCause(tx)
+	if err != nil {
+		return nil, err
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	began := time.Now()
+	outdated := !began.Before(h.expires)
+	for cause := range alerting {
+		outdated = outdated || !slices.ContainsFunc(h.groups, func(g holds.Group) bool { return g.Cause == cause })
+	}
+	if outdated {
+		if h.groups, err = holds.Groups(tx); err != nil {
+			return nil, err
+		}
+		h.expires = began.Add(scanFraction * time.Since(began))
+	}
+	for i := range h.groups {
+		g := &h.groups[i]
+		all = append(all, health.Holds{
+			System: g.System, Code: g.Code, Cause: g.Cause, Field: string(g.Field), Message: g.Example.Message, Since: time.UnixMilli(g.OldestMillis),
+			Alerting: alerting[g.Cause], Quiet: g.Quiet,
+		})
+	}
+	return all, nil
 }
 
 func describeAuthFailure(f *authgate.Failure) string {

@@ -65,16 +65,15 @@ type Service struct {
 	CertificateExpiry func() (agent, root time.Time)
 	Connections       []Connection
 	Systems           []*System
-	// Stopped describes the systems that have a binding but do not run.
-	Stopped func() []*adminv1.Problem
 	// StoppedSystems is AgentStatus.StoppedSystems.
 	StoppedSystems []*adminv1.SystemStatus
-	// Notices returns AgentStatus.Notices.
-	Notices func() []*adminv1.Problem
-	// PactProblems, if not nil, returns a line for each pact that should be active and is not.
-	PactProblems func() []string
+	// Reports returns health.Facts.Reports.
+	Reports func() []*adminv1.Problem
+	Health  *health.Tracker
 	// EarlierSteps counts the steps of the engines that this process ran before Engine.
 	EarlierSteps uint64
+
+	holds holdSummary
 }
 
 // Hub is the runtime state of one of the agent's hubs.
@@ -105,8 +104,10 @@ type System struct {
 	Poll, IdlePoll time.Duration
 	// Sent and Written count the outgoing changes and the writes since the agent started.
 	Sent, Written atomic.Uint64
-	// LastWriteMillis is when a write was last confirmed, or 0.
-	LastWriteMillis atomic.Int64
+	// LastSentMillis and LastWriteMillis are when a change was last captured, and a write last confirmed, or 0.
+	LastSentMillis, LastWriteMillis atomic.Int64
+	// Hidden holds health.System.Hidden, or nil.
+	Hidden atomic.Pointer[error]
 	// Warnings holds SystemStatus.warnings, or nil.
 	Warnings atomic.Pointer[[]string]
 }
@@ -119,11 +120,10 @@ func (s *Service) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest
 
 // Status returns the state of the agent.
 func (s *Service) Status() (*adminv1.AgentStatus, error) {
-	problems := s.Problems()
+	reports := s.Reports()
 	status := &adminv1.AgentStatus{
 		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
-		Ready: len(problems) == 0, Problems: problems, Notices: s.Notices(), StoppedSystems: s.StoppedSystems,
-		Hub: s.Hubs[0].status(),
+		StoppedSystems: s.StoppedSystems, Hub: s.Hubs[0].status(),
 	}
 	for _, h := range s.Hubs[1:] {
 		status.FurtherHubs = append(status.FurtherHubs, h.status())
@@ -171,12 +171,19 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 			return err
 		}
 		status.HoldCauses = uint32(causes)
-		status.HoldsByCode, err = holds.CountAlertingByCode(tx)
+		if status.HoldsByCode, err = holds.CountAlertingByCode(tx); err != nil {
+			return err
+		}
 		for _, n := range status.HoldsByCode {
 			status.Holds += n
 		}
-		status.Problems = append(status.Problems, health.Problems(&health.Facts{Now: s.Env.Now(), Status: status})...)
-		return err
+		facts, err := s.facts(tx, status)
+		if err != nil {
+			return err
+		}
+		facts.Reports = append(reports, facts.Reports...)
+		s.Health.Decide(facts)
+		return nil
 	})
 }
 
@@ -265,7 +272,7 @@ func (s *Service) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStat
 	if f := system.Failures.Last(); f != nil {
 		status.LastFailure = &adminv1.CallFailure{At: timestamppb.New(f.At), Code: "system." + string(f.Fault.Class), Message: f.Fault.Message}
 	}
-	_, status.WritesFailing = system.Streak.Failing()
+	status.WritesFailing = system.Streak.Failure() != nil
 	b := system.Binding()
 	for _, f := range b.Fields() {
 		if b.Sends(f) {

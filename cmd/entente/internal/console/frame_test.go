@@ -32,7 +32,7 @@ func (frameAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv
 func TestFrameHasCountsAndBanners(t *testing.T) {
 	agent := frameAgent{status: &adminv1.AgentStatus{
 		Holds: 500, HoldCauses: 5, Pacts: []*adminv1.PactStatus{{Conflicts: 2}}, Connections: []*adminv1.ConnectionStatus{{AuthFailure: &adminv1.CallFailure{}}, {}},
-		Problems: []*adminv1.Problem{{Code: admin.CodeHubDisconnected}},
+		Problems: []*adminv1.Problem{{Code: admin.CodeHubDisconnected, Severity: adminv1.Problem_SEVERITY_CRITICAL}},
 	}}
 	frame := agentFrame(&admin.API{AgentServiceClient: agent, PactServiceClient: agent})(t.Context())
 	if want := map[string]int{"/inbox": 7, "/partners": 1, "/connections": 1}; !maps.Equal(frame.Counts, want) {

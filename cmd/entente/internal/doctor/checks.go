@@ -217,7 +217,7 @@ func (d *doctor) checkRunningAgent(ctx context.Context, c *agent.Config) {
 		d.add("sync", "agent", Failed, whoUser, "fix the failures above, and run entente agent reload", "%s", admin.ProblemText(status))
 		return
 	}
-	for _, problem := range slices.Concat(status.Problems, status.Notices) {
+	for _, problem := range status.Problems {
 		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem.Message)
 	}
 }

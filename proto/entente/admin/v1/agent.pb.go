@@ -367,8 +367,6 @@ type AgentStatus struct {
 	Steps uint64 `protobuf:"varint,13,opt,name=steps,proto3" json:"steps,omitempty"`
 	// The absolute path of the agent's configuration file, if it has one.
 	ConfigFile string `protobuf:"bytes,14,opt,name=config_file,json=configFile,proto3" json:"config_file,omitempty"`
-	// Facts for the operator that do not keep edits from syncing, such as a rejected file.
-	Notices []*Problem `protobuf:"bytes,20,rep,name=notices,proto3" json:"notices,omitempty"`
 	// The holds that need an operator, by code.
 	HoldsByCode map[string]uint32 `protobuf:"bytes,30,rep,name=holds_by_code,json=holdsByCode,proto3" json:"holds_by_code,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The systems that have a binding but do not run. Only system and pact are set.
@@ -518,13 +516,6 @@ func (x *AgentStatus) GetConfigFile() string {
 		return x.ConfigFile
 	}
 	return ""
-}
-
-func (x *AgentStatus) GetNotices() []*Problem {
-	if x != nil {
-		return x.Notices
-	}
-	return nil
 }
 
 func (x *AgentStatus) GetHoldsByCode() map[string]uint32 {
@@ -2538,7 +2529,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"suggestion\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
-	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\xd2\b\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\x9d\b\n" +
 	"\vAgentStatus\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2557,8 +2548,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\tdisk_full\x18\f \x01(\bR\bdiskFull\x12\x14\n" +
 	"\x05steps\x18\r \x01(\x04R\x05steps\x12\x1f\n" +
 	"\vconfig_file\x18\x0e \x01(\tR\n" +
-	"configFile\x123\n" +
-	"\anotices\x18\x14 \x03(\v2\x19.entente.admin.v1.ProblemR\anotices\x12R\n" +
+	"configFile\x12R\n" +
 	"\rholds_by_code\x18\x1e \x03(\v2..entente.admin.v1.AgentStatus.HoldsByCodeEntryR\vholdsByCode\x12G\n" +
 	"\x0fstopped_systems\x18\x1f \x03(\v2\x1e.entente.admin.v1.SystemStatusR\x0estoppedSystems\x12<\n" +
 	"\bfailover\x18( \x01(\v2 .entente.admin.v1.FailoverStatusR\bfailover\x12K\n" +
@@ -2814,65 +2804,64 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	9,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
 	14, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
 	17, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
-	32, // 8: entente.admin.v1.AgentStatus.notices:type_name -> entente.admin.v1.Problem
-	30, // 9: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	14, // 10: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
-	7,  // 11: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
-	33, // 12: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
-	33, // 13: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
-	8,  // 14: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
-	33, // 15: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	34, // 16: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	25, // 17: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	12, // 18: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	13, // 19: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	11, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	10, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	33, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	33, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	33, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	33, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	33, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	25, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	19, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	16, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	33, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	34, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	15, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	33, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	19, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	20, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	33, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	33, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	31, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	33, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	19, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	21, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	22, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	0,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	33, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	19, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	33, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	33, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	33, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	25, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	25, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	4,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	23, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	26, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	28, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	1,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	5,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	24, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	27, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	29, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	2,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	57, // [57:62] is the sub-list for method output_type
-	52, // [52:57] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	30, // 8: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	14, // 9: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
+	7,  // 10: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
+	33, // 11: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
+	33, // 12: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
+	8,  // 13: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
+	33, // 14: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	34, // 15: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	25, // 16: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	12, // 17: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	13, // 18: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	11, // 19: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	10, // 20: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	33, // 21: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	33, // 22: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	33, // 23: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	33, // 24: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	33, // 25: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	25, // 26: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	19, // 27: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	16, // 28: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	33, // 29: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	34, // 30: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	15, // 31: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	33, // 32: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	19, // 33: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	18, // 34: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	20, // 35: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	33, // 36: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	33, // 37: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	31, // 38: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	33, // 39: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	19, // 40: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	21, // 41: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	22, // 42: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	0,  // 43: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	33, // 44: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	19, // 45: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	33, // 46: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	33, // 47: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	33, // 48: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	25, // 49: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	25, // 50: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	4,  // 51: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	23, // 52: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	26, // 53: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	28, // 54: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	1,  // 55: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	5,  // 56: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	24, // 57: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	27, // 58: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	29, // 59: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	2,  // 60: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	56, // [56:61] is the sub-list for method output_type
+	51, // [51:56] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }

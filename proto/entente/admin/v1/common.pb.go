@@ -176,7 +176,12 @@ type Problem struct {
 	// Distinguishes problems that have the same code and subject, such as those of two partners.
 	Instance string `protobuf:"bytes,10,opt,name=instance,proto3" json:"instance,omitempty"`
 	// The number of affected items, such as holds, or 0.
-	Count         uint32 `protobuf:"varint,11,opt,name=count,proto3" json:"count,omitempty"`
+	Count uint32 `protobuf:"varint,11,opt,name=count,proto3" json:"count,omitempty"`
+	// Continues the message with text that may quote a record, such as a system's reason for rejecting a
+	// value. Notifications and the console's viewers do not get it.
+	Detail string `protobuf:"bytes,12,opt,name=detail,proto3" json:"detail,omitempty"`
+	// True for information that notifications report nevertheless, such as a partner's new agent.
+	Announce      bool `protobuf:"varint,13,opt,name=announce,proto3" json:"announce,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -288,6 +293,20 @@ func (x *Problem) GetCount() uint32 {
 	return 0
 }
 
+func (x *Problem) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+func (x *Problem) GetAnnounce() bool {
+	if x != nil {
+		return x.Announce
+	}
+	return false
+}
+
 var File_entente_admin_v1_common_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_common_proto_rawDesc = "" +
@@ -296,7 +315,7 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xbf\x03\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xf3\x03\n" +
 	"\aProblem\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
@@ -309,7 +328,9 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\x05pacts\x18\t \x03(\tR\x05pacts\x12\x1a\n" +
 	"\binstance\x18\n" +
 	" \x01(\tR\binstance\x12\x14\n" +
-	"\x05count\x18\v \x01(\rR\x05count\"d\n" +
+	"\x05count\x18\v \x01(\rR\x05count\x12\x16\n" +
+	"\x06detail\x18\f \x01(\tR\x06detail\x12\x1a\n" +
+	"\bannounce\x18\r \x01(\bR\bannounce\"d\n" +
 	"\bSeverity\x12\x18\n" +
 	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +

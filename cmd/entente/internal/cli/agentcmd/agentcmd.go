@@ -14,9 +14,9 @@ import (
 
 // NewAgent returns "entente agent".
 func NewAgent() *cobra.Command {
-	return cmdutil.NewGroup("agent", "Run, check, pause and monitor an agent",
-		"Run, check, pause and monitor an agent. An agent runs at one site and syncs that site's systems with the hub.",
-		newAgentInit(), newAgentJoin(), newAgentEncrypt(), withServiceFlag(newAgentRun()), newService(), newConsole(), newReload(), newPause(), newResume(), newMonitor(), newAuthLogin(all.Specs), newTestNotifications())
+	return cmdutil.NewGroup("agent", "Set up, run and pause an agent",
+		"Set up, run and pause an agent. An agent runs at one site and syncs that site's systems with the hub.",
+		newAgentInit(), newAgentJoin(), newAgentEncrypt(), withServiceFlag(newAgentRun()), newService(), newConsole(), newReload(), newPause(), newResume(), newAuthLogin(all.Specs), newTestNotifications())
 }
 
 // NewBinding returns "entente binding".

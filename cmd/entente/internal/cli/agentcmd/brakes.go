@@ -16,23 +16,6 @@ import (
 
 const restoredBrake = "restored"
 
-// writeRestored prints one message for all restored systems, because a database has one system for each table.
-func writeRestored(w io.Writer, agent *client, systems []*adminv1.SystemStatus, line func(string, ...any)) {
-	var names []string
-	for _, system := range systems {
-		if slices.Contains(system.ActiveBrakes, restoredBrake) {
-			names = append(names, system.System)
-		}
-	}
-	if names == nil {
-		return
-	}
-	line("records went back to an older state, as after a restore from a backup, in: %s; the brake restored holds them", strings.Join(names, ", "))
-	line("to bring them up to date from the partners: %s", agent.command("brakes discard", "--all", restoredBrake))
-	line("to share their present state, so that the partners lose the newer changes too: %s", agent.command("brakes release", "--all", restoredBrake))
-	render.Next(w, agent.command("brakes show", names[0], restoredBrake))
-}
-
 func newBrakes() *cobra.Command {
 	c := newBrakesList("brakes", "Review mass changes that were stopped for approval")
 	c.AddCommand(

@@ -8,14 +8,11 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// writeConnection prints the authentication pause, quota and webhooks of a
+// writeConnection prints the quota and webhooks of a
 // connection, one line each. agent is SITE/NAME.
 func writeConnection(w io.Writer, agent string, c *adminv1.ConnectionStatus) {
 	line := func(format string, args ...any) {
 		fmt.Fprintf(w, "%s: connection %s: %s\n", agent, c.Connection, render.OneLine(fmt.Sprintf(format, args...)))
-	}
-	if c.AuthFailure != nil {
-		line("paused since %s: %s", rfc3339(c.AuthFailure.At), c.AuthFailure.Message)
 	}
 	if c.Quota != nil {
 		line("API quota: %s", describeQuota(c.Quota))

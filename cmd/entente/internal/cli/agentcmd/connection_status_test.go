@@ -15,9 +15,9 @@ func TestStatusShowsConnections(t *testing.T) {
 	status := &adminv1.AgentStatus{Site: "acme", Agent: "main", Connections: []*adminv1.ConnectionStatus{
 		{Connection: "quiet"},
 		{
-			Connection: "github", AuthFailure: &adminv1.CallFailure{At: at, Message: "authentication failed (HTTP 401)"},
-			Quota:    &adminv1.ConnectionQuota{Limit: 5000, Remaining: 12, ResetAt: at},
-			Webhooks: &adminv1.WebhookStatus{Relay: &adminv1.WebhookRelayStatus{Connected: 2, Nodes: 3, Error: "n3:443: down"}},
+			Connection: "github",
+			Quota:      &adminv1.ConnectionQuota{Limit: 5000, Remaining: 12, ResetAt: at},
+			Webhooks:   &adminv1.WebhookStatus{Relay: &adminv1.WebhookRelayStatus{Connected: 2, Nodes: 3, Error: "n3:443: down"}},
 		},
 		{Connection: "jira", Webhooks: &adminv1.WebhookStatus{
 			Url: "https://agent.example/webhooks/jira", Accepted: 7, Rejected: map[string]uint64{"signature": 2, "oversized": 1},
@@ -30,8 +30,7 @@ func TestStatusShowsConnections(t *testing.T) {
 			},
 		}},
 	}}
-	const want = `acme/main: connection github: paused since 2026-01-31T12:00:00Z: authentication failed (HTTP 401)
-acme/main: connection github: API quota: 12 of 5000 left, resets at 2026-01-31T12:00:00Z
+	const want = `acme/main: connection github: API quota: 12 of 5000 left, resets at 2026-01-31T12:00:00Z
 acme/main: connection github: webhook relay: 2 of 3 hub nodes connected: n3:443: down
 acme/main: connection github: the hub can read what a webhook sends to this URL; create it without content, as docs/guides/webhooks.md shows
 acme/main: connection github: webhook deliveries: 0 accepted, 0 rejected
@@ -43,29 +42,18 @@ acme/main: connection jira: webhook of c: not registered yet
 acme/main: connection jira: webhook of d: registration failed and will be retried; polling continues: denied
 `
 	var out strings.Builder
-	writeStatusDetails(&out, &client{}, status)
+	writeStatusDetails(&out, status)
 	if got := out.String(); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }
 
-func TestStatusShowsLastFailureOnlyWithPendingWork(t *testing.T) {
-	for waiting, want := range []bool{false, true} {
-		system := &adminv1.SystemStatus{System: "jira", PendingReads: uint32(waiting), LastFailure: &adminv1.CallFailure{Code: "system.malformed", Message: "bad JSON"}}
+func TestStatusTellsThatAReseedHasFinished(t *testing.T) {
+	for _, reseeding := range []bool{true, false} {
 		var out strings.Builder
-		writeStatusDetails(&out, &client{}, &adminv1.AgentStatus{Ready: true, Systems: []*adminv1.SystemStatus{system}})
-		if strings.Contains(out.String(), "system.malformed: bad JSON") != want {
-			t.Errorf("with %d waiting reads:\n%s", waiting, &out)
-		}
-	}
-}
-
-func TestStatusTellsWhetherAReseedHasFinished(t *testing.T) {
-	for reseeding, want := range map[bool]string{true: "reseeding the hub: 0 registers accepted, 2 refused, at most", false: "the last reseed has finished"} {
-		var out strings.Builder
-		writeStatusDetails(&out, &client{}, &adminv1.AgentStatus{Pacts: []*adminv1.PactStatus{{Reseeding: reseeding, ReseedRefused: 2}}})
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("got %q, want %q", &out, want)
+		writeStatusDetails(&out, &adminv1.AgentStatus{Pacts: []*adminv1.PactStatus{{Reseeding: reseeding, ReseedRefused: 2}}})
+		if strings.Contains(out.String(), "the last reseed has finished") == reseeding {
+			t.Errorf("reseeding %v: got %q", reseeding, &out)
 		}
 	}
 }

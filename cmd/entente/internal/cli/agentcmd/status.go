@@ -5,23 +5,27 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/platform/retry"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func newStatus() *cobra.Command {
 	var agents selector
+	var every time.Duration
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether each agent is syncing, and if not, why",
-		Long: `Show the state of each agent and its systems. Problems are listed below the table, as is
-the path to the hub if it uses a proxy or a WebSocket.
+		Long: `Show the state of each agent and its systems. Below the table is the agent's list of problems, each with
+its cause, code, start and remedy. A problem is critical if changes do not sync, a warning if somebody should
+act, and info if it is an ordinary wait. The console, notifications and metrics show the same list.
 
   READY      whether edits can sync now; a pause or a hold does not count against it. A standby
              shows standby if it could take over
@@ -39,28 +43,63 @@ digest of each pact's state, and tell when each partner last had the same state.
 hub, compare the digest with your partner's by phone while nobody edits.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			statuses, err := queryOne(c.Context(), &agents, (*admin.API).Status)
-			if err != nil {
-				return err
+			switch {
+			case render.Nagios(c):
+				return checkAgents(c, &agents)
+			case every == 0:
+				return showStatus(c, &agents)
+			case every < minWatchInterval:
+				return render.Usagef("--watch must be at least %s", minWatchInterval)
 			}
-			needsAttention := func(s *adminv1.AgentStatus) bool { return len(s.Problems) > 0 || s.Holds > 0 }
-			return showList(c, statuses.items, "no agents", needsAttention, func(w io.Writer) error {
-				if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
-					return err
-				}
-				for i, status := range statuses.items {
-					writeStatusDetails(w, statuses.agents[i], status)
-					if render.Wide(c) {
-						writeHeads(w, status)
-					}
-				}
-				return nil
-			})
+			watchStatus(c, &agents, every)
+			return nil
 		},
 	}
-	render.AddExitCodeFlag(c, "an agent is not ready, has an alarm or has a hold that needs action")
+	render.AddExitCodeFlag(c, "an agent has a warning or a critical problem")
 	agents.addFlags(c, "site", "agent")
+	render.AllowNagios(c)
+	c.Flags().DurationVar(&every, "watch", 0, "repeat at this interval, such as 2s, until interrupted")
+	c.MarkFlagsMutuallyExclusive("watch", "exit-code")
 	return c
+}
+
+func showStatus(c *cobra.Command, agents *selector) error {
+	statuses, err := queryOne(c.Context(), agents, (*admin.API).Status)
+	if err != nil {
+		return err
+	}
+	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
+	return showList(c, statuses.items, "no agents", needsAction, func(w io.Writer) error {
+		if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
+			return err
+		}
+		for i, status := range statuses.items {
+			writeProblems(w, statuses.agents[i], status)
+			writeStatusDetails(w, status)
+			if render.Wide(c) {
+				writeHeads(w, status)
+			}
+		}
+		return nil
+	})
+}
+
+const (
+	minWatchInterval = 100 * time.Millisecond
+	// clearScreen moves the cursor home and erases the terminal.
+	clearScreen = "\x1b[H\x1b[J"
+)
+
+// watchStatus repeats showStatus until the command is interrupted. An agent that does not respond may be restarting.
+func watchStatus(c *cobra.Command, agents *selector, every time.Duration) {
+	for ctx := c.Context(); ctx.Err() == nil; retry.Sleep(ctx, every) {
+		if render.IsTerminal(c.OutOrStdout()) && !render.Structured(c) {
+			fmt.Fprint(c.OutOrStdout(), clearScreen)
+		}
+		if err := showStatus(c, agents); err != nil && ctx.Err() == nil {
+			fmt.Fprintln(c.ErrOrStderr(), render.OneLine(err.Error()))
+		}
+	}
 }
 
 func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) error {
@@ -79,7 +118,7 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 		}
 		if slices.ContainsFunc(admin.Hubs(s), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) {
 			hub = "disconnected"
-			if hasProblem(s, admin.CodePactRefused) && !hasProblem(s, admin.CodeHubDisconnected) {
+			if problem.Has(s.Problems, admin.CodePactRefused) && !problem.Has(s.Problems, admin.CodeHubDisconnected) {
 				hub = "reachable"
 			}
 		}
@@ -111,28 +150,34 @@ func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) e
 	return t.Flush()
 }
 
-// describeLast returns a remark with a time, or "" if the time is unset.
-func describeLast(event string, at *timestamppb.Timestamp) string {
-	if at == nil {
-		return ""
+// writeProblems prints the problems of an agent, and the command for each that needs action.
+func writeProblems(w io.Writer, agent *client, s *adminv1.AgentStatus) {
+	suggested := map[string]bool{"": true}
+	for _, p := range s.Problems {
+		fmt.Fprintf(w, "%s/%s: %s\n", s.Site, s.Agent, problem.Text(p))
+		next := ""
+		switch {
+		case len(p.Command) == 0, p.Severity < problem.Warning && !p.Blocking && p.Code != admin.CodeSystemPaused:
+		case p.Command[0] != "doctor":
+			next = agent.command(p.Command[0], p.Command[1:]...)
+		case s.ConfigFile != "":
+			next = "entente doctor -f " + render.Quote(s.ConfigFile)
+		}
+		if !suggested[next] {
+			suggested[next] = true
+			render.Next(w, next)
+		}
 	}
-	return " (" + event + " " + rfc3339(at) + ")"
 }
 
-// writeStatusDetails prints a line for each problem or other notable state of an agent.
-func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
+// writeStatusDetails prints a line for each notable fact about an agent that is not a problem.
+func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
 	name := s.Site + "/" + s.Agent
 	line := func(format string, args ...any) {
 		fmt.Fprintf(w, "%s: %s\n", name, render.OneLine(fmt.Sprintf(format, args...)))
 	}
 	if s.Failover != nil {
 		line("%s", describeFailover(s.Failover))
-	}
-	for _, problem := range slices.Concat(s.Problems, s.Notices) {
-		line("%s", problem.Message)
-	}
-	if s.ConfigFile != "" && hasProblem(s, diagnosable...) {
-		render.Next(w, "entente doctor -f "+render.Quote(s.ConfigFile))
 	}
 	for _, h := range admin.Hubs(s) {
 		label := "the hub"
@@ -147,28 +192,7 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		if len(s.FurtherHubs) > 0 {
 			line("pact %s is on hub %s", p.Pact, cmp.Or(p.Hub, admin.FirstHub))
 		}
-		for _, pause := range p.PartnerPauses {
-			line("%s has paused %s %s", pause.Site, pause.System, describePause(pause))
-		}
-		for _, partner := range p.Partners {
-			switch {
-			case !partner.Connected:
-				line("pact %s: %s is not connected to the hub%s; its changes and yours sync when it is back", p.Pact, partner.Site, describeLast("last seen", partner.LastSeen))
-			case !partner.Syncing && !slices.ContainsFunc(p.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == partner.Site }):
-				line("pact %s: %s is connected but does not sync%s; its system is down, paused or not set up", p.Pact, partner.Site, describeLast("last synced", partner.LastSyncing))
-			}
-		}
-		for _, m := range p.Storage {
-			if m.HubRefusal != "" {
-				line("pact %s: %s has reached a storage limit, and the hub refuses its changes (%s)", p.Pact, m.Site, m.HubRefusal)
-			}
-			if m.Dropping {
-				line("pact %s: %s has reached this agent's limit of %d bytes, and its changes are dropped (op.over_limit)", p.Pact, m.Site, m.LimitBytes)
-			}
-		}
-		if p.Reseeding {
-			line("pact %s: reseeding the hub: %d registers accepted, %d refused, at most %d remaining", p.Pact, p.ReseedAccepted, p.ReseedRefused, p.ReseedRemaining)
-		} else if p.ReseedRefused > 0 {
+		if !p.Reseeding && p.ReseedRefused > 0 {
 			line("pact %s: the last reseed has finished: the hub accepted %d registers and refused %d", p.Pact, p.ReseedAccepted, p.ReseedRefused)
 		}
 	}
@@ -176,43 +200,9 @@ func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
 		writeConnection(w, name, c)
 	}
 	for _, system := range s.Systems {
-		// The agent counts as ready while polls succeed, even if reads or writes fail.
-		if f := system.LastFailure; f != nil && system.PendingReads+system.PendingWrites > 0 {
-			line("system %s: last failed call at %s: %s: %s", system.System, rfc3339(f.At), f.Code, f.Message)
-		}
-		for _, field := range system.MissingFields {
-			line("system %s: field %q is missing or hidden and is not synced; run entente doctor", system.System, field)
-		}
-		for _, warning := range system.Warnings {
-			line("system %s: %s", system.System, warning)
-		}
-		for _, write := range system.AmbiguousWrites {
-			subject := "the create of record " + write.Record
-			if write.Key != "" {
-				subject = fmt.Sprintf("a new entry in the %s of record %s", write.Collection, write.Key)
-			}
-			line("system %s: %s has no known result; it is retried after %s unless it appears first (ambiguous_wait); other records keep syncing",
-				system.System, subject, rfc3339(write.RetryAt))
-		}
 		if n := system.PendingAttachments; n > 0 {
 			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
 		}
-		for _, kind := range system.ActiveBrakes {
-			if kind == restoredBrake {
-				continue // see writeRestored
-			}
-			line("system %s: the brake %s is engaged, and holds all changes of that kind", system.System, kind)
-			render.Next(w, agent.command("brakes show", system.System, kind))
-		}
-		if system.Pause != nil {
-			line("system %s is paused %s", system.System, describePause(system.Pause))
-			render.Next(w, agent.command("agent resume", system.System))
-		}
-	}
-	writeRestored(w, agent, s.Systems, line)
-	if s.Holds > 0 {
-		line("%s, with %s waiting for an operator", render.Count(int(s.HoldCauses), "cause"), render.Count(int(s.Holds), "hold"))
-		render.Next(w, agent.command("holds"))
 	}
 }
 
@@ -244,16 +234,6 @@ func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
 			}
 		}
 	}
-}
-
-// diagnosable lists the problems whose cause "entente doctor" can find.
-var diagnosable = []string{
-	admin.CodeHubDisconnected, admin.CodeHubSilent, admin.CodePactRefused,
-	admin.CodeAuthFailed, admin.CodePollFailed,
-}
-
-func hasProblem(s *adminv1.AgentStatus, kinds ...string) bool {
-	return slices.ContainsFunc(s.Problems, func(p *adminv1.Problem) bool { return slices.Contains(kinds, p.Code) })
 }
 
 func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {

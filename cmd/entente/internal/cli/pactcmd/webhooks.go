@@ -35,9 +35,9 @@ func (s *session) webhookNote(pact string, used bool) string {
 		}
 		note := ""
 		pending := used && slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == pact })
-		for _, n := range status.Notices {
+		for _, n := range status.Problems {
 			if deleting := n.Code == admin.CodeWebhookDeleting; deleting || n.Code == admin.CodeWebhookLeft {
-				note, pending = note+"\n"+render.OneLine(n.Message), pending || deleting
+				note, pending = note+"\n"+render.OneLine(n.Code+": "+n.Message), pending || deleting
 			}
 		}
 		switch {

@@ -1,7 +1,6 @@
 package overview
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // card is the summary of one pact.
@@ -31,13 +31,14 @@ type card struct {
 	CanPause, CanResume bool
 }
 
+// stateUnknown is the state of a partner about which the hub could not be asked.
+const stateUnknown = "Unknown"
+
 type partner struct {
 	Site, State string
 	Tone        web.Tone
 	// Since, if set, is when the partner was last seen.
 	Since *timestamppb.Timestamp
-	// problem completes a sentence that begins with Site. It is empty if the partner syncs.
-	problem, advice string
 }
 
 type system struct {
@@ -53,7 +54,7 @@ type quota struct {
 }
 
 // cards returns a card for each pact that syncs or is about to.
-func (s *snapshot) cards(problems []problem) (all []card) {
+func (s *snapshot) cards(problems []entry) (all []card) {
 	for _, p := range s.status.Pacts {
 		all = append(all, s.activeCard(p, problems))
 	}
@@ -76,7 +77,7 @@ func (s *snapshot) cards(problems []problem) (all []card) {
 	return all
 }
 
-func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
+func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 	c := card{Name: p.Pact, Partners: s.partnersOf(p), Lag: p.Lag.AsDuration(), Waiting: p.Outbox}
 	if s.status.DiskFull {
 		return card{Name: p.Pact, Tone: web.ToneBad, State: "Interrupted", Note: "The figures return when the disk has space again."}
@@ -105,11 +106,11 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
 		}
 	}
 	c.Chart = newChart(activity)
-	has := func(u urgency) bool {
-		return slices.ContainsFunc(problems, func(one problem) bool { return one.urgency == u && one.affects(p.Pact) })
+	has := func(matches func(entry) bool) bool {
+		return slices.ContainsFunc(problems, func(e entry) bool { return e.affects(p.Pact) && matches(e) })
 	}
 	switch {
-	case has(blocking):
+	case has(func(e entry) bool { return e.Severity == problem.Critical }):
 		c.Tone, c.State = web.ToneBad, "Interrupted"
 	case c.CanResume && c.CanPause:
 		c.Tone, c.State = web.TonePause, "Partly paused"
@@ -117,11 +118,11 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
 		c.Tone, c.State = web.TonePause, "Paused"
 	case !c.CanPause:
 		c.Tone, c.State = web.ToneWait, "Not started"
-	case has(delaying):
-		c.Tone, c.State = web.ToneWarn, "Delayed"
-	case admin.HubNamed(s.status, p.Hub).GetConnecting():
+	case has(func(e entry) bool { return e.Severity == problem.Warning }):
+		c.Tone, c.State = web.ToneWarn, "Needs attention"
+	case !admin.HubNamed(s.status, p.Hub).GetConnected():
 		c.Tone, c.State = web.ToneInfo, "Connecting to the hub"
-	case slices.ContainsFunc(c.Partners, func(one partner) bool { return one.problem != "" }):
+	case slices.ContainsFunc(c.Partners, func(one partner) bool { return one.Tone != web.ToneOK && one.State != stateUnknown }):
 		c.Tone, c.State = web.ToneWait, "Waiting for partner"
 	case busy || c.Waiting > 0:
 		c.Tone, c.State = web.ToneInfo, "Syncing"
@@ -135,13 +136,13 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []problem) card {
 func (c *card) addUnknownPartners(s *snapshot, p *adminv1.PactStatus) {
 	for _, member := range p.Storage { // it has every member
 		if member.Site != s.status.Site && !slices.ContainsFunc(c.Partners, func(one partner) bool { return one.Site == member.Site }) {
-			c.Partners = append(c.Partners, partner{Site: member.Site, State: "Unknown", Tone: web.ToneWait})
+			c.Partners = append(c.Partners, partner{Site: member.Site, State: stateUnknown, Tone: web.ToneWait})
 		}
 	}
 }
 
 func (s *snapshot) describeSystem(status *adminv1.SystemStatus) system {
-	row := system{SystemStatus: status, InSetup: s.inSetup(status.System), Direction: "Sends and receives", Icon: "both"}
+	row := system{SystemStatus: status, InSetup: status.Pause.GetReason() == admin.ReasonAwaitStart, Direction: "Sends and receives", Icon: "both"}
 	switch {
 	case status.SentFields+status.ReceivedFields == 0:
 		row.Direction, row.Icon = "Only links records", "link"
@@ -169,13 +170,10 @@ func (s *snapshot) partnersOf(p *adminv1.PactStatus) (all []partner) {
 		switch {
 		case !status.Connected:
 			one.State, one.Tone, one.Since = "Offline", web.ToneWarn, status.LastSeen
-			one.problem, one.advice = "is offline", "Its changes and yours sync when it is back. If this lasts, contact its administrator."
 		case paused >= 0:
 			one.State, one.Tone = "Paused", web.TonePause
-			one.problem, one.advice = "has paused syncing", "Its message: "+cmp.Or(p.PartnerPauses[paused].Notice, "none")
 		case !status.Syncing:
 			one.State, one.Tone = "Not syncing", web.ToneWarn
-			one.problem, one.advice = "is not syncing", "Its system is down, paused or not set up yet. Your changes wait for it at the hub."
 		}
 		all = append(all, one)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 //go:embed *.html
@@ -46,8 +47,7 @@ func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) 
 		banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "This copy of the agent is a standby, so it has no records and makes no changes. " + active})
 	}
 	s := &snapshot{now: now, status: status}
-	// Without the setups, a stopped system cannot be told from one that is still being set up.
-	outages := slices.DeleteFunc(s.problems(), func(p problem) bool { return p.urgency != blocking || p.stopped })
+	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })
 	if len(outages) == 0 {
 		return banners
 	}
@@ -64,7 +64,7 @@ func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) 
 
 type overviewData struct {
 	Verdict  verdict
-	Problems []problem
+	Problems []entry
 	Cards    []card
 	Standby  bool
 	Status   *adminv1.AgentStatus
@@ -93,13 +93,8 @@ func (p *pages) load(ctx context.Context) (*snapshot, error) {
 		return s, nil
 	}
 	pacts, pactsErr := p.api.Pacts(ctx)
-	setups, setupsErr := p.api.ListSetups(ctx, &adminv1.ListSetupsRequest{})
 	activity, activityErr := p.api.GetActivity(ctx, &adminv1.GetActivityRequest{})
-	s.pacts, s.setups, s.activity = pacts, setups.GetSetups(), activity.GetSystems()
-	if slices.ContainsFunc(status.Notices, func(n *adminv1.Problem) bool { return n.Code == admin.CodeConfigRejected }) {
-		setupsErr = nil // ListSetups reads the rejected files
-	}
-	s.incomplete = errors.Join(pactsErr, setupsErr, activityErr)
+	s.pacts, s.activity, s.incomplete = pacts, activity.GetSystems(), errors.Join(pactsErr, activityErr)
 	return s, nil
 }
 
@@ -112,14 +107,14 @@ type verdict struct {
 func (d *overviewData) judge() verdict {
 	open := 0
 	for _, p := range d.Problems {
-		if p.urgency < waiting {
+		if p.Severity >= problem.Warning {
 			open++
 		}
 	}
 	attention := web.Count(open, "thing needs", "things need") + " your attention"
 	idle := func(c card) bool { return c.Tone != web.ToneOK && c.Tone != web.ToneInfo }
 	switch {
-	case open > 0 && d.Problems[0].urgency == blocking && !d.Standby:
+	case open > 0 && d.Problems[0].Severity == problem.Critical && !d.Standby:
 		return verdict{web.ToneBad, "Syncing is interrupted", attention + "."}
 	case open > 0:
 		return verdict{web.ToneWarn, attention, ""}
@@ -127,7 +122,9 @@ func (d *overviewData) judge() verdict {
 		return verdict{web.ToneOK, "This standby is ready", "It takes over if the active copy stops."}
 	case len(d.Cards) == 0 && len(d.Problems) == 0:
 		return verdict{}
-	case len(d.Problems) > 0 || slices.ContainsFunc(d.Cards, idle):
+	case slices.ContainsFunc(d.Cards, func(c card) bool { return c.Tone == web.TonePause }):
+		return verdict{web.TonePause, "Syncing is paused", "It resumes by itself."}
+	case len(d.Cards) == 0 || slices.ContainsFunc(d.Cards, idle):
 		return verdict{web.ToneWait, "Waiting for a partner", "Nothing needs your attention."}
 	}
 	return verdict{web.ToneOK, "Everything is working", "Nothing needs your attention."}

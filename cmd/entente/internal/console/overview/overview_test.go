@@ -8,21 +8,19 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/internal/console/web/webtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 type fake struct {
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
-	adminv1.SetupServiceClient
 	*adminv1.AgentStatus
 	pact    *adminv1.PactInfo
-	setups  []*adminv1.PendingSetup
 	err     error // of GetActivity and PauseSystems
 	paused  *adminv1.PauseSystemsRequest
 	resumed string
@@ -45,12 +43,16 @@ func newFake() *fake {
 
 func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{AgentServiceClient: f, PactServiceClient: f, SetupServiceClient: f, ActivityServiceClient: f})
+	Register(c.Site, &admin.API{AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f})
 	return c
 }
 
-func (f *fake) report(kind string, subject string) {
-	f.Problems = append(f.Problems, &adminv1.Problem{Code: kind, Subject: subject, Message: webtest.Hostile})
+func (f *fake) report(severity adminv1.Problem_Severity, code, subject string, command ...string) *adminv1.Problem {
+	p := &adminv1.Problem{
+		Code: code, Severity: severity, Since: at(-3 * time.Minute), Subject: subject, Pacts: []string{"tickets"}, Message: webtest.Hostile, Command: command,
+	}
+	f.Problems = append(f.Problems, p)
+	return p
 }
 
 func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
@@ -59,10 +61,6 @@ func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (
 
 func (f *fake) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
 	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{f.pact}}, nil
-}
-
-func (f *fake) ListSetups(context.Context, *adminv1.ListSetupsRequest) (*adminv1.ListSetupsResponse, error) {
-	return &adminv1.ListSetupsResponse{Setups: f.setups}, nil
 }
 
 func (f *fake) GetActivity(context.Context, *adminv1.GetActivityRequest) (*adminv1.GetActivityResponse, error) {
@@ -109,57 +107,47 @@ func TestStates(t *testing.T) {
 			want:   []string{"Waiting for a partner", "accepts the invitation"},
 		},
 		"reading the feed": {
-			change: func(f *fake) { f.Pacts[0].Head = 9; f.report(admin.CodeFeedBehind, "tickets") },
-			want:   []string{"Everything is working", "Syncing"},
+			change: func(f *fake) {
+				p := f.report(problem.Info, admin.CodeFeedBehind, "tickets")
+				f.Pacts[0].Head, p.Blocking, p.Since = 9, true, at(0)
+			},
+			want: []string{"Everything is working", "Syncing"}, wantNot: []string{`id="problems"`},
 		},
-		"stalled writes": {change: func(f *fake) { f.Systems[0].PendingAge = durationpb.New(time.Hour) }, want: []string{"Delayed", "waited for 60 minutes"}},
-		"stalled outbox": {change: func(f *fake) { f.Pacts[0].Lag = durationpb.New(time.Hour) }, want: []string{"Delayed", "waiting for the hub"}},
+		"wait": {
+			change: func(f *fake) { f.report(problem.Info, "system.throttled", "cloud") },
+			want:   []string{"Everything is working", "cloud is limiting requests", "3 minutes ago"},
+		},
+		"stalled writes": {change: func(f *fake) { f.report(problem.Warning, admin.CodeSystemSlow, "jira") }, want: []string{"1 thing needs", "Needs attention", "jira is slow"}},
 		"hub": {
 			change: func(f *fake) {
-				f.report(admin.CodeHubDisconnected, "")
-				f.Hub.Connected, f.Pacts[0].Lag = false, durationpb.New(time.Hour)
+				f.report(problem.Critical, admin.CodeHubDisconnected, "").Pacts, f.Hub.Connected = nil, false
 			},
 			want: []string{"Syncing is interrupted", "1 thing needs", "1,200", "globex Unknown"}, banner: "The hub is unreachable",
 		},
 		"connecting": {
 			change: func(f *fake) {
-				f.report(admin.CodeHubDisconnected, "")
-				f.Hub.Connected, f.Hub.Connecting, f.Pacts[0].Lag = false, true, durationpb.New(time.Hour)
-				f.pact.Connecting, f.pact.Notices = true, []*adminv1.PactNotice{{Code: "hub.unreachable"}}
+				p := f.report(problem.Info, admin.CodeHubDisconnected, "")
+				f.Hub.Connected, f.Hub.Connecting, p.Blocking, p.Since = false, true, true, at(0)
 			},
 			want: []string{"Connecting to the hub"}, wantNot: []string{"unreachable", "nterrupted", `id="problems"`, "Up to date"},
 		},
-		"further hub": {
-			change: func(f *fake) {
-				f.report(admin.CodeHubDisconnected, "east")
-				f.FurtherHubs, f.Pacts[0].Hub = []*adminv1.UplinkStatus{{Name: "east"}}, "east"
-			},
-			want: []string{"This affects only tickets", "globex Unknown", "Not connected to hub east"}, banner: "Hub east is unreachable",
-		},
 		"hub without pacts": {
 			change: func(f *fake) {
-				f.report(admin.CodeHubDisconnected, "east")
-				f.FurtherHubs = []*adminv1.UplinkStatus{{Name: "east"}}
+				f.report(problem.Warning, admin.CodeHubDisconnected, "east").Pacts, f.FurtherHubs = nil, []*adminv1.UplinkStatus{{Name: "east"}}
 			},
-			want: []string{"syncing is not affected", "Up to date", "Online"},
+			want: []string{"Not connected to hub east", "Up to date", "Online"},
 		},
 		"credentials": {
-			change: func(f *fake) {
-				f.report(admin.CodeAuthFailed, "cloud")
-				f.Systems[0].WritesFailing = true
-			},
-			want: []string{"1 thing needs", `href="/connections/cloud">Update credentials`}, banner: "were rejected",
+			change: func(f *fake) { f.report(problem.Critical, admin.CodeAuthFailed, "cloud") },
+			want:   []string{"1 thing needs", `href="/connections/cloud">Update credentials`}, banner: "were rejected",
 		},
 		"system down": {
-			change: func(f *fake) { f.report(admin.CodePollFailed, "jira"); f.Systems[0].Up = false },
-			want:   []string{"1 thing needs", "Interrupted"}, banner: "jira is unreachable",
+			change: func(f *fake) { f.report(problem.Critical, "system.unavailable", "cloud").Remedy = "Switch it on." },
+			want:   []string{"1 thing needs", "Interrupted", "Switch it on.", "system.unavailable", `href="/connections/cloud"`}, banner: "cloud is unreachable",
 		},
 		"disk": {
-			change: func(f *fake) {
-				f.report(admin.CodeDiskFull, "")
-				f.DiskFull, f.Systems[0].Up = true, false
-			},
-			want: []string{"1 thing needs"}, wantNot: []string{"Linked records"}, banner: "disk is full",
+			change: func(f *fake) { f.report(problem.Critical, admin.CodeDiskFull, ""); f.DiskFull = true },
+			want:   []string{"1 thing needs"}, wantNot: []string{"Linked records"}, banner: "disk is full",
 		},
 		"standby": {
 			change: func(f *fake) {
@@ -169,42 +157,39 @@ func TestStates(t *testing.T) {
 		},
 		"paused": {
 			change: func(f *fake) {
-				f.Systems[0].Pause = &adminv1.Pause{By: "bob", Reason: webtest.Hostile, Until: at(3 * time.Hour)}
+				f.Systems[0].Pause = &adminv1.Pause{Until: at(3 * time.Hour)}
+				f.report(problem.Info, admin.CodeSystemPaused, "jira")
 			},
-			want: []string{"jira was paused by bob", "in 3 hours", `action="/resume"`}, wantNot: []string{"/pause"},
+			want: []string{"Syncing is paused", "jira is paused", `action="/resume"`}, wantNot: []string{"/pause"},
 		},
 		"setup": {
 			change: func(f *fake) {
-				f.Systems[0].Pause, f.setups = &adminv1.Pause{Reason: admin.ReasonAwaitStart}, []*adminv1.PendingSetup{{Systems: []string{"jira"}, Pact: "tickets"}}
+				f.Systems[0].Pause = &adminv1.Pause{Reason: admin.ReasonAwaitStart}
+				f.report(problem.Warning, admin.CodeSetupUnfinished, "jira")
 			},
 			want: []string{"/setup/preview?system=jira", "Not started"}, wantNot: []string{"/resume"},
 		},
 		"stopped": {
+			change: func(f *fake) { f.report(problem.Critical, admin.CodeSystemStopped, "jira") },
+			want:   []string{`href="/mappings/jira"`}, banner: "jira is stopped",
+		},
+		"no system": {change: func(f *fake) { f.report(problem.Warning, admin.CodeNoBinding, "tickets") }, want: []string{"/setup?pact=tickets"}},
+		"partner offline": {
 			change: func(f *fake) {
-				f.Systems, f.StoppedSystems = nil, f.Systems
-				f.report(admin.CodeSystemStopped, "jira")
+				f.report(problem.Info, admin.CodePartnerOffline, "tickets", "pact").Instance, f.Pacts[0].Partners[0].Connected = "globex", false
 			},
-			want: []string{"jira is stopped", `href="/mappings/jira"`}, wantNot: []string{"No system is connected"},
+			want: []string{"Waiting for a partner", "globex is offline", `href="/partners/tickets">View pact`},
 		},
-		"no system":       {change: func(f *fake) { f.Systems = nil }, want: []string{"/setup?pact=tickets"}},
-		"partner offline": {change: func(f *fake) { f.Pacts[0].Partners[0].Connected = false }, want: []string{"Waiting for a partner", "globex is offline"}},
-		"partner paused": {
-			change: func(f *fake) { f.Pacts[0].PartnerPauses = []*adminv1.Pause{{Site: "globex", Notice: webtest.Hostile}} },
-			want:   []string{"globex has paused syncing", "alert(1)"},
-		},
-		"proposal": {
+		"inbox": {
 			change: func(f *fake) {
-				f.pact.Proposals = []*adminv1.PactVersion{{Proposer: "globex", NeedsAcceptance: true}}
-				f.pact.Notices = []*adminv1.PactNotice{{Code: "pact.proposal"}, {Code: "pact.no_consent", Message: webtest.Hostile, Alarm: true}}
+				f.report(problem.Warning, "brake.delete_out", "jira", "brakes")
+				f.report(problem.Warning, "value.unmapped", "jira", "holds").Count = 10000
+				f.report(problem.Info, admin.CodeConflictsOpen, "tickets", "conflicts")
 			},
-			want: []string{"2 things need", "globex proposes a change", "security team", "Up to date"},
+			want: []string{"2 things need", "Review brake", "10,000 changes on hold in jira", "/inbox?system=jira", "/inbox?pact=tickets"},
 		},
-		"rejected files": {change: func(f *fake) { f.report(admin.CodeConfigRejected, "") }, want: []string{"configuration was rejected"}},
-		"certificates": {
-			change: func(f *fake) { f.CertificateExpires, f.RootExpires = at(-time.Hour), at(72*time.Hour) },
-			want:   []string{"certificate has expired", "expires in 3 days"},
-		},
-		"failed call": {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"could not be loaded", "1,200"}},
+		"unknown code": {change: func(f *fake) { f.report(problem.Warning, "new.code", "jira") }, want: []string{"jira needs your attention", "alert(1)", "new.code"}},
+		"failed call":  {change: func(f *fake) { f.err = errors.New("broken") }, want: []string{"could not be loaded", "1,200"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake()
@@ -220,33 +205,12 @@ func TestStates(t *testing.T) {
 	}
 }
 
-func TestMostUrgentProblemComesFirst(t *testing.T) {
+func TestViewersDoNotSeeTheDetail(t *testing.T) {
 	f := newFake()
-	f.Pacts[0].Conflicts, f.Pacts[0].Partners[0].Syncing = 2, false
-	f.Systems[0].Holds, f.Systems[0].HoldCauses, f.Systems[0].ActiveBrakes = 10000, 1, []string{"delete_out"}
-	f.report(admin.CodeConfigRejected, "")
-	f.report(admin.CodeAuthFailed, "cloud")
-	rest := f.serve(t).Get("/").Want("/inbox?system=jira", "/inbox?pact=tickets").Text
-	for _, next := range []string{"5 things need", "credentials", "holding local deletions", "1 problem in", "2 conflicts", "globex is not syncing"} {
-		var found bool
-		if _, rest, found = strings.Cut(rest, next); !found {
-			t.Fatalf("%q is missing or out of order", next)
-		}
-	}
-}
-
-func TestEveryReportedProblemIsShown(t *testing.T) {
-	for _, code := range []string{
-		admin.CodeEngineFailed, admin.CodeEngineStalled, admin.CodeDiskFull, admin.CodeHubDisconnected, admin.CodeHubSilent, admin.CodePactRefused,
-		admin.CodeReseeding, admin.CodeOpsDelayed, admin.CodeAuthFailed, admin.CodePollFailed, admin.CodePollOverdue, admin.CodeKeyMissing,
-		admin.CodeSystemStopped, admin.CodeConfigRejected, admin.CodeFeedAlarm, admin.CodeCopiesDiffer, admin.CodeWebhookDeleting, admin.CodeWebhookLeft,
-	} {
-		f := newFake()
-		f.report(code, "jira")
-		if s := (&snapshot{now: webtest.Now(), status: f.AgentStatus}); len(s.problems()) != 1 {
-			t.Errorf("%s: problems = %v, want one", code, s.problems())
-		}
-	}
+	f.report(problem.Warning, "system.invalid", "jira", "holds").Detail = "a private value"
+	c := f.serve(t)
+	c.Get("/").Want("a private value")
+	c.Viewer().Get("/").WantNot("a private value")
 }
 
 func TestPauseAndResume(t *testing.T) {

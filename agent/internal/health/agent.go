@@ -1,0 +1,102 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// maxStepDuration is the longest step of an engine that makes progress.
+const maxStepDuration = 30 * time.Second
+
+func (l *list) addEngine() {
+	switch {
+	case l.Engine.Failed:
+		l.add(&adminv1.Problem{
+			Code: admin.CodeEngineFailed, Severity: problem.Critical, Blocking: true,
+			Message: "the agent has stopped", Remedy: "Read the end of its log, and restart it. Nothing is lost.",
+		})
+	case l.Engine.StepRunning > maxStepDuration:
+		l.add(&adminv1.Problem{
+			Code: admin.CodeEngineStalled, Severity: problem.Critical, Blocking: true,
+			Message: fmt.Sprintf("a sync step has been running for %s", l.Engine.StepRunning.Round(time.Second)),
+			Remedy:  "Check the disk of the agent's data directory. Nothing is lost.",
+		})
+	}
+}
+
+// rating is how the reports with one code are listed.
+type rating struct {
+	severity           adminv1.Problem_Severity
+	grace              time.Duration
+	blocking, announce bool
+	remedy             string
+}
+
+// ratings has the codes of reports. Any other is that of a pact's notice, and is a warning whose message has
+// the remedy.
+var ratings = map[string]rating{
+	admin.CodeDiskFull: {
+		severity: problem.Critical, blocking: true,
+		remedy: "Free some space or enlarge the volume. Syncing then resumes by itself, and nothing is lost.",
+	},
+	admin.CodeConfigRejected: {severity: problem.Warning, remedy: "Correct the file. The agent then loads it."},
+	admin.CodeHubDisconnected: {
+		severity: problem.Critical, grace: outageGrace, blocking: true, remedy: "Check the network, or ask the hub's operator.",
+	},
+	admin.CodeStandbyCheckFailed: {severity: problem.Warning, grace: delayGrace, blocking: true},
+	admin.CodeCopiesDiffer:       {severity: problem.Warning, grace: delayGrace, remedy: "Give both copies the same bindings and logins."},
+	admin.CodeSystemStopped:      {severity: problem.Critical, blocking: true},
+	admin.CodeSetupUnfinished:    {severity: problem.Warning, remedy: "Nothing is shared until you check the preview and start the sync in the console."},
+	admin.CodeKeyMissing:         {severity: problem.Warning, grace: outageGrace, blocking: true},
+	admin.CodeWebhookDeleting:    {severity: problem.Info},
+	admin.CodeWebhookLeft:        {severity: problem.Warning},
+
+	"pact.member_gone":    {severity: problem.Info, announce: true},
+	"pact.agents_changed": {severity: problem.Info, announce: true},
+	"pact.removed":        {severity: problem.Info, announce: true},
+	"pact.keys":           {severity: problem.Warning, grace: delayGrace},
+	"pact.upload":         {severity: problem.Warning, grace: delayGrace},
+	"pact.suspended":      {severity: problem.Critical},
+	"pact.hub_unknown":    {severity: problem.Critical},
+	"pact.file_write":     {severity: problem.Critical},
+}
+
+// WaitsForPact is the Instance of the report about a system that is stopped until its pact, or a version of it, is active.
+const WaitsForPact = "binding.waiting"
+
+func (l *list) addReports() {
+	for _, p := range clone(l.Reports) {
+		r, known := ratings[p.Code]
+		switch {
+		case p.Code == admin.CodeSystemStopped && p.Instance == WaitsForPact && !l.runsAny(p.Pacts):
+			r.severity, r.grace = problem.Warning, setupGrace
+		case p.Code == string(wire.ReasonPactNotListed) && p.Blocking:
+			r.severity = problem.Critical
+		case !known:
+			r.severity = problem.Warning
+		}
+		p.Severity, p.Announce, p.Blocking, p.Remedy = r.severity, r.announce, p.Blocking || r.blocking, cmp.Or(p.Remedy, r.remedy)
+		l.addAfter(r.grace, p)
+	}
+}
+
+// runsAny reports whether one of the pacts is active.
+func (l *list) runsAny(pacts []string) bool {
+	return slices.ContainsFunc(l.Status.Pacts, func(p *adminv1.PactStatus) bool { return slices.Contains(pacts, p.Pact) })
+}
+
+func clone(list []*adminv1.Problem) (copies []*adminv1.Problem) {
+	for _, p := range list {
+		copies = append(copies, proto.CloneOf(p))
+	}
+	return copies
+}

@@ -1,0 +1,45 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+// partnerGrace covers the restart of a partner's agent.
+const partnerGrace = time.Minute
+
+// addPartners lists the other members of a pact that do not sync, according to the hub.
+func (l *list) addPartners(pact *adminv1.PactStatus) {
+	show := []string{"pact", "show", pact.Pact}
+	for _, pause := range pact.PartnerPauses {
+		p := &adminv1.Problem{
+			Code: admin.CodePartnerPaused, Severity: problem.Warning, Since: pause.Since, Instance: pause.Site + "/" + pause.System, Command: show,
+			Message: pause.Site + " has paused " + pause.System + describePause(pause), Remedy: "Its changes and yours sync when it resumes.",
+		}
+		l.addAfter(maxPlannedPause, aboutPact(pact, p))
+	}
+	for _, partner := range pact.Partners {
+		p := &adminv1.Problem{Severity: problem.Warning, Instance: partner.Site, Command: show}
+		grace := partnerGrace
+		switch {
+		case slices.ContainsFunc(pact.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == partner.Site }):
+			continue
+		case !partner.Connected:
+			p.Code, p.Since, p.Message = admin.CodePartnerOffline, partner.LastSeen, partner.Site+" is not connected to the hub"
+			p.Remedy = "Its changes and yours sync when it is back. If this lasts, contact its administrator."
+		case !partner.Syncing:
+			p.Code, p.Since, p.Message = admin.CodePartnerNotSyncing, partner.LastSyncing, partner.Site+" is connected but does not sync"
+			p.Remedy = "Its system is down, paused or not set up. Your changes wait for it at the hub. If this lasts, contact its administrator."
+			if partner.LastSyncing == nil {
+				grace = setupGrace
+			}
+		default:
+			continue
+		}
+		l.addAfter(grace, aboutPact(pact, p))
+	}
+}
