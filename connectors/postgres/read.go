@@ -67,13 +67,14 @@ func (tx *transaction) selectKeys(ctx context.Context, keys []connectors.Key, se
 	return tx.table.selectRows(ctx, tx.session, tx.layout, sel, "("+tx.layout.KeyList()+") IN ("+sql+")", args)
 }
 
-func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, error) {
+func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, bool, error) {
 	l := tx.layout
 	parts, _ := sqlkit.SplitKey(after, len(l.Key))
 	if after != "" {
 		condition += " AND (" + l.KeyList() + ") > (" + l.keyParams() + ")"
 	}
-	return tx.table.selectRows(ctx, tx.session, l, sel, condition+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(limit), parts)
+	list, err := tx.table.selectRows(ctx, tx.session, l, sel, condition+" ORDER BY "+l.KeyList()+" LIMIT "+strconv.Itoa(limit), parts)
+	return list, len(list) == limit, err
 }
 
 // selectRows returns the rows in scope that match a condition, which may be followed by ORDER BY and LIMIT.

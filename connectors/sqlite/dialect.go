@@ -30,6 +30,7 @@ func (dialect) Syntax() sqltable.Syntax {
 		// Turning the pragma off discards the deferred violations.
 		Unchecked: sqltable.Unchecked{Before: "PRAGMA defer_foreign_keys = ON", Insert: "INSERT", After: "PRAGMA defer_foreign_keys = OFF"},
 		Typeless:  true,
+		PageBytes: 4 << 20, // all other calls wait for the only connection
 	}
 }
 

@@ -168,3 +168,22 @@ func TestPollLeavesDeletesToAbsent(t *testing.T) {
 		t.Errorf("listed %+v, want only UnlistedDeletes", page)
 	}
 }
+
+// A page keeps every other call waiting for the only connection, including the transfer of its own large values.
+func TestPagesOfLargeRowsAreShort(t *testing.T) {
+	const rows = 7
+	f := newTable(t, `CREATE TABLE items (id INTEGER PRIMARY KEY AUTOINCREMENT, data BLOB);
+		INSERT INTO items (data) SELECT zeroblob(1000000) FROM json_each('[1, 2, 3, 4, 5, 6, 7]')`, sqlite.Scope{})
+	listed := 0
+	for page := (connectors.Page{More: true}); page.More; listed += len(page.Items) {
+		var err error
+		page, err = f.Changes(t.Context(), connectors.Query{Cursor: page.Next, KeysOnly: true})
+		f.Must(err)
+		if len(page.Items) > rows/2 {
+			t.Errorf("a page has %d rows of 1 MB", len(page.Items))
+		}
+	}
+	if listed != rows {
+		t.Errorf("listed %d rows, want %d", listed, rows)
+	}
+}

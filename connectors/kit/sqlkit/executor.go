@@ -55,8 +55,8 @@ type Tx interface {
 	// Select returns the rows that have one of the keys. It may also return other spellings of a key.
 	Select(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error)
 	// SelectAfter returns, in key order, the first rows after a key that match an SQL condition. The key ""
-	// is the start.
-	SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, error)
+	// is the start. more means that others may follow; large rows may be fewer than limit even then.
+	SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) (rows []*connectors.Record, more bool, err error)
 	// SelectChildren returns the rows of Layout.Children[child] that belong to the parents, in their
 	// order, and that table's key space. locked means that the parents were passed to Lock.
 	SelectChildren(ctx context.Context, child int, parents []connectors.Key, locked bool) (rows []*connectors.Record, keySpace string, err error)

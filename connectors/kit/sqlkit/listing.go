@@ -61,9 +61,9 @@ func (p *ScanPosition) resume(l *Layout, sel connectors.Selection) error {
 	return nil
 }
 
-// Advance moves p past the rows of one query and returns their page, without Next.
-func (p *ScanPosition) Advance(list []*connectors.Record, q connectors.Query) connectors.Page {
-	page := connectors.Page{More: len(list) == PageLimit(q)}
+// advance moves p past the rows of one query and returns their page, without Next.
+func (p *ScanPosition) advance(list []*connectors.Record, more bool, q connectors.Query) connectors.Page {
+	page := connectors.Page{More: more}
 	for _, r := range list {
 		page.Items, p.After = append(page.Items, listed(r, q)), r.Key
 	}

@@ -198,13 +198,14 @@ func (t *Table[L]) ScanFrom(ctx context.Context, q connectors.Query, at *ScanPos
 // ScanWhere is ScanFrom for the rows that match an SQL condition.
 func (t *Table[L]) ScanWhere(ctx context.Context, q connectors.Query, at *ScanPosition, condition string) (connectors.Page, error) {
 	var list []*connectors.Record
+	var more bool
 	sel, start := Selection(q), *at
 	err := t.withLayout(ctx, ReadOnly, sel, func(ctx context.Context, tx transaction) (err error) {
 		*at = start
 		if err := at.resume(tx.layout, q.Select); err != nil {
 			return err
 		}
-		if list, err = tx.SelectAfter(ctx, at.After, condition, PageLimit(q), sel); err != nil {
+		if list, more, err = tx.SelectAfter(ctx, at.After, condition, PageLimit(q), sel); err != nil {
 			return err
 		}
 		return tx.complete(ctx, list, sel)
@@ -212,7 +213,7 @@ func (t *Table[L]) ScanWhere(ctx context.Context, q connectors.Query, at *ScanPo
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	return at.Advance(list, q), nil
+	return at.advance(list, more, q), nil
 }
 
 // complete adds the children and the correlations to rows.

@@ -53,6 +53,9 @@ type Syntax struct {
 	Unchecked    Unchecked
 	// Typeless means that a column can hold a value of any type.
 	Typeless bool
+	// PageBytes, unless it is 0, ends a page with the row that brings its texts to that size. It suits a database
+	// that computes each row when it is fetched; a server would still send the rest.
+	PageBytes int
 }
 
 // Unchecked is the SQL for sqlkit.Statement.Unchecked: the text in place of the word INSERT, and the statements
@@ -219,14 +222,18 @@ func (r Row) Int(i int) int {
 
 // Query returns all rows of a statement.
 func (s Session) Query(ctx context.Context, query string, args ...any) (list []Row, err error) {
-	if err := s.forEach(ctx, query, args, func(r Row) { list = append(list, r) }); err != nil {
+	err = s.forEach(ctx, query, args, func(r Row) bool {
+		list = append(list, r)
+		return true
+	})
+	if err != nil {
 		return nil, err
 	}
 	return list, nil
 }
 
-// forEach calls f with each row of a statement.
-func (s Session) forEach(ctx context.Context, query string, args []any, f func(Row)) error {
+// forEach calls f with each row of a statement, until it returns false.
+func (s Session) forEach(ctx context.Context, query string, args []any, f func(Row) bool) error {
 	rows, err := s.runner.QueryContext(ctx, query, args...)
 	if err != nil {
 		return err
@@ -245,7 +252,9 @@ func (s Session) forEach(ctx context.Context, query string, args []any, f func(R
 		if err := rows.Scan(targets...); err != nil {
 			return err
 		}
-		f(r)
+		if !f(r) {
+			break
+		}
 	}
 	return rows.Err()
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -37,23 +38,35 @@ func (t *Table) ListChanges(ctx context.Context, q connectors.Query, changes []s
 
 func (tx *transaction) Select(ctx context.Context, keys []connectors.Key, sel connectors.Selection) ([]*connectors.Record, error) {
 	condition, args := tx.layout.Match(tx.layout.Key, keys...)
-	return tx.selectOwn(ctx, sel, condition, args)
-}
-
-func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) ([]*connectors.Record, error) {
-	later, args, ok := tx.layout.after(after)
-	if !ok {
-		return nil, sqlkit.ErrTableChanged()
-	}
-	return tx.selectOwn(ctx, sel, fmt.Sprintf("%s AND %s ORDER BY %s LIMIT %d", condition, later, tx.layout.KeyList(), limit), args)
-}
-
-func (tx *transaction) selectOwn(ctx context.Context, sel connectors.Selection, condition string, args []any) ([]*connectors.Record, error) {
 	list, err := tx.table.selectRows(ctx, tx.Session, tx.layout, sel, condition, args)
 	if len(list) == 0 {
 		return nil, err
 	}
 	return list, tx.checkKeySpace(ctx, tx.layout)
+}
+
+func (tx *transaction) SelectAfter(ctx context.Context, after connectors.Key, condition string, limit int, sel connectors.Selection) (list []*connectors.Record, more bool, err error) {
+	l := tx.layout
+	later, args, ok := l.after(after)
+	if !ok {
+		return nil, false, sqlkit.ErrTableChanged()
+	}
+	query := l.selectSQL(fmt.Sprintf("%s AND %s ORDER BY %s LIMIT %d", condition, later, l.KeyList(), limit))
+	room, full := cmp.Or(tx.table.db.syntax.PageBytes, math.MaxInt), false
+	err = tx.forEach(ctx, query, args, func(r Row) bool {
+		for _, text := range r {
+			room -= len(text)
+		}
+		list, full = append(list, l.record(r, sel)), room <= 0
+		return !full
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	if len(list) == 0 {
+		return nil, false, nil
+	}
+	return list, full || len(list) == limit, tx.checkKeySpace(ctx, l)
 }
 
 func (tx *transaction) SelectChildren(ctx context.Context, child int, parents []connectors.Key, locked bool) ([]*connectors.Record, string, error) {
@@ -98,23 +111,28 @@ func (l *Layout) selectSQL(condition string) string {
 // selectRows returns the rows of one table, without their children and correlations.
 func (t *Table) selectRows(ctx context.Context, s Session, l *Layout, sel connectors.Selection, condition string, args []any) ([]*connectors.Record, error) {
 	var list []*connectors.Record
-	key := make(Row, len(l.Key))
-	err := s.forEach(ctx, l.selectSQL(condition), args, func(r Row) {
-		fields := map[string]value.Value{}
-		for j, c := range l.Columns {
-			if k := slices.Index(l.Key, c); k >= 0 {
-				key[k] = r[j]
-			}
-			if sel.HasField(c.Name) {
-				fields[c.Name] = c.Read(columnText(c, r[j]), sel)
-			}
-		}
-		list = append(list, &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields})
+	err := s.forEach(ctx, l.selectSQL(condition), args, func(r Row) bool {
+		list = append(list, l.record(r, sel))
+		return true
 	})
 	if err != nil {
 		return nil, err
 	}
 	return list, nil
+}
+
+// record converts a row of selectSQL.
+func (l *Layout) record(r Row, sel connectors.Selection) *connectors.Record {
+	key, fields := make(Row, len(l.Key)), map[string]value.Value{}
+	for j, c := range l.Columns {
+		if k := slices.Index(l.Key, c); k >= 0 {
+			key[k] = r[j]
+		}
+		if sel.HasField(c.Name) {
+			fields[c.Name] = c.Read(columnText(c, r[j]), sel)
+		}
+	}
+	return &connectors.Record{Key: KeyOf(l.Key, key), KeySpace: l.keySpace, Revision: l.revision(r), Fields: fields}
 }
 
 // revision returns 96 bits of a digest of a row and of what gives it meaning.
