@@ -230,20 +230,28 @@ func (s *Service) ofRecord(ctx context.Context, tx store.Tx, req *adminv1.ListCo
 // Describe returns the API message for a conflict.
 func Describe(env *service.Env, tx store.Tx, c *coreconflicts.Conflict) (out *adminv1.Conflict, err error) {
 	key, p := c.Loser.Key, env.PactFor(c.Loser.Key)
+	current, err := currentOp(tx, c)
+	if err != nil {
+		return nil, err
+	}
 	// Only the loser and the current version still have their values.
-	version := func(id crdt.OpID, stamp crdt.Stamp) *adminv1.FieldVersion {
-		if id == c.Current.Op.ID() {
+	version := func(ref crdt.OpRef) *adminv1.FieldVersion {
+		if ref.ID == c.Current.Op.ID() {
 			return env.OpVersion(p, &c.Current.Op)
 		}
-		return service.Version(id, stamp)
+		v := service.Version(ref.ID, ref.Stamp)
+		if ref.Field == crdt.FieldLifecycle && key.Field != crdt.FieldLifecycle {
+			v.Value = &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_DELETED}
+		}
+		return v
 	}
 	out = &adminv1.Conflict{
 		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
-		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner.ID, c.Winner.Stamp), Current: env.OpVersion(p, &c.Current.Op),
+		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: env.OpVersion(p, current),
 	}
 	switch {
 	case c.State == crdt.ConflictResolved:
-		out.State, out.Resolver = adminv1.Conflict_STATE_RESOLVED, version(c.Resolver.ID, c.Resolver.Stamp)
+		out.State, out.Resolver = adminv1.Conflict_STATE_RESOLVED, version(c.Resolver)
 	case c.Restoring:
 		out.State = adminv1.Conflict_STATE_RESTORING
 	default:
@@ -268,6 +276,19 @@ func Describe(env *service.Env, tx store.Tx, c *coreconflicts.Conflict) (out *ad
 	out.Overruled = times != nil && out.Current.Value.GetText() == pact.Unsubscribed && out.Loser.Value.GetText() != pact.Unsubscribed
 	out.LocalRecords, err = env.LocalRecords(tx, key)
 	return out, err
+}
+
+// currentOp returns the delete of a deleted record, and otherwise the field's current version. An edit that loses to a
+// delete stays in its register, and would be shown as both values.
+func currentOp(tx store.Tx, c *coreconflicts.Conflict) (*crdt.Op, error) {
+	life, err := inbox.Register(tx, c.Loser.Key.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return nil, err
+	}
+	if c.Loser.Key.Field != crdt.FieldLifecycle && service.IsDelete(&life.Op) {
+		return &life.Op, nil
+	}
+	return &c.Current.Op, nil
 }
 
 // addUsers sets the user of each version that has one in the journal.

@@ -5,6 +5,7 @@ import (
 
 	coreconflicts "github.com/entente-sync/entente/agent/internal/core/conflicts"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -38,6 +39,29 @@ func TestOrderIsUncertainWhenEditTimesOverlap(t *testing.T) {
 			got, err := orderUncertain(tx, &coreconflicts.Conflict{Conflict: conflict})
 			if got != tc.want {
 				t.Errorf("%s, after the winner was overwritten: %v", name, got)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestDeleteIsTheCurrentVersionOfItsFields(t *testing.T) {
+	key, author := crdt.Key{Pact: "p", Type: "t", Field: "title"}, crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
+	edit := crdt.NewRegister(crdt.Op{Key: key, Author: author, Seq: 1, Stamp: 1}, crdt.Position{})
+	for deleted, want := range map[bool]crdt.Field{true: crdt.FieldLifecycle, false: key.Field} {
+		life := crdt.NewRegister(crdt.Op{
+			Key: key.Sibling(crdt.FieldLifecycle), Author: author, Seq: 2, Stamp: 2, Value: crdt.Lifecycle{Deleted: deleted}.Envelope(),
+		}, crdt.Position{Epoch: 1, Offset: 2})
+		err := store.NewMemory().Update(func(tx store.Tx) error {
+			if _, err := inbox.Put(tx, &life); err != nil {
+				return err
+			}
+			got, err := currentOp(tx, &coreconflicts.Conflict{Conflict: crdt.NewConflict(&edit, &life), Current: edit})
+			if err == nil && got.Key.Field != want {
+				t.Errorf("deleted %t: the current version is that of %s", deleted, got.Key.Field)
 			}
 			return err
 		})

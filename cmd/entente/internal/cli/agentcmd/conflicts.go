@@ -112,6 +112,8 @@ func writeConflict(w io.Writer, agent *client, c *adminv1.Conflict) {
 	}
 	record := recordArg(c.Record, c.LocalRecords)
 	switch open := c.State == adminv1.Conflict_STATE_OPEN; {
+	case open && c.Obstacle != "":
+		fmt.Fprintln(w, "  neither value can be chosen here:", c.Obstacle)
 	case open && c.Overruled:
 		fmt.Fprintln(w, "  the losing value cannot be restored: only a new opt-in in one of the systems subscribes the person again")
 	case open:
