@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -187,5 +188,103 @@ func TestRestoredTable(t *testing.T) {
 			acme.wantHoldCodes()
 			globex.wantHoldCodes()
 		})
+	}
+}
+
+// newRestorableDatabases returns two sites with the given rows of orders and lines. Those of acme are tables.
+func newRestorableDatabases(t *testing.T, rows ...string) (w *world, acme, globex *database) {
+	w, acme, globex = newDatabases(t, 1, "order line")
+	for name, sys := range acme.cfg.Systems {
+		sys.Capabilities.Table = true
+		acme.cfg.Systems[name] = sys
+	}
+	acme.put(rows...)
+	w.settle()
+	return w, acme, globex
+}
+
+// receiveUntil syncs the partner's changes until done reports true, which may be in the middle of a write.
+func (db *database) receiveUntil(partner *database, done func() bool) {
+	db.w.t.Helper()
+	for partner.list(); !done(); {
+		if !partner.work() && !partner.publish() && !db.feed() && !db.work() {
+			db.w.fatalf("%s has not received the change", db.name)
+		}
+	}
+}
+
+// restoreAfter lets the drivers take some steps, and then puts back the given rows while the agent is stopped.
+func (db *database) restoreAfter(steps int, rows ...string) {
+	for range steps {
+		db.work()
+	}
+	db.restart()
+	db.put(rows...)
+	for _, system := range []string{"order", "line"} {
+		db.step(event.Restored{NowMillis: db.clock(), System: system})
+	}
+	db.w.settle()
+}
+
+func (db *database) discardRestore(system string) {
+	db.step(event.RestoreChecked{NowMillis: db.clock(), System: system, BeganMillis: db.clock()})
+	db.step(event.ResolveBrakeCommand{NowMillis: db.clock(), System: system, Kind: model.BrakeRestored, Discard: true})
+	db.w.settle()
+}
+
+// stepsToConfirm is how many steps the drivers take at most from a write to its confirmation.
+const stepsToConfirm = 5
+
+// However far the agent has got in confirming a delete, and whether a read or a tombstone does so, the restored
+// row is not a new one with the same key.
+func TestRestoreUndoesDeleteOfAgent(t *testing.T) {
+	for _, tombstone := range []bool{false, true} {
+		for steps := range stepsToConfirm + 1 {
+			t.Run(fmt.Sprintf("tombstone %t, %d steps", tombstone, steps), func(t *testing.T) {
+				dump := []string{"order id=1 name=tea", "line id=1 order=1"}
+				w, acme, globex := newRestorableDatabases(t, dump...)
+				globex.remove("line", "1/1")
+				w.settle()
+				globex.remove("order", "1")
+				acme.receiveUntil(globex, func() bool { return len(acme.tables["order"].rows) == 0 })
+				if tombstone {
+					acme.list()
+				}
+				acme.restoreAfter(steps, dump...)
+				globex.wantRows()
+				acme.discardRestore("order") // its delete has to wait for that of the line
+				globex.wantRows()
+				acme.discardRestore("line")
+				w.settle()
+				wantSynced(acme, globex)
+			})
+		}
+	}
+}
+
+// The restored value of a field that the agent was writing is not an edit.
+func TestRestoreUndoesUpdateOfAgent(t *testing.T) {
+	for _, dumped := range []string{"first", "second"} {
+		for _, answered := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s value, result received %t", dumped, answered), func(t *testing.T) {
+				w, acme, globex := newRestorableDatabases(t, "order id=1 name=first")
+				globex.put("order id=1 name=second")
+				w.settle()
+				globex.put("order id=1 name=third")
+				acme.receiveUntil(globex, func() bool { return acme.tables["order"].rows["1"].Fields["name"].AsText() == "third" })
+				for answered && len(acme.results) == 0 {
+					acme.work()
+				}
+				if answered {
+					written := acme.results[0].(event.Written)
+					written.Record = nil // the read that follows the write has failed
+					acme.step(acme.withCurrentTime(written))
+				}
+				acme.restoreAfter(0, "order id=1 name="+dumped)
+				globex.wantRows("order id=1 name=third")
+				acme.discardRestore("order")
+				wantSynced(acme, globex, "order id=1 name=third")
+			})
+		}
 	}
 }

@@ -12,9 +12,11 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/history"
 	"github.com/entente-sync/entente/agent/internal/core/intents"
 	"github.com/entente-sync/entente/agent/internal/core/links"
+	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -114,32 +116,59 @@ func rowDiffers(t *txn.Txn, rc *record.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for f, old := range rc.Shadow.Fields.All() {
-		if in != nil {
-			if _, written := in.Fields.Lookup(f); written {
-				continue
-			}
-		}
-		if locals := rc.Sys.Binding.Locals(f); old.Observed != "" && model.HasAll(rc.Rec.Fields, locals) && !old.Observed.Matches(rc.Rec.Fields, locals) {
+	if deleted && in != nil && in.Kind == connectors.WriteDelete && in.State == plan.IntentDone && in.Revision != rc.Rec.Revision {
+		return true, nil // the row is back before a read has confirmed its delete
+	}
+	for f := range rc.Shadow.Fields.All() {
+		if fieldDiffers(rc, in, f) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// recreateRow ends the link of a row that a restore or an accident has removed, so that it is created again.
-func recreateRow(t *txn.Txn, system string, sh *shadow.Record) error {
+// fieldDiffers reports whether a field has a value that neither its shadow nor the open write in, if any, explains.
+func fieldDiffers(rc *record.Context, in *plan.Intent, f crdt.Field) bool {
+	old, locals := rc.Shadow.Fields.Get(f).Observed, rc.Sys.Binding.Locals(f)
+	if old == "" || !model.HasAll(rc.Rec.Fields, locals) {
+		return false
+	}
+	changed := !old.Matches(rc.Rec.Fields, locals)
+	if in == nil || !in.Fields.Has(f) {
+		return changed
+	}
+	if len(model.ChangedValues(in.Fields.Get(f).Writes, rc.Rec.Fields)) == 0 {
+		return false
+	}
+	if in.State == plan.IntentDone { // the table may have stored the value in another form
+		return in.Receipt.Revision != rc.Rec.Revision
+	}
+	return changed
+}
+
+// forgetWrites drops the open and the suspended write of a record, because they concern a state that is gone. If
+// a write is in flight, it schedules another read instead and reports true.
+func forgetWrites(t *txn.Txn, system string, sh *shadow.Record) (waits bool, err error) {
 	in, err := intents.Load(t, system, sh.ID)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if in != nil {
 		if in.AwaitsDriver() {
-			return queue.EnqueueSoon(t, system, queue.KeyItem(sh.Key))
+			return true, queue.EnqueueSoon(t, system, queue.KeyItem(sh.Key))
 		}
 		if err := intents.Delete(t, system, in); err != nil {
-			return err
+			return false, err
 		}
+	}
+	// A suspended delete would be resumed later, and make the restored row look like a new one with the same key.
+	return false, intents.DropSuspended(t, system, sh.ID)
+}
+
+// recreateRow ends the link of a row that a restore or an accident has removed, so that it is created again.
+func recreateRow(t *txn.Txn, system string, sh *shadow.Record) error {
+	if waits, err := forgetWrites(t, system, sh); err != nil || waits {
+		return err
 	}
 	if err := queue.DropTombstone(t, system, sh.Key); err != nil {
 		return err
@@ -197,19 +226,11 @@ func clearRestoreState(t *txn.Txn, rc *record.Context, held bool) error {
 }
 
 // discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
-// the local ones. more reports that children.RelinkEntries needs another batch.
+// the local ones. more reports that this takes another read, because a write is in flight or
+// children.RelinkEntries needs another batch.
 func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error) {
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err != nil {
-		return false, err
-	}
-	if in != nil {
-		if in.AwaitsDriver() {
-			return false, nil // wait for the result
-		}
-		if err := intents.Delete(t, rc.System, in); err != nil {
-			return false, err
-		}
+	if waits, err := forgetWrites(t, rc.System, rc.Shadow); err != nil || waits {
+		return waits, err
 	}
 	if more, err := children.RelinkEntries(t, rc, true); err != nil || more {
 		return more, err
