@@ -3,6 +3,7 @@ package core
 import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/core/brakes"
 	"github.com/entente-sync/entente/agent/internal/core/intents"
 	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/internal/core/queue"
@@ -23,6 +24,8 @@ type SystemStatus struct {
 	Intents  int // unconfirmed writes
 	InDoubt  int // intents with an ambiguous result
 	Files    int // attachments queued for reading or fetching
+	// CheckingRestore is set while the rows of a restored table are compared with their shadows.
+	CheckingRestore bool
 }
 
 // SourceCursor returns the cursor at which a system's next listing starts.
@@ -76,7 +79,7 @@ func PastQuery(tx store.Tx, config *model.Config, system string) (q *connectors.
 	return &next, err == nil && feed.Ready(), err
 }
 
-// StatusOf returns the status of a system. It reads the open intents and three other rows.
+// StatusOf returns the status of a system. It reads the open intents and four other rows.
 func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
@@ -93,6 +96,11 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if records.Past != nil {
 		st.Reads++
 	}
+	checkStart, err := brakes.RestoreCheckStart(tx, system)
+	if err != nil {
+		return st, err
+	}
+	st.CheckingRestore = checkStart != 0
 	open, err := intents.List(tx, system)
 	st.Intents = len(open)
 	for _, in := range open {

@@ -288,3 +288,14 @@ func TestRestoreUndoesUpdateOfAgent(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusShowsRestoreCheck(t *testing.T) {
+	w, acme, _, _ := newTable(t, 2)
+	acme.step(event.Restored{NowMillis: acme.clock(), System: "desk"})
+	w.runUntilIdle()
+	during := acme.status().CheckingRestore
+	acme.step(event.RestoreChecked{NowMillis: acme.clock(), System: "desk", BeganMillis: acme.clock()})
+	if after := acme.status().CheckingRestore; !during || after {
+		t.Errorf("CheckingRestore is %t during the check and %t after it", during, after)
+	}
+}

@@ -134,6 +134,19 @@ func (s *site) awaitBrakes(want ...string) {
 	})
 }
 
+var polled, noReads = regexp.MustCompile(`"last_poll": *"`), regexp.MustCompile(`"pending_reads": *0\b`)
+
+// awaitIdle waits until the agent has polled each table since its start, and has nothing left to read.
+func (s *site) awaitIdle(tables []*table) {
+	s.t.Helper()
+	// A status may combine a poll with the counts from before it, so the reads need a later one.
+	for _, perTable := range []*regexp.Regexp{polled, noReads} {
+		s.await("tables with "+perTable.String(), strconv.Itoa(len(tables)), func() string {
+			return strconv.Itoa(len(perTable.FindAllString(s.report("status", "--json"), -1)))
+		})
+	}
+}
+
 func (s *site) wantContents(stage string, tables []*table, want contents) {
 	s.t.Helper()
 	var differences []string
@@ -185,6 +198,7 @@ func TestRestoreFromDump(t *testing.T) {
 		a.replace(a.dump())
 		b.exec(`INSERT INTO roles VALUES (4, 'editor')`)
 		awaitEqual(t, "a dump of the synced state", tables, a, b)
+		a.awaitIdle(tables) // an edit would be held until all rows have been compared
 
 		must(t, a.agent.Stop(time.Minute))
 		a.exec(`UPDATE authors SET name = 'Ann' WHERE id = 1; DELETE FROM posts WHERE id = 3`)

@@ -262,6 +262,9 @@ func (s *Service) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStat
 	if err != nil {
 		return nil, err
 	}
+	if counts.CheckingRestore { // the check also waits for a listing and for the search for absent rows
+		counts.Reads++
+	}
 	status := &adminv1.SystemStatus{
 		System: system.Name, Connection: system.Connection, Pact: string(system.Pact.Name), LastPoll: service.Time(1000 * system.Poller.ListedUnix()),
 		Sent: system.Sent.Load(), Written: system.Written.Load(), Linked: uint32(counts.Linked), Detached: uint32(counts.Detached),
