@@ -110,6 +110,7 @@ proto-baseline: ## at a release: record the protobuf schemas that later changes 
 
 generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs
 	.ci/tool buf generate
+	go run ./connectors/kit/recording/internal/scrub/generate
 	cd deploy/grafana/generate && go run . ..
 	go test ./cmd/entente/cli ./cmd/entente/internal/cli/authoring -run '^Test(Schemas|Reference|CommandReference|ErrorReference|ConnectorDocs)$$' -update
 	go test ./bench/deploy/helm -run '^Test(ChartCopies|AgentChartSchema|HubChartSchema)$$' -update

@@ -178,6 +178,7 @@ nav:
           - Problems: operate/problems.md
           - Runbooks: operate/runbooks.md
           - Troubleshooting: operate/troubleshooting.md
+          - Report a problem: operate/report-a-problem.md
   - Security: security.md
   - Reference:
       - Commands: reference/cli.md

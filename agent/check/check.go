@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/notes"
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -127,7 +128,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
 		s = &loaded
 	}
 	if checker, ok := s.Object.(connectors.Checker); ok {
-		if err := checker.Check(ctx); err != nil {
+		if err := recording.Check(ctx, checker); err != nil {
 			return out.withError(err)
 		}
 	}
@@ -149,7 +150,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
 	}
 	facts := []string{"reachable"}
 	if source, ok := s.Object.(connectors.Source); ok {
-		page, err := source.Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
+		page, err := recording.Source(source).Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
 		if err != nil {
 			return out.withError(err)
 		}
@@ -165,7 +166,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
 		return out
 	}
 	if d, ok := s.Object.(connectors.Discoverer); ok {
-		schema, err := d.Discover(ctx)
+		schema, err := recording.Discover(ctx, d)
 		if err != nil {
 			return out.withError(err)
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/notify"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/hubdial"
@@ -126,6 +127,8 @@ type Runtime struct {
 	Log      *slog.Logger
 	Metrics  prometheus.Registerer
 	Software string
+	// Recorder, unless it is nil, records the requests of all connections.
+	Recorder *recording.Recorder
 
 	credentials *credentials.Credentials // set by an AgentLoader after its first Load
 	furtherHubs []FurtherHub             // likewise, after each Load

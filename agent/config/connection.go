@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -123,6 +124,7 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	if len(r.Doc.Findings()) > before {
 		return nil
 	}
+	c.env = rt.Recorder.Attach(spec, c.env)
 	var err error
 	if c.conn, err = spec.Open(c.env); err != nil {
 		path, message := invalidSetting(err)
@@ -357,5 +359,6 @@ func (c *connection) object(name, objectType string, scope map[string]string) (c
 		path, message := invalidSetting(err)
 		return nil, []*ScopeError{{Path: path, Message: message}}
 	}
+	recording.Register(c.env, object, config)
 	return object, nil
 }

@@ -22,7 +22,7 @@ func testMovedOut(c *check) {
 	if e := c.wantError("Read of a moved record", err, connectors.ClassNotFound); e != nil && e.MergedInto != "" {
 		c.errorf("Error.MergedInto is set for a record that was only moved")
 	}
-	if checker, ok := c.source.(connectors.ScopeChecker); ok {
+	if checker, ok := c.object.(connectors.ScopeChecker); ok {
 		checkInScope(c, checker, key)
 	}
 	if c.sink != nil {

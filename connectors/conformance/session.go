@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 )
 
 const (
@@ -55,8 +56,10 @@ func open(ctx context.Context, spec connectors.Spec, env connectors.Env, cfg con
 	in, err := openObject(ctx, conn, cfg)
 	if err != nil {
 		_ = conn.Close() // the first error explains more
+		return in, err
 	}
-	return in, err
+	recording.Register(env, in.object, cfg)
+	return in, nil
 }
 
 func openObject(ctx context.Context, conn connectors.Connection, cfg connectors.ObjectConfig) (instance, error) {
@@ -68,8 +71,12 @@ func openObject(ctx context.Context, conn connectors.Connection, cfg connectors.
 		return instance{}, fmt.Errorf("load the object: %w", err)
 	}
 	in := instance{conn: conn, object: object}
-	in.source, _ = object.(connectors.Source)
-	in.sink, _ = object.(connectors.Sink)
+	if source, ok := object.(connectors.Source); ok {
+		in.source = recording.Source(source)
+	}
+	if sink, ok := object.(connectors.Sink); ok {
+		in.sink = recording.Sink(sink)
+	}
 	if in.source == nil && in.sink == nil {
 		return instance{}, fmt.Errorf("%T is neither a connectors.Source nor a connectors.Sink", object)
 	}
@@ -118,7 +125,7 @@ func (s *session) loadSchema(ctx context.Context) error {
 		}
 		return nil
 	}
-	schema, err := discoverer.Discover(ctx)
+	schema, err := recording.Discover(ctx, discoverer)
 	if err != nil {
 		return fmt.Errorf("discover the fields: %w", err)
 	}

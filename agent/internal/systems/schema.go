@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -56,7 +57,7 @@ func (set *Set) loadSchema(ctx context.Context, s *System) error {
 	if !ok {
 		return nil
 	}
-	schema, err := d.Discover(ctx)
+	schema, err := recording.Discover(ctx, d)
 	if err != nil {
 		return err
 	}

@@ -63,13 +63,16 @@ func CheckPins(t *Tree) ([]Finding, error) {
 
 // CheckTestData reports unused files in testdata directories. A file counts as used if Go code in
 // the parent directory or below contains a part of its path, a matching pattern, or a test of that
-// name.
+// name. The recordings of all connectors belong to connectors/all.
 func CheckTestData(t *Tree) []Finding {
 	var out []Finding
 	for _, p := range t.Paths {
 		owner, rest, ok := strings.Cut(p, "/testdata/")
 		if !ok {
 			continue
+		}
+		if replayed, _ := path.Match("connectors/*/testdata/recordings/*.yaml", p); replayed { // the pattern is valid
+			owner = "connectors/all"
 		}
 		used := slices.ContainsFunc(t.Files, func(f *File) bool { return within(f.Dir, owner) && mentions(f, rest) })
 		if !used {

@@ -48,6 +48,8 @@ type Pair struct {
 	Dir        string // configuration, data and logs
 	Binary     string
 	HubAddress string // address of the hub's agent port
+	// Flags has further flags for Run, by the name of the process.
+	Flags map[string][]string
 
 	processes         map[string]*process.Process
 	founders          []pacts.Founder // nil once they have the pact
@@ -187,7 +189,7 @@ func (p *Pair) Run(names ...string) error {
 		if name == Hub {
 			args[0] = "hub"
 		}
-		started, err := process.Start(p.Dir, name, p.Binary, args...)
+		started, err := process.Start(p.Dir, name, p.Binary, append(args, p.Flags[name]...)...)
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -19,6 +20,7 @@ func newDoctor() *cobra.Command {
 	var file string
 	var checks []string
 	var strict bool
+	var record cmdutil.RecordFlag
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose an agent or hub node",
@@ -45,7 +47,12 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 			if err != nil {
 				return err
 			}
-			findings := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Specs: specs, Software: cmdutil.Software()})
+			recorder, err := record.Start(slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn})))
+			if err != nil {
+				return render.EnvironmentError(err)
+			}
+			defer record.Report(c.ErrOrStderr())
+			findings := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Specs: specs, Software: cmdutil.Software(), Recorder: recorder})
 			return reportDoctor(c, strict, findings)
 		},
 	}
@@ -53,6 +60,7 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 	c.Flags().StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
 	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
 	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
+	record.Add(c)
 	render.AddOutputFlag(c)
 	return c
 }

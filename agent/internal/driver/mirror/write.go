@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -125,7 +126,7 @@ func (o *Object) send(ctx context.Context, w connectors.Write, row *table.Row[co
 	if w.Correlation == "" {
 		w.Correlation = digest(fmt.Sprintf("%q %s %d %q %q", w.Key, rec.Revision, w.Kind, w.Entry.Key, w.Entry.Body))
 	}
-	result := connectors.WriteOne(ctx, o.sink, w)
+	result := connectors.WriteOne(ctx, recording.Sink(o.sink), w)
 	if result.Err != nil && !isRejection(result.Err) {
 		return result
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/driver/authgate"
 	"github.com/entente-sync/entente/agent/internal/driver/batcher"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -347,7 +348,7 @@ func (l *Loop) changes(ctx context.Context, q connectors.Query, limit *batcher.L
 		l.config.Reach.Begin()
 		l.health.begin()
 	}
-	page, err := l.fetchPage(ctx, l.config.Connector.Changes, q, limit)
+	page, err := l.fetchPage(ctx, recording.Source(l.config.Connector).Changes, q, limit)
 	if polling {
 		l.config.Reach.End(cmp.Or(ctx.Err(), err))
 		l.health.end(err)

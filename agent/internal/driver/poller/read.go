@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 )
 
 // Read adds a read that the core requested to a batch, and does not block. If that is a new batch, it
@@ -100,7 +101,7 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 		Class: connectors.ClassMalformed, Op: "read", Message: "the connector's results do not match the requested keys",
 	}}
 	var firstResponse atomic.Pointer[time.Time]
-	results := source.Read(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: func() {
+	results := recording.Source(source).Read(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: func() {
 		now := time.Now()
 		firstResponse.CompareAndSwap(nil, &now)
 	}}), keys, sel)
@@ -146,6 +147,7 @@ func (l *Loop) readFailed(r effect.Read, err error, outage *connectors.Error) fu
 	ahead, fault := ClockOffset(l.config.Connector), model.FaultOf(err)
 	if fault.Class != connectors.ClassNotFound { // not found is normal after a delete; in other cases the core opens a hold
 		l.config.Failures.Record(err)
+		l.config.Log.Debug("reading a record failed", "system", l.config.System, "key", r.Key, "error", err)
 	}
 	ExcuseByOutage(fault, outage)
 	return func(now int64) event.Event {
@@ -201,7 +203,7 @@ func (l *Loop) List(ctx context.Context, e effect.List) error {
 	}
 	l.config.Gate.Wait(ctx)
 	q := connectors.Query{Cursor: e.Cursor, Select: l.config.Select(), KeysOnly: true, Summarize: l.config.Summarize()}
-	page, err := l.fetchPage(connectors.WithPriority(ctx, priority), l.config.Connector.Scan, q, &l.bulkLimit)
+	page, err := l.fetchPage(connectors.WithPriority(ctx, priority), recording.Source(l.config.Connector).Scan, q, &l.bulkLimit)
 	if ctx.Err() != nil {
 		return nil // requested again at the next start
 	}

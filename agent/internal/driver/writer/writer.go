@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/driver/poller"
 	"github.com/entente-sync/entente/agent/internal/driver/transfer/spool"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -197,7 +198,7 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 		return failAll(connectors.ClassInvalid, "the system is read-only")
 	}
 	l.config.Reach.Begin()
-	results := sink.Write(ctx, writes)
+	results := recording.Sink(sink).Write(ctx, writes)
 	if len(results) != len(writes) {
 		l.config.Reach.End(nil)
 		return failAll(connectors.ClassAmbiguous, "the connector returned the wrong number of results")

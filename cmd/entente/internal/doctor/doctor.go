@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
 	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -68,7 +69,8 @@ type Options struct {
 	Checks   []string // a subset of Checks; empty selects all
 	Specs    map[string]connectors.Spec
 	Software string
-	Now      func() time.Time // nil means time.Now
+	Recorder *recording.Recorder // may be nil
+	Now      func() time.Time    // nil means time.Now
 }
 
 // doctor holds the state of one Run.
@@ -136,7 +138,7 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 		}
 		return d.findings
 	}
-	agent, err := config.LoadAgent(file, config.Runtime{Specs: o.Specs, Log: log, Metrics: metrics, Software: o.Software})
+	agent, err := config.LoadAgent(file, config.Runtime{Specs: o.Specs, Log: log, Metrics: metrics, Software: o.Software, Recorder: o.Recorder})
 	if d.reportConfig(file, err) {
 		d.checkAgent(ctx, agent)
 	}

@@ -18,6 +18,7 @@ func newAgentRun() *cobra.Command {
 	var file string
 	var takeOver, paused bool
 	var logs cmdutil.LogFlags
+	var record cmdutil.RecordFlag
 	c := &cobra.Command{
 		Use:   "run",
 		Short: "Run an agent",
@@ -37,9 +38,13 @@ func newAgentRun() *cobra.Command {
 				return err
 			}
 			cmdutil.LogEnvWarnings(log, file, specs)
+			recorder, err := record.Start(log)
+			if err != nil {
+				return render.EnvironmentError(err)
+			}
 			return runAgent(c.Context(), agentproc.Options{
 				File: file, TakeOver: takeOver, Paused: paused,
-				Runtime: config.Runtime{Specs: specs, Log: log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software()},
+				Runtime: config.Runtime{Specs: specs, Log: log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software(), Recorder: recorder},
 			})
 		},
 	}
@@ -47,6 +52,7 @@ func newAgentRun() *cobra.Command {
 	c.Flags().BoolVar(&takeOver, "take-over", false, "resume work after another copy of this agent took over; the other copy stops")
 	c.Flags().BoolVar(&paused, "paused", false, "start with all systems paused, to preview with entente binding plan --system")
 	logs.Add(c, "info")
+	record.Add(c)
 	return c
 }
 

@@ -29,6 +29,7 @@ type certifyFlags struct {
 	file, user, object string
 	scope              []string
 	dryRun             bool
+	record             cmdutil.RecordFlag
 }
 
 func newConnectorCertify() *cobra.Command {
@@ -47,6 +48,7 @@ func newConnectorCertify() *cobra.Command {
 	c.Flags().StringVar(&f.object, "object", "", "the record type; default: the connector's first")
 	c.Flags().StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
 	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
+	f.record.Add(c)
 	render.AddOutputFlag(c)
 	return c
 }
@@ -71,6 +73,10 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 		return err
 	}
 	rt := config.Runtime{Specs: specs, Log: slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil))}
+	if rt.Recorder, err = f.record.Start(rt.Log); err != nil {
+		return render.EnvironmentError(err)
+	}
+	defer f.record.Report(c.ErrOrStderr())
 	conn, err := config.OpenConnection(f.file, part.Connection, rt)
 	if err != nil {
 		return err
