@@ -134,7 +134,7 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 		return nil, err
 	}
 	a.systems.Connect(systems.Drivers{
-		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Connected: a.hubs.isConnected,
+		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Connected: a.hubs.IsConnected,
 		Transfers: func(name crdt.Pact) writer.LargeValues { return a.hubs.of(name).transfers },
 		Context:   func() context.Context { return a.ctx },
 	})
@@ -271,6 +271,7 @@ func (a *Agent) start(opened event.Opened) error {
 	a.spawn(a.cleanSpool)
 	a.spawn(a.status.WatchProblems)
 	a.spawn(func(ctx context.Context) error { a.activity.Run(ctx); return nil })
+	a.spawn(func(ctx context.Context) error { a.status.Summaries.Run(ctx); return nil })
 	for _, h := range a.hubs {
 		a.spawn(h.uplink.Run)
 		a.spawn(func(ctx context.Context) error { h.presence.Run(ctx); return nil })

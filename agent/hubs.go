@@ -62,7 +62,8 @@ func (s hubSet) of(name crdt.Pact) *hubDrivers {
 	return s[max(0, slices.IndexFunc(s, func(d *hubDrivers) bool { return slices.Contains(d.pacts, name) }))]
 }
 
-func (s hubSet) isConnected(name crdt.Pact) bool { return s.of(name).uplink.Status().Connected }
+// IsConnected reports whether the agent has a session with the hub of a pact.
+func (s hubSet) IsConnected(name crdt.Pact) bool { return s.of(name).uplink.Status().Connected }
 
 // History implements service.HubHistory.
 func (s hubSet) History(ctx context.Context, query wire.HistoryQuery) (wire.HistoryPage, error) {

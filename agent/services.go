@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/internal/service/bindings"
 	"github.com/entente-sync/entente/agent/internal/service/conflicts"
 	"github.com/entente-sync/entente/agent/internal/service/editor"
@@ -18,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/service/people"
 	"github.com/entente-sync/entente/agent/internal/service/records"
 	"github.com/entente-sync/entente/agent/internal/service/status"
+	"github.com/entente-sync/entente/agent/internal/service/summary"
 	"github.com/entente-sync/entente/agent/internal/service/undo"
 	"github.com/entente-sync/entente/agent/internal/systems"
 	"github.com/entente-sync/entente/agent/service"
@@ -51,6 +53,12 @@ func (a *Agent) buildServices() {
 		}
 		a.status.Connections = append(a.status.Connections, conn)
 	}
+	a.status.Summaries = &summary.Service{
+		Env: env, Interval: c.HeadInterval, Hubs: a.hubs, Fault: func(system string) heads.Reason { return a.systems.Running[system].Fault() },
+	}
+	for _, s := range a.status.StoppedSystems {
+		a.status.Summaries.Stopped = append(a.status.Summaries.Stopped, crdt.Pact(s.Pact))
+	}
 	hooks := serviceHooks{a.systems, a}
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
@@ -60,7 +68,7 @@ func (a *Agent) buildServices() {
 		ConfigServiceClient:   admin.FixedConfig{},
 		ConflictServiceClient: conflicts.New(env),
 		ErasureServiceClient:  erasures.New(env),
-		HistoryServiceClient:  history.New(env, a.hubs, c.JournalRetention),
+		HistoryServiceClient:  history.New(env, a.hubs, a.status.Summaries, c.JournalRetention),
 		HoldServiceClient:     holds.New(env),
 		JobServiceClient:      jobs.New(env, a.hubs),
 		MappingServiceClient:  editor.New(env, hooks),
@@ -97,5 +105,5 @@ type serviceHooks struct {
 }
 
 func (h serviceHooks) Go(task func(context.Context) error)   { h.agent.spawn(task) }
-func (h serviceHooks) HubConnected(name crdt.Pact) bool      { return h.agent.hubs.isConnected(name) }
+func (h serviceHooks) HubConnected(name crdt.Pact) bool      { return h.agent.hubs.IsConnected(name) }
 func (h serviceHooks) Status() (*adminv1.AgentStatus, error) { return h.agent.status.Status() }

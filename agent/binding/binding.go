@@ -52,7 +52,6 @@ type Binding struct {
 	tests             []testCase
 	selection         connectors.Selection
 	shareNumber       bool
-	shareHolds        bool
 	writeOnly         bool
 	readOnly          bool
 	manual            bool
@@ -184,9 +183,6 @@ func (b *Binding) Debounce(f crdt.Field) time.Duration {
 
 // Notes returns the settings under the key notes.
 func (b *Binding) Notes() Notes { return b.notes }
-
-// SharesHolds reports whether the other members may see which of their changes are held here.
-func (b *Binding) SharesHolds() bool { return b.shareHolds }
 
 // SharesNumber reports whether the other members may see each record's number and URL.
 func (b *Binding) SharesNumber() bool { return b.shareNumber }

@@ -25,7 +25,6 @@ type file struct {
 	LinkBy        []crdt.Field  `yaml:"link_by" doc:"with on_existing: link, the pact fields that must be equal; default: the primary key or number of the records"`
 	OnAutomation  string        `yaml:"on_automation" as:"on_automation" doc:"action when a rule or bot of the system changes a field: share (default) sends it as an edit, local keeps it in this system, revert writes the previous value back"`
 	ShareNumber   bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
-	ShareHolds    bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
 	Brakes        yamlfile.Node `yaml:"brakes" as:"brakes" doc:"hourly limits; changes beyond a limit are held for an operator"`
 	Fields        yamlfile.Node `yaml:"fields,required" as:"fields" doc:"one rule per pact field: the name of a local field, or a mapping with these keys"`
 	Tests         yamlfile.Node `yaml:"tests" as:"tests" doc:"test cases for entente binding test"`

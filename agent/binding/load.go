@@ -155,7 +155,7 @@ func (l *loader) header(in *file) {
 		l.b.match = l.compiler.Condition(in.Match, "match")
 		l.b.matchesRestricted = strings.Contains(l.b.matchSource, localRestricted)
 	}
-	l.b.shareNumber, l.b.shareHolds = in.ShareNumber, in.ShareHolds
+	l.b.shareNumber = in.ShareNumber
 	l.b.manual = in.Manual
 	l.b.linkOnly, l.b.references = in.Create != nil && !*in.Create, in.References
 	for _, record := range slices.Sorted(maps.Keys(in.References)) {

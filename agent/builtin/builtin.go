@@ -168,7 +168,6 @@ pact: %s@%d
 `
 
 const bindingDefaults = `share_number: true  # the other members see each record's number and URL
-share_holds: true  # and which of their changes this system cannot apply, but not why
 `
 
 const ticketDefaults = `notes: {links: true, edits: true}  # users see the partners' numbers, and edits that were lost or held

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -189,6 +190,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return operator.HandlePause(t, e)
 	case event.ResumeCommand:
 		return operator.HandleResume(t, e)
+	case heads.Summarized:
+		return heads.Publish(t, e.Pact, &e.Summary)
 	case event.Woken:
 		return handleWoken(t)
 	}

@@ -1,4 +1,5 @@
-// Package heads detects a hub that withholds ops or shows members different histories.
+// Package heads detects a hub that withholds ops or shows members different histories, and
+// tells partners whether their changes were applied.
 //
 // The feed omits overwritten versions, so a gap in sequence numbers proves nothing. Agents compare
 // states instead. Some time after its inbox has changed, an agent that has read the feed to its end
@@ -11,6 +12,9 @@
 // and must reach every offset that the hub has reported.
 //
 // Each finding is an [Alarm], which lasts until a later check passes. Syncing continues meanwhile.
+//
+// Equal inboxes do not prove that the systems agree. A head therefore also carries an encrypted
+// [Summary] of its author's systems, which the driver passes to [Publish], and partners get from [Reports].
 //
 // The package owns the tables HeadStates, PartnerHeads and LostOps.
 package heads

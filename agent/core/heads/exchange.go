@@ -143,7 +143,7 @@ func Advance(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 		}
 		st.Unchecked = false
 		if due {
-			if err := emit(t, p, f, own, st); err != nil {
+			if err := emit(t, p, f, own, st, nil); err != nil {
 				return err
 			}
 		}
@@ -198,17 +198,25 @@ func headKey(p *pact.Pact, site crdt.Site, agent crdt.AgentName) crdt.Key {
 	return crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord(), Field: crdt.HeadField(site, agent)}
 }
 
+// partnerHeads returns the newest head of each partner.
+func partnerHeads(tx store.Tx, cfg *model.Config, p *pact.Pact) (all []*crdt.Op, err error) {
+	registers, err := inbox.OfRecord(tx, headKey(p, "", ""))
+	for i := range registers {
+		op := &registers[i].Op
+		if by := op.Author; op.Key == headKey(p, by.Site, by.Agent) && isPartner(cfg, p, by.Site, by.Agent) {
+			all = append(all, op)
+		}
+	}
+	return all, err
+}
+
 // compareAll compares each partner's newest head with own, and adds its epoch to own.
 func compareAll(t *txn.Txn, p *pact.Pact, own *view) error {
-	registers, err := inbox.OfRecord(t.Tx, headKey(p, "", ""))
+	all, err := partnerHeads(t.Tx, t.Config, p)
 	if err != nil {
 		return err
 	}
-	for i := range registers {
-		op := &registers[i].Op
-		if by := op.Author; op.Key != headKey(p, by.Site, by.Agent) || !isPartner(t.Config, p, by.Site, by.Agent) {
-			continue
-		}
+	for _, op := range all {
 		if err := comparePartner(t, own, op); err != nil {
 			return err
 		}
@@ -253,11 +261,11 @@ func comparePartner(t *txn.Txn, own *view, op *crdt.Op) error {
 	return row.Put(t.Tx, next)
 }
 
-// emit emits own, unless the last head had the same content. The head stays due while the previous
-// one is in the outbox.
-func emit(t *txn.Txn, p *pact.Pact, f *inbox.Feed, own *view, st *state) error {
+// emit emits own with a new summary. If that is nil, it repeats the previous summary, and emits nothing if the
+// last head had the same content. The head stays due while the previous one is in the outbox.
+func emit(t *txn.Txn, p *pact.Pact, f *inbox.Feed, own *view, st *state, summary *Summary) error {
 	systems, fingerprint := t.SystemsOf(p.Name), own.fingerprint()
-	if len(systems) == 0 || bytes.Equal(fingerprint, st.Sent) {
+	if len(systems) == 0 || summary == nil && bytes.Equal(fingerprint, st.Sent) {
 		st.DueMillis = 0
 		return nil
 	}
@@ -265,6 +273,13 @@ func emit(t *txn.Txn, p *pact.Pact, f *inbox.Feed, own *view, st *state) error {
 	previous, pending, err := txn.Desired(t.Tx, key)
 	if err != nil || pending {
 		return err
+	}
+	if summary == nil {
+		if _, last := openHead(t.Config.Keyring, &previous.Op); last != nil {
+			sealSummary(t, key, &own.head, last) // the check of the hub must not wait for a key
+		}
+	} else if !sealSummary(t, key, &own.head, summary) {
+		return nil
 	}
 	for _, past := range slices.Backward(f.PastEpochs) {
 		own.addEpoch(past.Epoch)

@@ -23,6 +23,8 @@ type head struct {
 	// otherEpochs are the epochs, besides that of position, that the agent has been in or has seen
 	// in a head.
 	otherEpochs []crdt.Epoch
+	// summary is the envelope of a Summary, or empty.
+	summary []byte
 }
 
 // bucket is the short form of an inbox.Bucket.
@@ -76,6 +78,7 @@ func (h *head) encode() value.Value {
 		"epoch": value.Int(int64(h.position.Epoch)), "offset": value.Int(int64(h.position.Offset)),
 		"version": value.Int(int64(h.version)), "version_hash": value.Bytes(h.versionHash[:]),
 		"buckets": value.Bytes(h.appendBuckets(nil)), "excused": value.Int(int64(h.excused)), "other_epochs": value.List(epochs...),
+		"summary": value.Bytes(h.summary),
 	})
 }
 
@@ -91,13 +94,14 @@ func decodeHead(v value.Value) (h head, ok bool) {
 	version, excused := get("version", value.KindInt).AsInt(), get("excused", value.KindInt).AsInt()
 	hash, buckets := get("version_hash", value.KindBytes).AsBytes(), get("buckets", value.KindBytes).AsBytes()
 	epochs := get("other_epochs", value.KindList)
+	summary := get("summary", value.KindBytes).AsBytes()
 	if !ok || epoch == 0 || version < 1 || version > math.MaxUint32 || excused < 0 || excused > int64(allBuckets) ||
 		len(hash) != len(h.versionHash) || len(buckets) != inbox.NumBuckets*bucketBytes || epochs.Len() > maxOtherEpochs {
 		return head{}, false
 	}
 	h = head{
 		position: crdt.Position{Epoch: crdt.Epoch(epoch), Offset: crdt.Offset(offset)},
-		version:  uint32(version), versionHash: [32]byte(hash), excused: bucketSet(excused),
+		version:  uint32(version), versionHash: [32]byte(hash), excused: bucketSet(excused), summary: summary,
 	}
 	for i := range h.buckets {
 		b := buckets[i*bucketBytes:]

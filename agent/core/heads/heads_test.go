@@ -23,7 +23,7 @@ func sampleHead() head {
 
 func TestHeadRoundTrip(t *testing.T) {
 	want := sampleHead()
-	want.excused, want.otherEpochs = allBuckets, []crdt.Epoch{3, 1<<64 - 1}
+	want.excused, want.otherEpochs, want.summary = allBuckets, []crdt.Epoch{3, 1<<64 - 1}, []byte("sealed")
 	if got, ok := decodeHead(want.encode()); !ok || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, %v, want %v", got, ok, want)
 	}

@@ -33,7 +33,7 @@ type Alarm struct {
 	SinceMillis int64
 }
 
-// Partner tells when another agent last had the same state as this one.
+// Partner tells when another agent had last received the same ops as this one.
 type Partner struct {
 	Name string // "site/agent", or only the site if none of its heads has arrived
 	// MatchedMillis is when the partner made its last head that matched, on its clock, and Digest
@@ -53,15 +53,7 @@ type Status struct {
 
 // StatusOf returns the status of a pact. It leaves out former members and agents.
 func StatusOf(tx store.Tx, cfg *model.Config, p *pact.Pact) (Status, error) {
-	f, err := inbox.GetFeed(tx, p.Name)
-	if err != nil {
-		return Status{}, err
-	}
-	st, err := stateRow(p.Name).Load(tx)
-	if err != nil {
-		return Status{}, err
-	}
-	own, err := loadView(tx, cfg, p, &f, st)
+	own, st, err := readView(tx, cfg, p)
 	if err != nil {
 		return Status{}, err
 	}
@@ -77,6 +69,20 @@ func StatusOf(tx store.Tx, cfg *model.Config, p *pact.Pact) (Status, error) {
 		return store.ErrStop
 	})
 	return out, err
+}
+
+// readView is loadView for a caller that has loaded nothing.
+func readView(tx store.Tx, cfg *model.Config, p *pact.Pact) (*view, *state, error) {
+	f, err := inbox.GetFeed(tx, p.Name)
+	if err != nil {
+		return nil, nil, err
+	}
+	st, err := stateRow(p.Name).Load(tx)
+	if err != nil {
+		return nil, nil, err
+	}
+	own, err := loadView(tx, cfg, p, &f, st)
+	return own, st, err
 }
 
 func (s *Status) addPartners(tx store.Tx, cfg *model.Config, p *pact.Pact) error {

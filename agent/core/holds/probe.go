@@ -214,8 +214,8 @@ func fireTimer(t *txn.Txn, h Hold) error {
 	if err := Open(t, h); err != nil {
 		return err
 	}
-	if h.IsRefusedCreate() || (h.IsUnapplied() || h.IsUnappliedEntry()) && t.Config.Systems[h.System].ShareHolds {
-		return enqueueParent(t, &h) // to alert the records that wait for this one, or to tell the sender
+	if h.IsRefusedCreate() {
+		return enqueueParent(t, &h) // to alert the records that wait for this one
 	}
 	return nil
 }

@@ -109,8 +109,6 @@ type System struct {
 	KeepOutOfScope bool
 	// ShareNumber publishes the number and URL of every linked record.
 	ShareNumber bool
-	// ShareHolds publishes which received values the system cannot apply.
-	ShareHolds bool
 	// Manual means that a local record is shared only after an event.SyncRequested event.
 	Manual bool
 	// BackfillBefore excludes records that were last changed earlier, unless a backfill selects

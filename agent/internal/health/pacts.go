@@ -34,6 +34,7 @@ func (l *list) addPacts() {
 			l.addPartners(p)
 		}
 		l.addAlarms(p)
+		l.addSummaries(p)
 		l.addStorage(p)
 		l.addUnbound(p)
 		if p.Conflicts > 0 {

@@ -34,6 +34,9 @@ func (l *list) addPartners(pact *adminv1.PactStatus) {
 		case !partner.Syncing:
 			p.Code, p.Since, p.Message = admin.CodePartnerNotSyncing, partner.LastSyncing, partner.Site+" is connected but does not sync"
 			p.Remedy = "Its system is down, paused or not set up. Your changes wait for it at the hub. If this lasts, contact its administrator."
+			if cause := obstacleOf(pact, partner.Site); cause != "" {
+				p.Message, p.Remedy = p.Message+": "+cause, "Your changes wait for it. If this lasts, contact its administrator."
+			}
 			if partner.LastSyncing == nil {
 				grace = setupGrace
 			}

@@ -6,7 +6,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/internal/core/published"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -90,29 +89,35 @@ func (w *Writer) HandleFeedBatch(e *event.FeedBatch) {
 	for i := range e.Entries {
 		key := e.Entries[i].Op.Key
 		_, _, isNumber := key.Field.NumberOf()
-		_, _, isHeld := key.Field.HeldOf()
 		switch {
+		case key.IsHead():
+			w.requestSummaryScan()
 		case key.Type != w.config.Pact.Record:
 		case isNumber, isLinkOrAbsence(key.Field):
 			w.enqueue(item{kind: kindLinks, record: key.Record})
-		case isHeld:
-			w.enqueue(item{kind: kindRemoteHolds, record: key.Record})
 		case key.Field.IsConflict():
 			w.enqueue(item{kind: kindConflicts, record: key.Record})
 		}
 	}
 }
 
+func (w *Writer) requestSummaryScan() {
+	if !w.config.Settings().Edits {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.rescanSummaries = true
+	w.signal()
+}
+
 // enqueueForKeyArrival enqueues the notes that may have waited for a register's encryption key.
 func (w *Writer) enqueueForKeyArrival(n effect.Notice) {
 	_, _, isNumber := n.Field.NumberOf()
-	_, _, isHeld := n.Field.HeldOf()
 	_, isScalar := w.config.Pact.Field(n.Field)
 	switch {
 	case isNumber:
 		w.enqueue(item{kind: kindLinks, record: n.Record})
-	case isHeld:
-		w.enqueue(item{kind: kindRemoteHolds, record: n.Record})
 	case isScalar:
 		w.enqueue(item{kind: kindConflicts, record: n.Record})
 	}
@@ -155,7 +160,7 @@ func (w *Writer) Rescan() {
 	settings := w.config.Settings()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.rescanLinks, w.rescanEdits = settings.Links || settings.Edits, settings.Edits
+	w.rescanLinks, w.rescanEdits, w.rescanSummaries = settings.Links, settings.Edits, settings.Edits
 	w.signal()
 }
 
@@ -167,7 +172,7 @@ func (w *Writer) Pending() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := len(w.links) + len(w.edits)
-	if n == 0 && (w.rescanLinks || w.rescanEdits || w.scanning) {
+	if n == 0 && (w.rescanLinks || w.rescanEdits || w.rescanSummaries || w.scanning) {
 		return 1
 	}
 	return n
@@ -244,19 +249,27 @@ func (w *Writer) waited(it item) time.Duration {
 // records, and reports whether it did anything.
 func (w *Writer) scan() (bool, error) {
 	w.mu.Lock()
-	edits := w.rescanEdits
+	edits, summaries := w.rescanEdits, w.rescanSummaries
 	if w.rescanLinks && !w.scanningLinks {
 		w.rescanLinks, w.scanningLinks, w.scanned = false, true, nil
 	}
 	links := w.scanningLinks && len(w.links) < scanPage
-	w.rescanEdits, w.scanning = false, edits || w.scanningLinks
+	w.rescanEdits, w.rescanSummaries, w.scanning = false, false, edits || summaries || w.scanningLinks
 	w.mu.Unlock()
-	if !edits && !links {
+	if !edits && !summaries && !links {
 		return false, nil
 	}
 	err := w.config.Store.View(func(tx store.Tx) error {
+		if summaries {
+			if err := w.scanRemoteHolds(tx); err != nil {
+				return err
+			}
+		}
 		if edits {
 			return w.scanEdits(tx, crdt.RecordID{})
+		}
+		if !links {
+			return nil
 		}
 		return w.scanLinks(tx)
 	})
@@ -274,9 +287,6 @@ func (w *Writer) scanLinks(tx store.Tx) error {
 			return err
 		}
 		w.enqueue(item{kind: kindLinks, record: record})
-		if err := w.scanRemoteHolds(tx, record); err != nil {
-			return err
-		}
 		w.scanned = &key
 		if n++; n == scanPage {
 			return store.ErrStop
@@ -287,15 +297,11 @@ func (w *Writer) scanLinks(tx store.Tx) error {
 	return err
 }
 
-// scanRemoteHolds enqueues a record if a partner holds one of its values. The store has no
-// index of those, so the scan for links visits them.
-func (w *Writer) scanRemoteHolds(tx store.Tx, record crdt.RecordID) error {
-	if !w.config.Settings().Edits {
-		return nil
-	}
-	holds, err := published.RemoteHolds(tx, w.config.Keyring(), w.config.Pact, crdt.Key{Pact: w.config.Pact.Name, Type: w.config.Pact.Record, Record: record})
-	if len(holds) > 0 {
-		w.enqueue(item{kind: kindRemoteHolds, record: record})
+// scanRemoteHolds enqueues the records of which a partner has refused a change.
+func (w *Writer) scanRemoteHolds(tx store.Tx) error {
+	holds, err := w.remoteHolds(tx, crdt.RecordID{})
+	for i := range holds {
+		w.enqueue(item{kind: kindRemoteHolds, record: holds[i].Record})
 	}
 	return err
 }

@@ -5,7 +5,9 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/internal/core/published"
 	"github.com/entente-sync/entente/agent/internal/notemark"
 	"github.com/entente-sync/entente/agent/store"
@@ -55,6 +57,37 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 	return nil, nil
 }
 
+// remoteHold is a change of this agent that another agent's system has refused.
+type remoteHold struct {
+	Site  crdt.Site
+	Agent crdt.AgentName
+	published.OwnChange
+}
+
+// remoteHolds returns the refused edits and entries of one record, or of all for the zero id, from the partners' summaries.
+func (w *Writer) remoteHolds(tx store.Tx, only crdt.RecordID) (all []remoteHold, err error) {
+	t, p := txn.New(tx, w.config.Core(), w.config.Now().UnixMilli()), w.config.Pact
+	reports, err := heads.Reports(tx, t.Config, p, t.Now)
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range reports {
+		if r.Summary == nil {
+			continue
+		}
+		own, err := published.OwnChanges(t, p, slices.DeleteFunc(r.Summary.Changes, func(c heads.Change) bool {
+			return c.Reason != heads.ReasonRefused || c.Type != p.Record || c.Field == "" || !only.IsZero() && c.Record != only
+		}))
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range own {
+			all = append(all, remoteHold{r.Site, r.Agent, c})
+		}
+	}
+	return all, nil
+}
+
 // planRemoteHolds returns the note of an edit that was made in this system, and that a partner cannot apply.
 func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	sh, err := p.synced(tx, it.record)
@@ -64,7 +97,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	holds, err := published.RemoteHolds(tx, p.config.Keyring(), p.config.Pact, p.keyOf(sh.ID))
+	holds, err := p.remoteHolds(tx, sh.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -73,10 +106,10 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 		if !h.Entry.IsZero() {
 			plan = p.planRemoteEntry
 		}
-		// A partner chooses the names of its systems, so they must not multiply the notes.
+		// A partner chooses the names of its agents, so they must not multiply the notes.
 		partner := string(h.Site)
 		if h.Site == p.config.Site {
-			partner = h.System
+			partner += "/" + string(h.Agent)
 		}
 		t, err := plan(tx, sh, h, partner)
 		if err != nil {
@@ -89,7 +122,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	return nil, nil
 }
 
-func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *published.RemoteHold, partner string) (*task, error) {
+func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *remoteHold, partner string) (*task, error) {
 	f := h.Op.Key.Field
 	if sh.Fields.Get(f).Version.ID != h.Op.ID() || p.isOld(h.Op.Stamp.Time().UnixMilli()) {
 		return nil, nil
@@ -107,7 +140,7 @@ func (p *planner) planRemoteField(tx store.Tx, sh *shadow.Record, h *published.R
 	})
 }
 
-func (p *planner) planRemoteEntry(tx store.Tx, sh *shadow.Record, h *published.RemoteHold, partner string) (*task, error) {
+func (p *planner) planRemoteEntry(tx store.Tx, sh *shadow.Record, h *remoteHold, partner string) (*task, error) {
 	link, linked, err := shadow.EntryLinkOf(tx, p.config.System, sh.ID, h.Entry)
 	if err != nil || !linked || !link.CreatedHere || link.Gone || p.isOld(link.AtMillis) {
 		return nil, err
@@ -153,7 +186,7 @@ func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *no
 	return &note{notemark.New(notemark.Edit, "unapplied", h.Version.String()), append(blocks, paragraph("What to do: %s", action))}
 }
 
-func remoteHoldNote(h *published.RemoteHold, field, partner, text string) *note {
+func remoteHoldNote(h *remoteHold, field, partner, text string) *note {
 	return &note{notemark.New(notemark.Edit, "remote", string(h.Site), h.Op.ID().String()), []block{
 		paragraph("**%s.** Their system could not take the value, and the two tickets now differ.",
 			markup.Literal("The change to "+field+" did not reach "+partner)),
@@ -163,7 +196,7 @@ func remoteHoldNote(h *published.RemoteHold, field, partner, text string) *note 
 	}}
 }
 
-func remoteEntryNote(h *published.RemoteHold, what, partner, text string) *note {
+func remoteEntryNote(h *remoteHold, what, partner, text string) *note {
 	return &note{notemark.New(notemark.Edit, "remote", string(h.Site), h.Entry.String()), []block{
 		paragraph("**%s.** Their system did not accept it.", markup.Literal(what+" did not reach "+partner)),
 		quote(text),

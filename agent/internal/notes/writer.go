@@ -79,6 +79,7 @@ type Writer struct {
 	mu                       sync.Mutex
 	links, edits             map[item]*queued
 	rescanLinks, rescanEdits bool
+	rescanSummaries          bool
 	scanning                 bool
 	lastNewRecord            time.Time
 	yieldingSince            time.Time

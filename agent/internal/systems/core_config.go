@@ -90,7 +90,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
 			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
-			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(), Excludes: excludes,
+			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
 		}
 	}
 	return out

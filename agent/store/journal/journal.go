@@ -192,6 +192,40 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 	return nil
 }
 
+// ScanBack calls fn for the lines of a pact, newest first, until fn returns store.ErrStop or pagesMax pages were
+// tried. complete means that it has passed the journal's first line.
+func ScanBack(tx store.Tx, pact crdt.Pact, pagesMax uint64, fn func(RecordLine) error) (complete bool, err error) {
+	state, err := states.At(string(pact)).Load(tx)
+	if err != nil {
+		return false, err
+	}
+	for back := range min(state.Parts, pagesMax) {
+		p, ok, err := pages.At(string(pact), table.Number(state.Parts-1-back)).Get(tx)
+		if err != nil {
+			return false, err
+		}
+		if !ok { // the number of an index, or of a page that was pruned
+			continue
+		}
+		var lines []RecordLine
+		err = p.scan(func(crdt.RecordID) bool { return true }, func(id crdt.RecordID, l Line) error {
+			lines = append(lines, RecordLine{id, l})
+			return nil
+		})
+		if err != nil {
+			return false, err
+		}
+		for _, l := range slices.Backward(lines) {
+			if err := fn(l); errors.Is(err, store.ErrStop) {
+				return false, nil
+			} else if err != nil {
+				return false, err
+			}
+		}
+	}
+	return state.Parts <= pagesMax, nil
+}
+
 // Prune deletes the oldest lines while they are older than beforeMillis or the journal is larger than
 // bytesMax. It stops once it has deleted rowsMax pages and rows of indexes, and then reports whether
 // more are due.

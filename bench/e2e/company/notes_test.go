@@ -3,6 +3,7 @@
 package company_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,8 +57,9 @@ fields:
 type site struct {
 	binding    string
 	system     memory.Config
-	noComments bool   // do not bind comments
-	status     string // replaces the rule for the field status
+	noComments bool          // do not bind comments
+	status     string        // replaces the rule for the field status
+	heads      time.Duration // replaces the head interval
 }
 
 func startSites(t *testing.T, sites ...site) []*company.Company {
@@ -74,7 +76,7 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 	for i, s := range sites {
 		s.system.Now = time.Now
 		opts := company.Options{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
-			c.Systems[0].Poll = 25 * time.Millisecond
+			c.Systems[0].Poll, c.HeadInterval = 25*time.Millisecond, cmp.Or(s.heads, c.HeadInterval)
 		}}
 		if s.noComments {
 			opts.Binding = strings.Replace(opts.Binding, "  comments:", "  # comments:", 1)

@@ -37,7 +37,7 @@ func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
 
 	retryHolds(t, globex)
 	awaitHoldCount(t, globex, 1)
-	requireComments(t, all, 0, 1) // globex does not share its holds
+	requireComments(t, all, 0, 1) // globex's first summary is not due yet
 	globex.Stop()
 	globex.LoseDisk()
 	globex.Run()
@@ -69,8 +69,8 @@ func TestRejectedChangeGetsNoPublicNote(t *testing.T) {
 	requireComments(t, all, 0, 0)
 }
 
-func TestEditorGetsOneNoteWhenAPartnerSharesItsHold(t *testing.T) {
-	all := startSites(t, site{binding: editNotes}, site{binding: "share_holds: true", system: rejectUpdates()}, site{binding: editNotes})
+func TestEditorGetsOneNoteWhenAPartnerRefusesAnEdit(t *testing.T) {
+	all := startSites(t, site{binding: editNotes}, site{heads: fastHeads, system: rejectUpdates()}, site{binding: editNotes})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
 	edit(t, acme, "1", "title", "Scanner")

@@ -72,6 +72,7 @@ func TestUsersAreToldThatThePartnersTicketIsClosed(t *testing.T) {
 	for range tickets {
 		s.act(0, func(tracker simkit.Tracker) error { _, err := tracker.Create(fields{"title": "VPN"}); return err })
 	}
+	s.systems[1].HeadInterval = 100 * time.Millisecond
 	s.start()
 	s.awaitAll(1, tickets, "title", "VPN")
 	s.must(rig.Await(s.ctx, s.rig.CheckIdle))
@@ -112,6 +113,7 @@ func TestUserIsToldThatServiceNowDeniedAComment(t *testing.T) {
 	const reason = "ACL Exception Update Failed due to security constraints"
 	s := newAccounts(t, zendesksim.Definition(), servicenowsim.Definition(), nil)
 	s.refuse(1, "/incident", "Broken again", http.StatusForbidden, `{"error":{"message":"Operation Failed","detail":"`+reason+`"},"status":"failure"}`)
+	s.systems[1].HeadInterval = 100 * time.Millisecond
 	s.start()
 	s.change(0, fields{"title": "VPN"})
 	s.expect(nil, fields{"title": "VPN"})

@@ -124,9 +124,6 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if err := fields.ReportNegative(t, rc); err != nil {
 		return err
 	}
-	if err := published.UpdateHolds(t, rc); err != nil {
-		return err
-	}
 	if err := published.UpdateKept(t, rc); err != nil {
 		return err
 	}

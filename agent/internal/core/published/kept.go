@@ -109,7 +109,8 @@ func partsOf(report value.Value) map[string]value.Value {
 
 // reportedKept returns the version that a report has for f, or zero.
 func reportedKept(report value.Value, f crdt.Field) crdt.OpID {
-	text := heldVersion(report, keptPrefix+f)
+	part, _ := report.Get(keptPrefix + string(f))
+	text := part.AsText()
 	if text == "" {
 		return crdt.OpID{}
 	}

@@ -1,8 +1,7 @@
-// Package published writes and reads the registers in which a system informs other sites about its
-// copy of a record: the number and URL that users see, the values that it cannot apply, and the redacted
-// texts that it keeps. Package pipeline calls [UpdateNumber], [UpdateHolds] and [UpdateKept] for each read,
-// and package hubsync calls [IndexNumber] and [ReceiveKept] for the registers of the feed. The other
-// functions are queries.
+// Package published writes and reads what a system tells other sites about its copy of a record: the
+// number and URL that users see, the redacted texts that it keeps, and the changes that it has not applied.
+// Package pipeline calls [UpdateNumber] and [UpdateKept] for each read, and package hubsync calls
+// [IndexNumber] and [ReceiveKept] for the registers of the feed. The other functions are queries.
 package published
 
 import (

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -313,6 +314,32 @@ func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) 
 		return err
 	})
 	return out, err
+}
+
+// SharedRecords returns the shared records, linked or not, among the first limit items of a system, except for
+// those that only a sweep checks. more means that there are further items.
+func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, more bool, err error) {
+	var keys []connectors.Key
+	err = work.Range(system).Scan(tx, func(key table.Key, state State) error {
+		if more = limit == 0; more {
+			return store.ErrStop
+		}
+		limit--
+		switch it, err := ParseItem(key.Text(1)); {
+		case err != nil:
+			return err
+		case it.Kind == ItemRecord:
+			ids = append(ids, crdt.RecordID([]byte(it.Name)))
+		case it.Kind == itemKey && state.Cause != CauseSweep:
+			keys = append(keys, connectors.Key(it.Name))
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	linked, err := shadow.LinkedRecords(tx, system, keys)
+	return append(linked, ids...), more, err
 }
 
 // HasUnreadUnlinked reports whether the read of an unlinked local record is queued, or may still be

@@ -36,7 +36,12 @@ func (s *Service) ExplainField(ctx context.Context, req *adminv1.ExplainFieldReq
 		if err != nil {
 			return nil, err
 		}
-		return s.explain(ctx, tx, t, key)
+		resp, err := s.explain(ctx, tx, t, key)
+		if err != nil {
+			return nil, err
+		}
+		resp.Unapplied, err = s.unapplied(tx, key)
+		return resp, err
 	})
 }
 
@@ -72,7 +77,8 @@ func (s *Service) ExplainRecord(ctx context.Context, req *adminv1.ExplainRecordR
 			}
 			resp.Fields = append(resp.Fields, field)
 		}
-		return resp, nil
+		resp.Unapplied, err = s.unapplied(tx, key)
+		return resp, err
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/entente-sync/entente/agent/internal/service/summary"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
@@ -24,12 +25,13 @@ const maxPastFields = 1_000
 type Service struct {
 	env              *service.Env
 	hub              service.HubHistory
+	partners         *summary.Service
 	journalRetention time.Duration
 }
 
 // New returns the service.
-func New(env *service.Env, hub service.HubHistory, journalRetention time.Duration) *Service {
-	return &Service{env, hub, journalRetention}
+func New(env *service.Env, hub service.HubHistory, partners *summary.Service, journalRetention time.Duration) *Service {
+	return &Service{env, hub, partners, journalRetention}
 }
 
 // findKey returns the key of a record, or of its field if field is not empty.
@@ -88,6 +90,9 @@ func (s *Service) TraceRecord(ctx context.Context, req *adminv1.TraceRecordReque
 			if err := s.env.NameRefs(tx, t.pact, f.Field, f.Version.GetValue()); err != nil {
 				return err
 			}
+		}
+		if resp.Unapplied, err = s.unapplied(tx, key); err != nil {
+			return err
 		}
 		resp.LocalRecords, err = s.env.LocalRecords(tx, key)
 		return err

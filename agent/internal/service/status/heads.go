@@ -11,7 +11,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// addHeads adds the results of the checks of the hub to the status of a pact.
+// addHeads adds the results of the checks of the hub, and the partners' summaries, to the status of a pact.
 func (s *Service) addHeads(tx store.Tx, p *pact.Pact, status *adminv1.PactStatus) error {
 	checks, err := heads.StatusOf(tx, s.Env.Engine.Core(), p)
 	if err != nil {
@@ -28,7 +28,8 @@ func (s *Service) addHeads(tx store.Tx, p *pact.Pact, status *adminv1.PactStatus
 			Code: a.Code, Partner: a.Partner, Since: service.Time(a.SinceMillis), Message: describeAlarm(p.Name, &a),
 		})
 	}
-	return nil
+	status.PartnerSummaries, err = s.Summaries.Partners(tx, p)
+	return err
 }
 
 // describeAlarm returns the finding, who may be at fault, and the remedy.

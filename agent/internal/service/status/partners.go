@@ -3,6 +3,7 @@ package status
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/heads"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
@@ -36,11 +37,18 @@ func (s *Service) Syncing(up uplink.Status) map[crdt.Pact]bool {
 		syncing[name] = healthy && len(s.Env.SystemsOf(name)) > 0 &&
 			!slices.ContainsFunc(pauses, func(p *adminv1.Pause) bool { return p.Pact == string(name) }) &&
 			!slices.ContainsFunc(s.StoppedSystems, func(system *adminv1.SystemStatus) bool { return system.Pact == string(name) }) &&
-			!slices.ContainsFunc(s.Systems, func(system *System) bool { return system.Pact.Name == name && !system.works() })
+			!slices.ContainsFunc(s.Systems, func(system *System) bool { return system.Pact.Name == name && system.Fault() != 0 })
 	}
 	return syncing
 }
 
-func (s *System) works() bool {
-	return s.Streak.Failure() == nil && s.Reach.Up() && s.Gate.Failure() == nil && s.Poller.ListFailure() == nil
+// Fault returns why the calls to the system fail, or zero.
+func (s *System) Fault() heads.Reason {
+	if !s.Reach.Up() || s.Gate.Failure() != nil || s.Poller.ListFailure() != nil {
+		return heads.ReasonSystemDown
+	}
+	if s.Streak.Failure() != nil {
+		return heads.ReasonWritesFailing
+	}
+	return 0
 }

@@ -29,6 +29,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/agent/internal/lag"
 	"github.com/entente-sync/entente/agent/internal/notes"
+	"github.com/entente-sync/entente/agent/internal/service/summary"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -60,7 +61,8 @@ type Service struct {
 	Presence interface {
 		Partners(crdt.Pact) []presence.Partner
 	}
-	Activity *activity.Counts
+	Summaries *summary.Service
+	Activity  *activity.Counts
 	// CertificateExpiry, if not nil, returns when the agent's certificate and the hub's root CA expire.
 	CertificateExpiry func() (agent, root time.Time)
 	Connections       []Connection

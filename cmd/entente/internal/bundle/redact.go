@@ -29,6 +29,7 @@ var allowedText = map[protoreflect.Name][]protoreflect.Name{
 	"PactStatus":          {"pact", "digest", "hub"},
 	"MemberStorage":       {"site"},
 	"PartnerHead":         {"partner", "digest"},
+	"PartnerSummary":      {"site", "partner"},
 	"FeedAlarm":           {"code", "partner"},
 	"SystemStatus":        {"system", "connection", "pact", "record_type", "active_brakes"},
 	"ConnectionStatus":    {"connection"},

@@ -785,6 +785,8 @@ type PactStatus struct {
 	Digest       string         `protobuf:"bytes,25,opt,name=digest,proto3" json:"digest,omitempty"`
 	PartnerHeads []*PartnerHead `protobuf:"bytes,26,rep,name=partner_heads,json=partnerHeads,proto3" json:"partner_heads,omitempty"`
 	Alarms       []*FeedAlarm   `protobuf:"bytes,27,rep,name=alarms,proto3" json:"alarms,omitempty"`
+	// What each other agent has reported about its systems.
+	PartnerSummaries []*PartnerSummary `protobuf:"bytes,28,rep,name=partner_summaries,json=partnerSummaries,proto3" json:"partner_summaries,omitempty"`
 	// What each member stores in the pact, in the order of the pact's members.
 	Storage []*MemberStorage `protobuf:"bytes,30,rep,name=storage,proto3" json:"storage,omitempty"`
 	// The state of the other members. It is empty while the hub cannot be asked.
@@ -933,6 +935,13 @@ func (x *PactStatus) GetPartnerHeads() []*PartnerHead {
 func (x *PactStatus) GetAlarms() []*FeedAlarm {
 	if x != nil {
 		return x.Alarms
+	}
+	return nil
+}
+
+func (x *PactStatus) GetPartnerSummaries() []*PartnerSummary {
+	if x != nil {
+		return x.PartnerSummaries
 	}
 	return nil
 }
@@ -1119,7 +1128,8 @@ func (x *MemberStorage) GetHubRefusal() string {
 	return ""
 }
 
-// PartnerHead tells when another agent last had the same state of a pact as this one.
+// PartnerHead tells when another agent had last received the same changes as this one. It says
+// nothing about that agent's systems; see PartnerSummary.
 type PartnerHead struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "site/agent", or only the site if none of its heads has arrived.
@@ -2512,7 +2522,7 @@ var File_entente_admin_v1_agent_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\n" +
-	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
+	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_summary.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
 	"\x13ReloadConfigRequest\"\x88\x01\n" +
 	"\x14ReloadConfigResponse\x12;\n" +
 	"\bfindings\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings\x123\n" +
@@ -2577,7 +2587,7 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"connecting\x18\t \x01(\bR\n" +
 	"connecting\x12\x12\n" +
 	"\x04name\x18\n" +
-	" \x01(\tR\x04name\"\xd7\x05\n" +
+	" \x01(\tR\x04name\"\xa6\x06\n" +
 	"\n" +
 	"PactStatus\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -2596,7 +2606,8 @@ const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\x0epartner_pauses\x18\r \x03(\v2\x17.entente.admin.v1.PauseR\rpartnerPauses\x12\x16\n" +
 	"\x06digest\x18\x19 \x01(\tR\x06digest\x12B\n" +
 	"\rpartner_heads\x18\x1a \x03(\v2\x1d.entente.admin.v1.PartnerHeadR\fpartnerHeads\x123\n" +
-	"\x06alarms\x18\x1b \x03(\v2\x1b.entente.admin.v1.FeedAlarmR\x06alarms\x129\n" +
+	"\x06alarms\x18\x1b \x03(\v2\x1b.entente.admin.v1.FeedAlarmR\x06alarms\x12M\n" +
+	"\x11partner_summaries\x18\x1c \x03(\v2 .entente.admin.v1.PartnerSummaryR\x10partnerSummaries\x129\n" +
 	"\astorage\x18\x1e \x03(\v2\x1f.entente.admin.v1.MemberStorageR\astorage\x12;\n" +
 	"\bpartners\x18\x1f \x03(\v2\x1f.entente.admin.v1.PartnerStatusR\bpartners\x12\x10\n" +
 	"\x03hub\x18( \x01(\tR\x03hub\"\xd3\x01\n" +
@@ -2794,6 +2805,7 @@ var file_entente_admin_v1_agent_proto_goTypes = []any{
 	(*Problem)(nil),                // 32: entente.admin.v1.Problem
 	(*timestamppb.Timestamp)(nil),  // 33: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),    // 34: google.protobuf.Duration
+	(*PartnerSummary)(nil),         // 35: entente.admin.v1.PartnerSummary
 }
 var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	3,  // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.ConfigFinding
@@ -2815,53 +2827,54 @@ var file_entente_admin_v1_agent_proto_depIdxs = []int32{
 	25, // 16: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
 	12, // 17: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
 	13, // 18: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	11, // 19: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	10, // 20: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	33, // 21: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	33, // 22: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	33, // 23: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	33, // 24: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	33, // 25: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	25, // 26: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	19, // 27: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	16, // 28: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	33, // 29: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	34, // 30: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	15, // 31: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	33, // 32: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	19, // 33: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 34: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	20, // 35: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	33, // 36: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	33, // 37: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	31, // 38: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	33, // 39: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	19, // 40: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	21, // 41: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	22, // 42: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
-	0,  // 43: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	33, // 44: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	19, // 45: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	33, // 46: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	33, // 47: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	33, // 48: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	25, // 49: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	25, // 50: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	4,  // 51: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	23, // 52: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	26, // 53: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	28, // 54: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
-	1,  // 55: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	5,  // 56: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	24, // 57: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	27, // 58: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	29, // 59: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
-	2,  // 60: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
-	56, // [56:61] is the sub-list for method output_type
-	51, // [51:56] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	35, // 19: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
+	11, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	10, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	33, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	33, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	33, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	33, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	33, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	25, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	19, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	16, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	33, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	34, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	15, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	33, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	19, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	18, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	20, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	33, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	33, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	31, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	33, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	19, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	21, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	22, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	0,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
+	33, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	19, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	33, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	33, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	33, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	25, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	25, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	4,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	23, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	26, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	28, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	1,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
+	5,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	24, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	27, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	29, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	2,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
+	57, // [57:62] is the sub-list for method output_type
+	52, // [52:57] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_proto_init() }
@@ -2869,6 +2882,7 @@ func file_entente_admin_v1_agent_proto_init() {
 	if File_entente_admin_v1_agent_proto != nil {
 		return
 	}
+	file_entente_admin_v1_agent_summary_proto_init()
 	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{

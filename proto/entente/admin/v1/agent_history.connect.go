@@ -60,6 +60,9 @@ const (
 	// HistoryServiceExplainFieldProcedure is the fully-qualified name of the HistoryService's
 	// ExplainField RPC.
 	HistoryServiceExplainFieldProcedure = "/entente.admin.v1.HistoryService/ExplainField"
+	// HistoryServiceListUnappliedProcedure is the fully-qualified name of the HistoryService's
+	// ListUnapplied RPC.
+	HistoryServiceListUnappliedProcedure = "/entente.admin.v1.HistoryService/ListUnapplied"
 	// UndoServiceUndoEditsProcedure is the fully-qualified name of the UndoService's UndoEdits RPC.
 	UndoServiceUndoEditsProcedure = "/entente.admin.v1.UndoService/UndoEdits"
 	// UndoServiceListUndosProcedure is the fully-qualified name of the UndoService's ListUndos RPC.
@@ -250,6 +253,8 @@ type HistoryServiceClient interface {
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
 	ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error)
+	// ListUnapplied returns this agent's changes that partners have not applied.
+	ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error)
 }
 
 // NewHistoryServiceClient constructs a client for the entente.admin.v1.HistoryService service. By
@@ -291,6 +296,13 @@ func NewHistoryServiceClient(httpClient connect.HTTPClient, baseURL string, opts
 			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 			connect.WithClientOptions(opts...),
 		),
+		listUnapplied: connect.NewClient[ListUnappliedRequest, ListUnappliedResponse](
+			httpClient,
+			baseURL+HistoryServiceListUnappliedProcedure,
+			connect.WithSchema(historyServiceMethods.ByName("ListUnapplied")),
+			connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
@@ -300,6 +312,7 @@ type historyServiceClient struct {
 	explainRecord *connect.Client[ExplainRecordRequest, ExplainRecordResponse]
 	traceRecord   *connect.Client[TraceRecordRequest, TraceRecordResponse]
 	explainField  *connect.Client[ExplainFieldRequest, ExplainFieldResponse]
+	listUnapplied *connect.Client[ListUnappliedRequest, ListUnappliedResponse]
 }
 
 // ListRecords calls entente.admin.v1.HistoryService.ListRecords.
@@ -338,6 +351,15 @@ func (c *historyServiceClient) ExplainField(ctx context.Context, req *ExplainFie
 	return nil, err
 }
 
+// ListUnapplied calls entente.admin.v1.HistoryService.ListUnapplied.
+func (c *historyServiceClient) ListUnapplied(ctx context.Context, req *ListUnappliedRequest) (*ListUnappliedResponse, error) {
+	response, err := c.listUnapplied.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // HistoryServiceHandler is an implementation of the entente.admin.v1.HistoryService service.
 type HistoryServiceHandler interface {
 	// ListRecords searches for shared records, or lists those that changed last.
@@ -348,6 +370,8 @@ type HistoryServiceHandler interface {
 	TraceRecord(context.Context, *TraceRecordRequest) (*TraceRecordResponse, error)
 	// ExplainField returns the origin of a field's value and its state in each system.
 	ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error)
+	// ListUnapplied returns this agent's changes that partners have not applied.
+	ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error)
 }
 
 // NewHistoryServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -385,6 +409,13 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
 		connect.WithHandlerOptions(opts...),
 	)
+	historyServiceListUnappliedHandler := connect.NewUnaryHandlerSimple(
+		HistoryServiceListUnappliedProcedure,
+		svc.ListUnapplied,
+		connect.WithSchema(historyServiceMethods.ByName("ListUnapplied")),
+		connect.WithIdempotency(connect.IdempotencyNoSideEffects),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/entente.admin.v1.HistoryService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case HistoryServiceListRecordsProcedure:
@@ -395,6 +426,8 @@ func NewHistoryServiceHandler(svc HistoryServiceHandler, opts ...connect.Handler
 			historyServiceTraceRecordHandler.ServeHTTP(w, r)
 		case HistoryServiceExplainFieldProcedure:
 			historyServiceExplainFieldHandler.ServeHTTP(w, r)
+		case HistoryServiceListUnappliedProcedure:
+			historyServiceListUnappliedHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -418,6 +451,10 @@ func (UnimplementedHistoryServiceHandler) TraceRecord(context.Context, *TraceRec
 
 func (UnimplementedHistoryServiceHandler) ExplainField(context.Context, *ExplainFieldRequest) (*ExplainFieldResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ExplainField is not implemented"))
+}
+
+func (UnimplementedHistoryServiceHandler) ListUnapplied(context.Context, *ListUnappliedRequest) (*ListUnappliedResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("entente.admin.v1.HistoryService.ListUnapplied is not implemented"))
 }
 
 // UndoServiceClient is a client for the entente.admin.v1.UndoService service.

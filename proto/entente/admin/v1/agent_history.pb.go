@@ -951,7 +951,9 @@ type ExplainRecordResponse struct {
 	// The fields that this site may read, in the pact's order.
 	Fields []*ExplainFieldResponse `protobuf:"bytes,3,rep,name=fields,proto3" json:"fields,omitempty"`
 	// True if the pact keeps history, which an undo needs.
-	KeepsHistory  bool `protobuf:"varint,4,opt,name=keeps_history,json=keepsHistory,proto3" json:"keeps_history,omitempty"`
+	KeepsHistory bool `protobuf:"varint,4,opt,name=keeps_history,json=keepsHistory,proto3" json:"keeps_history,omitempty"`
+	// This agent's changes of the record that partners have not applied.
+	Unapplied     []*UnappliedChange `protobuf:"bytes,5,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1012,6 +1014,13 @@ func (x *ExplainRecordResponse) GetKeepsHistory() bool {
 		return x.KeepsHistory
 	}
 	return false
+}
+
+func (x *ExplainRecordResponse) GetUnapplied() []*UnappliedChange {
+	if x != nil {
+		return x.Unapplied
+	}
+	return nil
 }
 
 // FieldValue is a value in the pact's terms. It is unset where the value is not known.
@@ -2310,8 +2319,10 @@ type TraceRecordResponse struct {
 	JournalRetention *durationpb.Duration        `protobuf:"bytes,7,opt,name=journal_retention,json=journalRetention,proto3" json:"journal_retention,omitempty"`
 	History          TraceRecordResponse_History `protobuf:"varint,8,opt,name=history,proto3,enum=entente.admin.v1.TraceRecordResponse_History" json:"history,omitempty"`
 	HistoryError     string                      `protobuf:"bytes,9,opt,name=history_error,json=historyError,proto3" json:"history_error,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// This agent's changes of the record or field that partners have not applied.
+	Unapplied     []*UnappliedChange `protobuf:"bytes,10,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TraceRecordResponse) Reset() {
@@ -2407,6 +2418,13 @@ func (x *TraceRecordResponse) GetHistoryError() string {
 	return ""
 }
 
+func (x *TraceRecordResponse) GetUnapplied() []*UnappliedChange {
+	if x != nil {
+		return x.Unapplied
+	}
+	return nil
+}
+
 type ExplainFieldRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pact          string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -2482,9 +2500,12 @@ type ExplainFieldResponse struct {
 	// The value of a counter, if it is known.
 	CounterTotal *int64 `protobuf:"varint,9,opt,name=counter_total,json=counterTotal,proto3,oneof" json:"counter_total,omitempty"`
 	// True if the hub has not confirmed a local edit yet.
-	Pending       bool             `protobuf:"varint,10,opt,name=pending,proto3" json:"pending,omitempty"`
-	Conflicts     []*Conflict      `protobuf:"bytes,11,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
-	Systems       []*FieldInSystem `protobuf:"bytes,12,rep,name=systems,proto3" json:"systems,omitempty"`
+	Pending   bool             `protobuf:"varint,10,opt,name=pending,proto3" json:"pending,omitempty"`
+	Conflicts []*Conflict      `protobuf:"bytes,11,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
+	Systems   []*FieldInSystem `protobuf:"bytes,12,rep,name=systems,proto3" json:"systems,omitempty"`
+	// This agent's changes of the field, or its create or delete of the record, that partners have
+	// not applied. Only ExplainField sets it.
+	Unapplied     []*UnappliedChange `protobuf:"bytes,13,rep,name=unapplied,proto3" json:"unapplied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2599,6 +2620,13 @@ func (x *ExplainFieldResponse) GetConflicts() []*Conflict {
 func (x *ExplainFieldResponse) GetSystems() []*FieldInSystem {
 	if x != nil {
 		return x.Systems
+	}
+	return nil
+}
+
+func (x *ExplainFieldResponse) GetUnapplied() []*UnappliedChange {
+	if x != nil {
+		return x.Unapplied
 	}
 	return nil
 }
@@ -3240,7 +3268,7 @@ var File_entente_admin_v1_agent_history_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_history.proto\x12\x10entente.admin.v1\x1a\"entente/admin/v1/agent_holds.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"O\n" +
+	"$entente/admin/v1/agent_history.proto\x12\x10entente.admin.v1\x1a\"entente/admin/v1/agent_holds.proto\x1a$entente/admin/v1/agent_summary.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"O\n" +
 	"\vLocalRecord\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -3291,12 +3319,13 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"B\n" +
 	"\x14ExplainRecordRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\tR\x06record\"\xc8\x01\n" +
+	"\x06record\x18\x02 \x01(\tR\x06record\"\x89\x02\n" +
 	"\x15ExplainRecordResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x126\n" +
 	"\x06record\x18\x02 \x01(\v2\x1e.entente.admin.v1.SharedRecordR\x06record\x12>\n" +
 	"\x06fields\x18\x03 \x03(\v2&.entente.admin.v1.ExplainFieldResponseR\x06fields\x12#\n" +
-	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\"\xdf\x01\n" +
+	"\rkeeps_history\x18\x04 \x01(\bR\fkeepsHistory\x12?\n" +
+	"\tunapplied\x18\x05 \x03(\v2!.entente.admin.v1.UnappliedChangeR\tunapplied\"\xdf\x01\n" +
 	"\n" +
 	"FieldValue\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x125\n" +
@@ -3420,7 +3449,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x120\n" +
 	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x12/\n" +
-	"\x05as_of\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x04asOf\"\xb3\x04\n" +
+	"\x05as_of\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\x04asOf\"\xf4\x04\n" +
 	"\x13TraceRecordResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +
@@ -3430,7 +3459,9 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x04past\x18\x06 \x03(\v2\x1b.entente.admin.v1.PastFieldR\x04past\x12F\n" +
 	"\x11journal_retention\x18\a \x01(\v2\x19.google.protobuf.DurationR\x10journalRetention\x12G\n" +
 	"\ahistory\x18\b \x01(\x0e2-.entente.admin.v1.TraceRecordResponse.HistoryR\ahistory\x12#\n" +
-	"\rhistory_error\x18\t \x01(\tR\fhistoryError\"{\n" +
+	"\rhistory_error\x18\t \x01(\tR\fhistoryError\x12?\n" +
+	"\tunapplied\x18\n" +
+	" \x03(\v2!.entente.admin.v1.UnappliedChangeR\tunapplied\"{\n" +
 	"\aHistory\x12\x17\n" +
 	"\x13HISTORY_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10HISTORY_INCLUDED\x10\x01\x12\x14\n" +
@@ -3440,7 +3471,7 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\x13ExplainFieldRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\tR\x06record\x12\x14\n" +
-	"\x05field\x18\x03 \x01(\tR\x05field\"\x95\x05\n" +
+	"\x05field\x18\x03 \x01(\tR\x05field\"\xd6\x05\n" +
 	"\x14ExplainFieldResponse\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x16\n" +
@@ -3454,7 +3485,8 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\apending\x18\n" +
 	" \x01(\bR\apending\x128\n" +
 	"\tconflicts\x18\v \x03(\v2\x1a.entente.admin.v1.ConflictR\tconflicts\x129\n" +
-	"\asystems\x18\f \x03(\v2\x1f.entente.admin.v1.FieldInSystemR\asystems\"h\n" +
+	"\asystems\x18\f \x03(\v2\x1f.entente.admin.v1.FieldInSystemR\asystems\x12?\n" +
+	"\tunapplied\x18\r \x03(\v2!.entente.admin.v1.UnappliedChangeR\tunapplied\"h\n" +
 	"\x05Shape\x12\x15\n" +
 	"\x11SHAPE_UNSPECIFIED\x10\x00\x12\x10\n" +
 	"\fSHAPE_SCALAR\x10\x01\x12\r\n" +
@@ -3534,12 +3566,13 @@ const file_entente_admin_v1_agent_history_proto_rawDesc = "" +
 	"\rListConflicts\x12&.entente.admin.v1.ListConflictsRequest\x1a'.entente.admin.v1.ListConflictsResponse\"\x03\x90\x02\x01\x12t\n" +
 	"\x12ListConflictGroups\x12+.entente.admin.v1.ListConflictGroupsRequest\x1a,.entente.admin.v1.ListConflictGroupsResponse\"\x03\x90\x02\x01\x12]\n" +
 	"\fKeepConflict\x12%.entente.admin.v1.KeepConflictRequest\x1a&.entente.admin.v1.KeepConflictResponse\x12f\n" +
-	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\x9d\x03\n" +
+	"\x0fRestoreConflict\x12(.entente.admin.v1.RestoreConflictRequest\x1a).entente.admin.v1.RestoreConflictResponse2\x84\x04\n" +
 	"\x0eHistoryService\x12_\n" +
 	"\vListRecords\x12$.entente.admin.v1.ListRecordsRequest\x1a%.entente.admin.v1.ListRecordsResponse\"\x03\x90\x02\x01\x12e\n" +
 	"\rExplainRecord\x12&.entente.admin.v1.ExplainRecordRequest\x1a'.entente.admin.v1.ExplainRecordResponse\"\x03\x90\x02\x01\x12_\n" +
 	"\vTraceRecord\x12$.entente.admin.v1.TraceRecordRequest\x1a%.entente.admin.v1.TraceRecordResponse\"\x03\x90\x02\x01\x12b\n" +
-	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x012\xbe\x01\n" +
+	"\fExplainField\x12%.entente.admin.v1.ExplainFieldRequest\x1a&.entente.admin.v1.ExplainFieldResponse\"\x03\x90\x02\x01\x12e\n" +
+	"\rListUnapplied\x12&.entente.admin.v1.ListUnappliedRequest\x1a'.entente.admin.v1.ListUnappliedResponse\"\x03\x90\x02\x012\xbe\x01\n" +
 	"\vUndoService\x12T\n" +
 	"\tUndoEdits\x12\".entente.admin.v1.UndoEditsRequest\x1a#.entente.admin.v1.UndoEditsResponse\x12Y\n" +
 	"\tListUndos\x12\".entente.admin.v1.ListUndosRequest\x1a#.entente.admin.v1.ListUndosResponse\"\x03\x90\x02\x01B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
@@ -3602,7 +3635,10 @@ var file_entente_admin_v1_agent_history_proto_goTypes = []any{
 	nil,                                // 40: entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
 	(*timestamppb.Timestamp)(nil),      // 41: google.protobuf.Timestamp
 	(*Hold)(nil),                       // 42: entente.admin.v1.Hold
-	(*durationpb.Duration)(nil),        // 43: google.protobuf.Duration
+	(*UnappliedChange)(nil),            // 43: entente.admin.v1.UnappliedChange
+	(*durationpb.Duration)(nil),        // 44: google.protobuf.Duration
+	(*ListUnappliedRequest)(nil),       // 45: entente.admin.v1.ListUnappliedRequest
+	(*ListUnappliedResponse)(nil),      // 46: entente.admin.v1.ListUnappliedResponse
 }
 var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	10, // 0: entente.admin.v1.SharedRecord.copies:type_name -> entente.admin.v1.SystemCopy
@@ -3613,75 +3649,80 @@ var file_entente_admin_v1_agent_history_proto_depIdxs = []int32{
 	9,  // 5: entente.admin.v1.ListRecordsResponse.records:type_name -> entente.admin.v1.SharedRecord
 	9,  // 6: entente.admin.v1.ExplainRecordResponse.record:type_name -> entente.admin.v1.SharedRecord
 	32, // 7: entente.admin.v1.ExplainRecordResponse.fields:type_name -> entente.admin.v1.ExplainFieldResponse
-	3,  // 8: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
-	41, // 9: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
-	15, // 10: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
-	8,  // 11: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
-	4,  // 12: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
-	16, // 13: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
-	16, // 14: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
-	16, // 15: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
-	16, // 16: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
-	40, // 17: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
-	41, // 18: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
-	18, // 19: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
-	17, // 20: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	41, // 21: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
-	16, // 22: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
-	43, // 23: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
-	41, // 24: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
-	16, // 25: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
-	41, // 26: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
-	41, // 27: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
-	8,  // 28: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	27, // 29: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
-	28, // 30: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
-	43, // 31: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
-	5,  // 32: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
-	8,  // 33: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
-	6,  // 34: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
-	27, // 35: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
-	27, // 36: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
-	17, // 37: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
-	33, // 38: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
-	7,  // 39: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
-	42, // 40: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
-	27, // 41: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
-	27, // 42: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
-	41, // 43: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
-	41, // 44: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
-	0,  // 45: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
-	36, // 46: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
-	8,  // 47: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
-	16, // 48: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
-	15, // 49: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
-	41, // 50: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
-	37, // 51: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
-	23, // 52: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
-	19, // 53: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
-	21, // 54: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
-	25, // 55: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
-	11, // 56: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
-	13, // 57: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
-	29, // 58: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
-	31, // 59: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
-	34, // 60: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
-	38, // 61: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
-	24, // 62: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
-	20, // 63: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
-	22, // 64: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
-	26, // 65: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
-	12, // 66: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
-	14, // 67: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
-	30, // 68: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
-	32, // 69: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
-	35, // 70: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
-	39, // 71: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
-	62, // [62:72] is the sub-list for method output_type
-	52, // [52:62] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	43, // 8: entente.admin.v1.ExplainRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	3,  // 9: entente.admin.v1.FieldValue.kind:type_name -> entente.admin.v1.FieldValue.Kind
+	41, // 10: entente.admin.v1.FieldVersion.at:type_name -> google.protobuf.Timestamp
+	15, // 11: entente.admin.v1.FieldVersion.value:type_name -> entente.admin.v1.FieldValue
+	8,  // 12: entente.admin.v1.Conflict.local_records:type_name -> entente.admin.v1.LocalRecord
+	4,  // 13: entente.admin.v1.Conflict.state:type_name -> entente.admin.v1.Conflict.State
+	16, // 14: entente.admin.v1.Conflict.loser:type_name -> entente.admin.v1.FieldVersion
+	16, // 15: entente.admin.v1.Conflict.winner:type_name -> entente.admin.v1.FieldVersion
+	16, // 16: entente.admin.v1.Conflict.current:type_name -> entente.admin.v1.FieldVersion
+	16, // 17: entente.admin.v1.Conflict.resolver:type_name -> entente.admin.v1.FieldVersion
+	40, // 18: entente.admin.v1.ConflictGroup.by_deciding_site:type_name -> entente.admin.v1.ConflictGroup.ByDecidingSiteEntry
+	41, // 19: entente.admin.v1.ConflictGroup.since:type_name -> google.protobuf.Timestamp
+	18, // 20: entente.admin.v1.ListConflictGroupsResponse.groups:type_name -> entente.admin.v1.ConflictGroup
+	17, // 21: entente.admin.v1.ListConflictsResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	41, // 22: entente.admin.v1.TraceEvent.at:type_name -> google.protobuf.Timestamp
+	16, // 23: entente.admin.v1.TraceEvent.version:type_name -> entente.admin.v1.FieldVersion
+	44, // 24: entente.admin.v1.TraceEvent.uncertainty:type_name -> google.protobuf.Duration
+	41, // 25: entente.admin.v1.PastField.since:type_name -> google.protobuf.Timestamp
+	16, // 26: entente.admin.v1.PastField.version:type_name -> entente.admin.v1.FieldVersion
+	41, // 27: entente.admin.v1.TraceRecordRequest.since:type_name -> google.protobuf.Timestamp
+	41, // 28: entente.admin.v1.TraceRecordRequest.as_of:type_name -> google.protobuf.Timestamp
+	8,  // 29: entente.admin.v1.TraceRecordResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	27, // 30: entente.admin.v1.TraceRecordResponse.events:type_name -> entente.admin.v1.TraceEvent
+	28, // 31: entente.admin.v1.TraceRecordResponse.past:type_name -> entente.admin.v1.PastField
+	44, // 32: entente.admin.v1.TraceRecordResponse.journal_retention:type_name -> google.protobuf.Duration
+	5,  // 33: entente.admin.v1.TraceRecordResponse.history:type_name -> entente.admin.v1.TraceRecordResponse.History
+	43, // 34: entente.admin.v1.TraceRecordResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	8,  // 35: entente.admin.v1.ExplainFieldResponse.local_records:type_name -> entente.admin.v1.LocalRecord
+	6,  // 36: entente.admin.v1.ExplainFieldResponse.shape:type_name -> entente.admin.v1.ExplainFieldResponse.Shape
+	27, // 37: entente.admin.v1.ExplainFieldResponse.current:type_name -> entente.admin.v1.TraceEvent
+	27, // 38: entente.admin.v1.ExplainFieldResponse.parts:type_name -> entente.admin.v1.TraceEvent
+	17, // 39: entente.admin.v1.ExplainFieldResponse.conflicts:type_name -> entente.admin.v1.Conflict
+	33, // 40: entente.admin.v1.ExplainFieldResponse.systems:type_name -> entente.admin.v1.FieldInSystem
+	43, // 41: entente.admin.v1.ExplainFieldResponse.unapplied:type_name -> entente.admin.v1.UnappliedChange
+	7,  // 42: entente.admin.v1.FieldInSystem.state:type_name -> entente.admin.v1.FieldInSystem.State
+	42, // 43: entente.admin.v1.FieldInSystem.hold:type_name -> entente.admin.v1.Hold
+	27, // 44: entente.admin.v1.FieldInSystem.last_event:type_name -> entente.admin.v1.TraceEvent
+	27, // 45: entente.admin.v1.FieldInSystem.last_call:type_name -> entente.admin.v1.TraceEvent
+	41, // 46: entente.admin.v1.UndoEditsRequest.since:type_name -> google.protobuf.Timestamp
+	41, // 47: entente.admin.v1.UndoEditsRequest.until:type_name -> google.protobuf.Timestamp
+	0,  // 48: entente.admin.v1.UndoEditsResponse.state:type_name -> entente.admin.v1.ChangeState
+	36, // 49: entente.admin.v1.UndoEditsResponse.fields:type_name -> entente.admin.v1.UndoField
+	8,  // 50: entente.admin.v1.UndoField.local_records:type_name -> entente.admin.v1.LocalRecord
+	16, // 51: entente.admin.v1.UndoField.current:type_name -> entente.admin.v1.FieldVersion
+	15, // 52: entente.admin.v1.UndoField.previous:type_name -> entente.admin.v1.FieldValue
+	41, // 53: entente.admin.v1.Undo.at:type_name -> google.protobuf.Timestamp
+	37, // 54: entente.admin.v1.ListUndosResponse.undos:type_name -> entente.admin.v1.Undo
+	23, // 55: entente.admin.v1.ConflictService.ListConflicts:input_type -> entente.admin.v1.ListConflictsRequest
+	19, // 56: entente.admin.v1.ConflictService.ListConflictGroups:input_type -> entente.admin.v1.ListConflictGroupsRequest
+	21, // 57: entente.admin.v1.ConflictService.KeepConflict:input_type -> entente.admin.v1.KeepConflictRequest
+	25, // 58: entente.admin.v1.ConflictService.RestoreConflict:input_type -> entente.admin.v1.RestoreConflictRequest
+	11, // 59: entente.admin.v1.HistoryService.ListRecords:input_type -> entente.admin.v1.ListRecordsRequest
+	13, // 60: entente.admin.v1.HistoryService.ExplainRecord:input_type -> entente.admin.v1.ExplainRecordRequest
+	29, // 61: entente.admin.v1.HistoryService.TraceRecord:input_type -> entente.admin.v1.TraceRecordRequest
+	31, // 62: entente.admin.v1.HistoryService.ExplainField:input_type -> entente.admin.v1.ExplainFieldRequest
+	45, // 63: entente.admin.v1.HistoryService.ListUnapplied:input_type -> entente.admin.v1.ListUnappliedRequest
+	34, // 64: entente.admin.v1.UndoService.UndoEdits:input_type -> entente.admin.v1.UndoEditsRequest
+	38, // 65: entente.admin.v1.UndoService.ListUndos:input_type -> entente.admin.v1.ListUndosRequest
+	24, // 66: entente.admin.v1.ConflictService.ListConflicts:output_type -> entente.admin.v1.ListConflictsResponse
+	20, // 67: entente.admin.v1.ConflictService.ListConflictGroups:output_type -> entente.admin.v1.ListConflictGroupsResponse
+	22, // 68: entente.admin.v1.ConflictService.KeepConflict:output_type -> entente.admin.v1.KeepConflictResponse
+	26, // 69: entente.admin.v1.ConflictService.RestoreConflict:output_type -> entente.admin.v1.RestoreConflictResponse
+	12, // 70: entente.admin.v1.HistoryService.ListRecords:output_type -> entente.admin.v1.ListRecordsResponse
+	14, // 71: entente.admin.v1.HistoryService.ExplainRecord:output_type -> entente.admin.v1.ExplainRecordResponse
+	30, // 72: entente.admin.v1.HistoryService.TraceRecord:output_type -> entente.admin.v1.TraceRecordResponse
+	32, // 73: entente.admin.v1.HistoryService.ExplainField:output_type -> entente.admin.v1.ExplainFieldResponse
+	46, // 74: entente.admin.v1.HistoryService.ListUnapplied:output_type -> entente.admin.v1.ListUnappliedResponse
+	35, // 75: entente.admin.v1.UndoService.UndoEdits:output_type -> entente.admin.v1.UndoEditsResponse
+	39, // 76: entente.admin.v1.UndoService.ListUndos:output_type -> entente.admin.v1.ListUndosResponse
+	66, // [66:77] is the sub-list for method output_type
+	55, // [55:66] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_history_proto_init() }
@@ -3690,6 +3731,7 @@ func file_entente_admin_v1_agent_history_proto_init() {
 		return
 	}
 	file_entente_admin_v1_agent_holds_proto_init()
+	file_entente_admin_v1_agent_summary_proto_init()
 	file_entente_admin_v1_agent_history_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -38,9 +38,13 @@ act, and info if it is an ordinary wait. The console, notifications and metrics 
   IN DOUBT   writes with an unknown result, such as after a timeout; the agent checks them before it retries
   HOLDS      holds of the system that need your action
 
+For each partner, a line gives the result of its latest entente verify. Changes of yours that it
+has not applied are a problem; entente record unapplied lists them.
+
 With -o wide, DETACHED counts the records that were linked but no longer sync. Further lines give a
-digest of each pact's state, and tell when each partner last had the same state. If you suspect the
-hub, compare the digest with your partner's by phone while nobody edits.`,
+digest of all that the agent has received in each pact, and tell when each partner's agent had the
+same. That checks the hub, not the systems. If you suspect the hub, compare the digest with your
+partner's by phone while nobody edits.`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			switch {
@@ -76,6 +80,7 @@ func showStatus(c *cobra.Command, agents *selector) error {
 		for i, status := range statuses.items {
 			writeProblems(w, statuses.agents[i], status)
 			writeStatusDetails(w, status)
+			writePartnerChecks(w, status, time.Now())
 			if render.Wide(c) {
 				writeHeads(w, status)
 			}
@@ -228,7 +233,7 @@ func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
 			case partner.Matched == nil:
 				fmt.Fprintln(w, prefix, "no head of", partner.Partner, "has matched yet")
 			case partner.Digest == p.Digest:
-				fmt.Fprintln(w, prefix, partner.Partner, "had this state at", rfc3339(partner.Matched))
+				fmt.Fprintln(w, prefix, partner.Partner, "had received the same changes at", rfc3339(partner.Matched))
 			default:
 				fmt.Fprintln(w, prefix, partner.Partner, "last matched at", rfc3339(partner.Matched), "with the earlier digest", partner.Digest)
 			}

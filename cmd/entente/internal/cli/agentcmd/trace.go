@@ -70,6 +70,7 @@ func writeTimeline(t render.Table, trace *adminv1.TraceRecordResponse) {
 	if len(trace.Events) == 0 {
 		fmt.Fprintln(t, "    no events in this period")
 	}
+	writeUnapplied(t, trace.Unapplied)
 	fmt.Fprintf(t, "  note: the agent keeps events for %d days. It shows the edits of other sites, but not their writes or holds\n", trace.JournalRetention.AsDuration()/(24*time.Hour))
 	switch trace.History {
 	case adminv1.TraceRecordResponse_HISTORY_DISABLED:

@@ -24,7 +24,7 @@ func newWhy() *cobra.Command {
 		Use:   "why RECORD FIELD",
 		Short: "Explain why a field has its current value",
 		Long: "Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n" +
-			"which other edit it overrode.\n" +
+			"which other edit it overrode. It also tells if a partner has not applied your edit.\n" +
 			recordHelp,
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -66,6 +66,7 @@ func writeExplanation(w io.Writer, f *adminv1.ExplainFieldResponse) {
 	if f.Pending {
 		line("  the hub has not confirmed the edit yet")
 	}
+	writeUnapplied(w, f.Unapplied)
 	for _, c := range f.Conflicts {
 		line("  conflict (%s): %s by %s at %s UTC (op %s) lost against a concurrent edit by %s (op %s)",
 			conflictState(c), recordtext.Quoted(c.Loser.Value), author(c.Loser, ""), dateTime(c.Loser.At), c.Loser.Op, author(c.Winner, ""), c.Winner.Op)

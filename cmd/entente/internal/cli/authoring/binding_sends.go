@@ -77,10 +77,7 @@ func describeSends(b *binding.Binding, match string, p *pact.Pact, site crdt.Sit
 	if b.SharesNumber() {
 		items = append(items, "each record's number and URL (share_number)")
 	}
-	if b.SharesHolds() {
-		items = append(items, "which received changes your system cannot apply, but not why (share_holds)")
-	}
-	return items
+	return append(items, "a summary without values: how many records match, and which changes are not applied")
 }
 
 func describeCollection(r mapping.CollectionRule, caps connectors.Capabilities) string {

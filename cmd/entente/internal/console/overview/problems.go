@@ -104,6 +104,8 @@ var titles = map[string]string{
 	admin.CodeKeyMissing:          "An encryption key of %s is missing",
 	admin.CodeConflictsOpen:       "%s has conflicts to review",
 	admin.CodePartnerOffline:      "%i is offline",
+	admin.CodePartnerUnapplied:    "%i has not applied some of your changes",
+	admin.CodePartnerDiffers:      "Some records differ at %i",
 	admin.CodePartnerNotSyncing:   "%i is not syncing",
 	admin.CodePartnerPaused:       "%i is paused",
 	"pact.proposal":               "A partner proposes a change to %s",
@@ -157,6 +159,8 @@ func (s *snapshot) addLink(e *entry) {
 		e.Action, e.URL, e.AdminOnly = "Finish setup", web.URL("/setup/preview", "system", e.Subject), true
 	case e.Code == admin.CodeNoBinding:
 		e.Action, e.URL, e.AdminOnly = "Connect a system", web.URL("/setup", "pact", e.Subject), true
+	case e.Code == admin.CodePartnerUnapplied:
+		e.Action, e.URL = "Show the changes", web.URL("/records/unapplied", "pact", e.Subject)
 	case e.Code == admin.CodeAuthFailed:
 		e.Action, e.URL = "Update credentials", "/connections/"+name
 	case e.Code == admin.CodeConfigRejected:

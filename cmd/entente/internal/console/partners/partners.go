@@ -29,7 +29,9 @@ type pages struct {
 // Register adds the pages under /partners and /setup/pact to site.
 func Register(site *web.Site, api *admin.API) {
 	p := &pages{api, site.Parse(files, template.FuncMap{
-		"pactPath": pactPath, "typeName": typeName, "progress": pactview.Progress, "agentName": pactview.AgentName, "setupPath": setupPath,
+		"checkText":     func(s *adminv1.PartnerSummary) string { return admin.CheckText(s, site.Now()) },
+		"unappliedText": func(s *adminv1.PartnerSummary) string { return admin.UnappliedText(s, site.Now()) },
+		"pactPath":      pactPath, "typeName": typeName, "progress": pactview.Progress, "agentName": pactview.AgentName, "setupPath": setupPath,
 		"scopePath": scopePath,
 	})}
 	site.Handle("GET /partners", p.list)

@@ -209,6 +209,16 @@ func (a *fakeAgent) propose() {
 	v.NeedsAcceptance, v.Missing, a.info.Proposals = true, []string{"acme"}, []*adminv1.PactVersion{v}
 }
 
+func TestSummaryOfAPartner(t *testing.T) {
+	a, c := setUp(t)
+	summary := &adminv1.PartnerSummary{Site: "globex", Partner: "globex", Reported: now}
+	a.status.Pacts[0].PartnerSummaries = []*adminv1.PartnerSummary{summary}
+	c.Get("/partners/ops").Want("Not checked yet.").WantNot("not applied")
+	summary.Check = &adminv1.PartnerCheck{At: now, Matching: 4210, Differing: 2}
+	summary.Unapplied = []*adminv1.UnappliedCount{{Reason: adminv1.UnappliedReason_UNAPPLIED_REASON_PAUSED, Changes: 3, Oldest: now}}
+	c.Get("/partners/ops").Want("4,210 of 4,212 records match, checked just now.", "3 changes of yours not applied", "/records/unapplied?pact=ops")
+}
+
 func TestStateOfEachSide(t *testing.T) {
 	a, c := setUp(t)
 	c.Get("/partners").Want("ops Active", "acme (you) Connected", "globex Connected", "aaaa 1111")

@@ -41,6 +41,8 @@ type side struct {
 	Pauses []*adminv1.Pause
 	// Partner is nil for this site, and while the hub cannot be asked.
 	Partner *adminv1.PartnerStatus
+	// Summaries has what each agent of a partner has reported.
+	Summaries []*adminv1.PartnerSummary
 	// Link leads to the page where this site's state can be corrected.
 	Link, LinkText string
 }
@@ -137,6 +139,7 @@ func partnerSide(c current, site string, status *adminv1.AgentStatus) side {
 			continue
 		}
 		partner.Pauses = slices.DeleteFunc(slices.Clone(p.PartnerPauses), func(pause *adminv1.Pause) bool { return pause.Site != site })
+		partner.Summaries = slices.DeleteFunc(slices.Clone(p.PartnerSummaries), func(s *adminv1.PartnerSummary) bool { return s.Site != site })
 		if i := slices.IndexFunc(p.Partners, func(one *adminv1.PartnerStatus) bool { return one.Site == site }); i >= 0 {
 			partner.Partner = p.Partners[i]
 		}

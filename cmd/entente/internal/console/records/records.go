@@ -42,12 +42,13 @@ func Register(site *web.Site, api *admin.API) {
 	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
 		"recordName": recordName, "recordURL": recordURL, "recordState": recordState, "copyState": copyState, "isLocal": isLocal,
 		"host": host, "clip": clip, "valueText": valueText, "label": label, "meaning": meaning,
-		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText,
+		"holdText": codes.ForHold, "syncCause": syncCause, "stopText": stopText, "changeText": admin.ChangeText, "reasonText": admin.ReasonText,
 		"personMatches": recordtext.PersonMatches, "searchGap": recordtext.SearchGap, "copyAction": recordtext.CopyAction, "erasureReport": recordtext.ErasureReport,
 	})}
 	site.Handle("GET /records", p.search)
 	site.Handle("GET /records/view", p.view)
 	site.Handle("GET /records/timeline", p.timeline)
+	site.Handle("GET /records/unapplied", p.unapplied)
 	site.Handle("POST /records/sync", p.sync)
 	site.Handle("POST /records/restore", p.restore)
 	site.Handle("GET /records/link", p.linkForm)
@@ -82,6 +83,14 @@ func (p *pages) search(r *http.Request) (web.Response, error) {
 		data.Systems = status.Systems
 	}
 	return p.views.Page("search.html", "Records", data).WithForm(form), nil
+}
+
+func (p *pages) unapplied(r *http.Request) (web.Response, error) {
+	list, err := p.api.ListUnapplied(r.Context(), &adminv1.ListUnappliedRequest{Pact: r.FormValue("pact")})
+	if err != nil {
+		return nil, err
+	}
+	return p.views.Page("unapplied.html", "Changes not applied", list).Live(), nil
 }
 
 // recordName returns the first number of a record, or else its title.

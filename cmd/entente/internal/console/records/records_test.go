@@ -35,6 +35,8 @@ type fakeAgent struct {
 	// record and fields, if set, replace the default ones.
 	record *adminv1.SharedRecord
 	fields []*adminv1.ExplainFieldResponse
+
+	unapplied []*adminv1.UnappliedChange
 }
 
 func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
@@ -81,7 +83,7 @@ func (f *fakeAgent) ListRecords(_ context.Context, req *adminv1.ListRecordsReque
 
 func (f *fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
 	if f.record != nil {
-		return &adminv1.ExplainRecordResponse{Record: f.record, Fields: f.fields}, nil
+		return &adminv1.ExplainRecordResponse{Record: f.record, Fields: f.fields, Unapplied: f.unapplied}, nil
 	}
 	if req.Record != id {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")

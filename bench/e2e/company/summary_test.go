@@ -1,0 +1,118 @@
+//go:build integration
+
+package company_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// fastHeads is the head interval of the tests that wait for summaries.
+const fastHeads = 100 * time.Millisecond
+
+// awaitUnapplied waits until the agent lists exactly these changes, each as "partner record field reason".
+func awaitUnapplied(t *testing.T, c *company.Company, want ...string) {
+	t.Helper()
+	var got []string
+	defer func() {
+		if t.Failed() {
+			t.Logf("the last list was %q", got)
+		}
+	}()
+	company.Eventually(t, fmt.Sprintf("the unapplied changes are %q", want), func() bool {
+		list, err := c.Admin().ListUnapplied(t.Context(), &adminv1.ListUnappliedRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got = nil
+		for _, u := range list.Changes {
+			got = append(got, strings.Join([]string{u.Partner, u.Number, admin.ChangeText(u), strings.TrimPrefix(u.Reason.String(), "UNAPPLIED_REASON_")}, " "))
+		}
+		slices.Sort(got)
+		return slices.Equal(got, want)
+	})
+}
+
+// makeThreeChanges edits the first ticket, comments on it, and creates a second.
+func makeThreeChanges(t *testing.T, c *company.Company) {
+	t.Helper()
+	edit(t, c, "1", "title", "Scanner")
+	if _, err := c.System.AddComment("ana", "1", "Still broken", false, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
+	c.CreateTicket("Plotter")
+}
+
+func threeChanges(reason string) []string {
+	return []string{"globex T-1 comments " + reason, "globex T-1 title " + reason, "globex T-2 (new record) " + reason}
+}
+
+func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
+	writes := []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry}
+	fail := func(f memory.Fault) func(*testing.T, *company.Company) {
+		return func(_ *testing.T, c *company.Company) { c.System.SetFaults(f) }
+	}
+	heal := func(t *testing.T, c *company.Company) { // a restart ends the backoffs
+		c.System.SetFaults()
+		c.Stop()
+		c.Run()
+	}
+	for _, c := range []struct {
+		reason      string
+		cause, cure func(*testing.T, *company.Company)
+	}{
+		{"REFUSED", fail(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassDenied, Calls: writes}), func(t *testing.T, c *company.Company) {
+			c.System.SetFaults()
+			retryHolds(t, c)
+		}},
+		{"SYSTEM_DOWN", fail(memory.Fault{Kind: memory.Unauthenticated}), heal},
+		{"PAUSED", func(t *testing.T, c *company.Company) {
+			if _, err := c.Admin().PauseSystems(t.Context(), &adminv1.PauseSystemsRequest{Name: "tracker", Reason: "secret"}); err != nil {
+				t.Fatal(err)
+			}
+		}, func(t *testing.T, c *company.Company) {
+			if _, err := c.Admin().ResumeSystems(t.Context(), &adminv1.ResumeSystemsRequest{Name: "tracker"}); err != nil {
+				t.Fatal(err)
+			}
+		}},
+		// For its first 30 seconds, the hub still calls a stopped agent connected.
+		{"NOT_RECEIVED", func(_ *testing.T, c *company.Company) { c.Stop() }, func(_ *testing.T, c *company.Company) { c.Run() }},
+	} {
+		t.Run(c.reason, func(t *testing.T) {
+			all := startSites(t, site{heads: fastHeads}, site{heads: fastHeads}, site{heads: fastHeads})
+			acme, globex, initech := all[0], all[1], all[2]
+			share(t, "Printer", all...)
+			company.Eventually(t, "globex reports that it has everything", func() bool {
+				p := acme.Status().Pacts[0]
+				return p.PartnerHeads[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil
+			})
+			c.cause(t, globex)
+			makeThreeChanges(t, acme)
+			awaitUnapplied(t, acme, threeChanges(c.reason)...)
+			awaitUnapplied(t, initech) // they are not its changes
+
+			company.Eventually(t, "the problem is listed", func() bool {
+				return slices.ContainsFunc(acme.Status().Problems, func(p *adminv1.Problem) bool {
+					return p.Code == admin.CodePartnerUnapplied && p.Instance == "globex" && p.Count == 3
+				})
+			})
+			why, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "T-1", Field: "title"})
+			if err != nil || !slices.ContainsFunc(why.Unapplied, func(u *adminv1.UnappliedChange) bool { return u.Partner == "globex" && u.Field == "title" }) {
+				t.Errorf("the explanation lacks the change: %v, %v", why, err)
+			}
+
+			c.cure(t, globex)
+			waitForTitle(t, globex, "Plotter", 1)
+			awaitUnapplied(t, acme)
+		})
+	}
+}
