@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/agent/internal/health"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -192,6 +193,7 @@ func TestAnOrdinaryWaitIsVisibleAndGreen(t *testing.T) {
 		"old failure beside scheduled work": {10 * time.Minute, func(a *agent) {
 			a.desk.PendingReads, a.desk.LastFailure = 1, &adminv1.CallFailure{At: began, Code: "system.unavailable"}
 		}, "info system.unavailable"},
+		"ids in SQLite": {time.Hour, func(a *agent) { a.desk.Warnings = []string{"the ids " + tables.Inseparable} }, "info system.needs_change"},
 		"skipped holds": {time.Hour, func(a *agent) { a.system.WriteFailure = fault(connectors.ClassDenied, "") }, ""},
 		"first listing under a rate limit": {time.Hour, func(a *agent) {
 			a.desk.LastPoll, a.system.PollFailure, a.system.PollIsBulk = nil, fault(connectors.ClassThrottled, ""), true

@@ -11,6 +11,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -275,7 +276,11 @@ func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 		}))
 	}
 	for i, warning := range s.Warnings { // each has its remedy
-		l.add(aboutSystem(s, &adminv1.Problem{Code: admin.CodeSystemWarning, Severity: problem.Warning, Instance: strconv.Itoa(i), Message: warning}))
+		p := &adminv1.Problem{Code: admin.CodeSystemWarning, Severity: problem.Warning, Instance: strconv.Itoa(i), Message: warning}
+		if strings.Contains(warning, tables.Inseparable) { // nobody could ever clear it, and a collision opens a hold
+			p.Severity = problem.Info
+		}
+		l.add(aboutSystem(s, p))
 	}
 }
 

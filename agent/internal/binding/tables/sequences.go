@@ -13,6 +13,9 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
+// Inseparable begins the description of a collision of ids that no statement can prevent.
+const Inseparable = "cannot be kept apart from the other sites'"
+
 // The default of pact.Column.PartnerIDs for types of 32 and 64 bits. Ids up to twice the latter are exact in
 // JavaScript.
 const (
@@ -65,10 +68,10 @@ func (s share) idRange() (r sqlschema.Range, problem string) {
 	case s.source == sqlkit.SQLite && s.local == sqlkit.Postgres:
 		return s.slice(-min(s.first, s.limit), -1), ""
 	case s.source == sqlkit.SQLite || s.source == sqlkit.MySQL && s.local == sqlkit.SQLite:
-		return r, "cannot be kept apart from the other sites', because SQLite always continues after the highest id; " +
+		return r, Inseparable + ", because SQLite always continues after the highest id; " +
 			"insert at only one site, or let the applications choose the ids"
 	case middle > top || middle == s.first:
-		return r, "cannot be kept apart from the other sites', because the column is too narrow for partner_ids in the pact; " +
+		return r, Inseparable + ", because the column is too narrow for partner_ids in the pact; " +
 			"widen the column and those that refer to it, or lower partner_ids"
 	case s.sites <= 2 && s.source != sqlkit.MySQL:
 		return sqlschema.Range{Min: s.first, Max: top}, ""
