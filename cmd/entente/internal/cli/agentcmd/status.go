@@ -55,8 +55,7 @@ partner's by phone while nobody edits.`,
 			case every < minWatchInterval:
 				return render.Usagef("--watch must be at least %s", minWatchInterval)
 			}
-			watchStatus(c, &agents, every)
-			return nil
+			return watchStatus(c, &agents, every)
 		},
 	}
 	render.AddExitCodeFlag(c, "an agent has a warning or a critical problem")
@@ -95,14 +94,22 @@ const (
 	clearScreen = "\x1b[H\x1b[J"
 )
 
-// watchStatus repeats showStatus until the command is interrupted. An agent that does not respond may be restarting.
-func watchStatus(c *cobra.Command, agents *selector, every time.Duration) {
-	for ctx := c.Context(); ctx.Err() == nil; retry.Sleep(ctx, every) {
+// watchStatus repeats showStatus until the command is interrupted. Only the first attempt must succeed: later, an
+// agent that does not respond may be restarting.
+func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error {
+	for ctx, first := c.Context(), true; ; first = false {
 		if render.IsTerminal(c.OutOrStdout()) && !render.Structured(c) {
 			fmt.Fprint(c.OutOrStdout(), clearScreen)
 		}
-		if err := showStatus(c, agents); err != nil && ctx.Err() == nil {
+		switch err := showStatus(c, agents); {
+		case err == nil, ctx.Err() != nil:
+		case first:
+			return err
+		default:
 			fmt.Fprintln(c.ErrOrStderr(), render.OneLine(err.Error()))
+		}
+		if !retry.Sleep(ctx, every) {
+			return nil
 		}
 	}
 }
