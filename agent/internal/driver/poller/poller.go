@@ -127,6 +127,9 @@ func New(c Config) *Loop {
 	if c.Select == nil {
 		c.Select = func() connectors.Selection { return connectors.Selection{} }
 	}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
 	if c.Listed == nil {
 		c.Listed = &ListedRecords{}
 	}
