@@ -1,9 +1,11 @@
 package conformance
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -49,6 +51,18 @@ func PickFields(schema connectors.Schema) (Fields, error) {
 	free := slices.DeleteFunc(slices.Clone(schema.Fields), func(f connectors.FieldSchema) bool {
 		return f.ReadOnly || f.Kind == connectors.FieldEnum && len(f.Values) < 2 && !f.Required
 	})
+	// Stores and mailing lists need a unique address, and reject any other text in that field.
+	isEmail := func(f connectors.FieldSchema) bool {
+		return f.Kind == connectors.FieldText && slices.Contains([]string{"email", "email_address"}, f.Name)
+	}
+	var perCreate func() map[string]value.Value
+	if i := slices.IndexFunc(free, isEmail); i >= 0 {
+		name := free[i].Name
+		perCreate = func() map[string]value.Value {
+			return map[string]value.Value{name: value.Text(strings.ToLower(rand.Text()) + "@example.com")}
+		}
+		free = slices.Delete(free, i, i+1)
+	}
 	// pick removes a field from free: one with a preferred name, or else, if
 	// anyName is set, the first of the kind.
 	pick := func(kind connectors.FieldKind, anyName bool, preferred ...string) connectors.FieldSchema {
@@ -69,11 +83,11 @@ func PickFields(schema connectors.Schema) (Fields, error) {
 		return connectors.FieldSchema{}
 	}
 	fields := Fields{
-		Text:     pick(connectors.FieldText, true, "title", "summary", "subject", "name").Name,
+		Text:     pick(connectors.FieldText, true, "title", "summary", "subject", "Subject", "short_description", "name", "Name", "dealname", "last_name", "lastname", "LNAME").Name,
 		Long:     pick(connectors.FieldRichText, true, "description", "body").Name,
 		Set:      pick(connectors.FieldSet, false, "labels", "tags").Name,
 		Person:   pick(connectors.FieldPerson, false, "assignee", "assigned_to", "owner").Name,
-		OnCreate: map[string]value.Value{},
+		OnCreate: map[string]value.Value{}, PerCreate: perCreate,
 	}
 	if fields.Text == "" {
 		return Fields{}, errors.New("the schema has no writable text field")

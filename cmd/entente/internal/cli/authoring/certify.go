@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,6 +28,7 @@ const certifyName = "entente-certify"
 
 type certifyFlags struct {
 	file, user, object string
+	testSystem         string
 	scope              []string
 	dryRun             bool
 	record             cmdutil.RecordFlag
@@ -35,11 +37,13 @@ type certifyFlags struct {
 func newConnectorCertify() *cobra.Command {
 	var f certifyFlags
 	c := &cobra.Command{
-		Use:   "certify CONNECTION:SCOPE",
+		Use:   "certify CONNECTION[:SCOPE]",
 		Short: "Test a connector against your own system",
 		Long: "Run the conformance suite against a connection in the agent's configuration. It creates, edits and deletes about 100\n" +
 			"records, so SCOPE must be a project, queue, repository or table made for this purpose: its name must contain\n" +
-			"\"" + certifyName + "\" (case and separators are ignored) or be ENTCERT. The exit code is 1 if a case fails.",
+			"\"" + certifyName + "\" (case and separators are ignored) or be ENTCERT. If the whole system is for tests, such as a\n" +
+			"development store or a sandbox, confirm that with --test-system HOST; any scope, or none, is then accepted.\n" +
+			"The exit code is 1 if a case fails.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) },
 	}
@@ -47,6 +51,7 @@ func newConnectorCertify() *cobra.Command {
 	c.Flags().StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
 	c.Flags().StringVar(&f.object, "object", "", "the record type; default: the connector's first")
 	c.Flags().StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")
+	c.Flags().StringVar(&f.testSystem, "test-system", "", "confirm that the whole system at this host is for tests")
 	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "show the plan and change nothing")
 	f.record.Add(c)
 	render.AddOutputFlag(c)
@@ -84,7 +89,7 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 	defer conn.Close()
 	d := conformance.Driver{Spec: conn.Spec, Scope: conformance.Scope{Env: conn.Env}, Cleanup: true}
 	d.WaitOutOverlap = conn.Spec.Name == "rest" // the other connectors know what their systems list
-	if d.Scope.Object, err = f.objectConfig(conn.Spec, part); err != nil {
+	if d.Scope.Object, err = f.objectConfig(conn.Spec, part, systemHost(conn.Env)); err != nil {
 		return render.UsageError(err)
 	}
 	object, err := conn.Object(d.Scope.Object)
@@ -106,12 +111,8 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 		d.Skip = map[string]string{"delete-evidence": "deletions may be reported only by webhooks, which this command does not receive"}
 	}
 
-	schema, err := discoverFields(c.Context(), &config.System{Name: part.Connection, Spec: conn.Spec, Object: object})
-	if err != nil {
+	if d.Fields, err = certifyFields(c.Context(), &config.System{Name: part.Connection, Spec: conn.Spec, Object: object}); err != nil {
 		return err
-	}
-	if d.Fields, err = conformance.PickFields(schema); err != nil {
-		return render.UsageError(err)
 	}
 	out := certification{
 		Connection: part.Connection, Connector: conn.Spec.Name, Scope: part.Name, DryRun: f.dryRun, OK: true,
@@ -128,6 +129,22 @@ func (f *certifyFlags) run(c *cobra.Command, part config.Part) error {
 		return render.Exit(render.ExitFailed)
 	}
 	return err
+}
+
+// certifyFields chooses the fields that the cases write.
+func certifyFields(ctx context.Context, s *config.System) (conformance.Fields, error) {
+	if _, ok := s.Object.(connectors.Discoverer); !ok { // it accepts any field
+		return conformance.Fields{Text: "title"}, nil
+	}
+	schema, err := discoverFields(ctx, s)
+	if err != nil {
+		return conformance.Fields{}, err
+	}
+	fields, err := conformance.PickFields(schema)
+	if err != nil {
+		return fields, render.UsageError(err)
+	}
+	return fields, nil
 }
 
 // certify runs the suite and stores the outcome in out.
@@ -164,18 +181,34 @@ func isCertifyScope(name string) bool {
 	return strings.Contains(letters(name), letters(certifyName)) || strings.EqualFold(name, "ENTCERT")
 }
 
-// objectConfig returns the object to test, provided that it is named for that purpose.
-func (f *certifyFlags) objectConfig(spec connectors.Spec, part config.Part) (connectors.ObjectConfig, error) {
-	keys := options.Describe(spec.Scope)
-	if len(keys) == 0 {
-		return connectors.ObjectConfig{}, fmt.Errorf("connector %s has no scopes, so test records cannot be kept apart from real ones", spec.Name)
+// systemHost returns the name by which --test-system confirms the system of a connection.
+func systemHost(env connectors.Env) string {
+	if u, err := url.Parse(env.URL); err == nil && u.Hostname() != "" {
+		return u.Hostname()
 	}
-	first := keys[0].Name
-	if !isCertifyScope(part.Name) {
-		return connectors.ObjectConfig{}, fmt.Errorf("refusing to write test records to the %s %q; create a %s whose name contains %q or is ENTCERT, and pass it as %s:NAME",
-			first, part.Name, first, certifyName, part.Connection)
+	return cmp.Or(env.URL, env.Name)
+}
+
+// objectConfig returns the object to test, provided that it is named for that purpose or that the user has
+// confirmed that the system at host is for tests.
+func (f *certifyFlags) objectConfig(spec connectors.Spec, part config.Part, host string) (connectors.ObjectConfig, error) {
+	keys, confirmed := options.Describe(spec.Scope), f.testSystem != ""
+	confirm := "if the whole system is for tests, add --test-system " + host
+	switch {
+	case confirmed && !strings.EqualFold(f.testSystem, host):
+		return connectors.ObjectConfig{}, fmt.Errorf("--test-system: connection %s leads to %s, not to %s", part.Connection, host, f.testSystem)
+	case len(keys) == 0 && !confirmed:
+		return connectors.ObjectConfig{}, fmt.Errorf("connector %s has no scopes, so test records cannot be kept apart from real ones; %s", spec.Name, confirm)
+	case len(keys) == 0 && part.Name != "":
+		return connectors.ObjectConfig{}, fmt.Errorf("connector %s has no scopes; leave out :%s, and select a record type with --object", spec.Name, part.Name)
+	case !confirmed && !isCertifyScope(part.Name):
+		return connectors.ObjectConfig{}, fmt.Errorf("refusing to write test records to the %s %q; create a %[1]s whose name contains %[3]q or is ENTCERT, "+
+			"and pass it as %s:NAME; or, %s. To write only one record, use entente doctor --trial", keys[0].Name, part.Name, certifyName, part.Connection, confirm)
 	}
-	scope := map[string]string{first: part.Name}
+	scope := map[string]string{}
+	if part.Name != "" {
+		scope[keys[0].Name] = part.Name
+	}
 	for _, setting := range f.scope {
 		key, v, ok := strings.Cut(setting, "=")
 		if _, duplicate := scope[key]; !ok || duplicate {
@@ -210,8 +243,8 @@ func certifyUsers(ctx context.Context, conn, userConn *config.Connection, cfg co
 	return users, nil
 }
 
-func (r *certification) printPlan(w io.Writer, url string, object connectors.Object) {
-	fmt.Fprintf(w, "Certifying %s in %s at %s.\n", r.Connector, r.Scope, url)
+func (r *certification) printPlan(w io.Writer, address string, object connectors.Object) {
+	fmt.Fprintf(w, "Certifying %s in %s at %s.\n", r.Connector, cmp.Or(r.Scope, "the whole system"), address)
 	fmt.Fprintf(w, "This creates about 100 records named \"conformance ...\" and writes the fields %s.\n", strings.Join(r.Fields, ", "))
 	for _, name := range connectors.StandardCollections() {
 		if object.Capabilities().Collections[name].Add {
