@@ -91,6 +91,7 @@ nav:
   - Guides:
       - Set up:
           - guides/write-a-binding.md
+          - guides/preflight.md
           - Credentials, network and quota: guides/authentication.md
           - Webhooks: guides/webhooks.md
           - Notifications: guides/notifications.md

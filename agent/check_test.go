@@ -5,12 +5,15 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/check"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
+	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestCheckWarnsOfAMissingRelay(t *testing.T) {
@@ -27,8 +30,8 @@ func TestCheckWarnsOfAMissingRelay(t *testing.T) {
 // readOnlyAccount is an object whose account may not write.
 type readOnlyAccount struct{ connectors.Object }
 
-func (readOnlyAccount) CheckWrites(_ context.Context, fields []string, deletes bool) error {
-	return &connectors.Error{Class: connectors.ClassDenied, Message: fmt.Sprint(fields, deletes), Hint: "grant it"}
+func (readOnlyAccount) CheckWrites(_ context.Context, needs connectors.Needs) connectors.WriteCheck {
+	return connectors.WriteCheck{Err: &connectors.Error{Class: connectors.ClassDenied, Message: fmt.Sprint(needs), Hint: "grant it"}}
 }
 
 func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
@@ -79,4 +82,33 @@ func TestCheckWarnsOfUnguardedFields(t *testing.T) {
 			t.Errorf("with %+v the notes are %q", test.caps, notes)
 		}
 	}
+}
+
+// undeletable is a system whose connector does not delete records.
+type undeletable struct{ *sandbox.Connector }
+
+func (o undeletable) Capabilities() connectors.Capabilities {
+	caps := o.Connector.Capabilities()
+	caps.Deletes = false
+	return caps
+}
+
+func TestTrialRecordIsNotShared(t *testing.T) {
+	desk := newDesk()
+	c := copyingExisting(t, newConfig(t, &hub{}, desk))
+	a := start(t, c)
+	a.waitUntilIdle(0)
+	system := c.Systems[0]
+	system.Object = undeletable{desk.Connector()}
+	if items := check.Trial(t.Context(), &c, &system); len(desk.Keys()) != 1 {
+		t.Fatalf("the trial left no record: %v", items)
+	}
+	// Each of the two marks is enough.
+	if err := desk.Edit("ann", desk.Keys()[0], titled("renamed"), time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	desk.Create("sync", titled(connectors.TrialText+"1"), time.Now())
+	desk.Create("ann", titled("real"), time.Now())
+	a.waitFor("a linked record and no waiting read", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Linked > 0 && s.Systems[0].PendingReads == 0 })
+	a.waitUntilIdle(1)
 }

@@ -159,14 +159,6 @@ type Pinger interface {
 	Ping(ctx context.Context) error
 }
 
-// WriteChecker is a Sink that can verify its permissions to write without changing
-// anything. The agent calls it only for a binding that writes.
-type WriteChecker interface {
-	// CheckWrites returns an error if the account cannot create and update records with
-	// the given fields or, if deletes is set, cannot delete records.
-	CheckWrites(ctx context.Context, fields []string, deletes bool) error
-}
-
 // DryRunner is a Sink whose system can validate a write without applying it.
 // Implement it only if the system itself does the validation.
 type DryRunner interface {

@@ -1,4 +1,4 @@
-// Package check tests whether an agent could sync with its systems and hubs. It changes nothing.
+// Package check tests whether an agent could sync with its systems and hubs. Only [Trial] writes.
 package check
 
 import (
@@ -30,26 +30,45 @@ const MaxClockSkew = time.Minute
 
 // Result is the result of [All] for one system, hub node or connection.
 type Result struct {
-	Subject string   `json:"subject"`         // "system tracker", "hub a.example:7443"
-	OK      bool     `json:"ok"`              // the agent can sync with it
-	Message string   `json:"message"`         // one line
-	Next    string   `json:"next,omitempty"`  // the next step, if not OK
-	Notes   []string `json:"notes,omitempty"` // limitations that do not prevent syncing
+	Subject string // "system tracker", "hub a.example:7443"
+	OK      bool   // the agent can sync with it
+	// Message is one line about reaching the subject: what was found, or the first failure.
+	Message string
+	Next    string   // the next step after that failure
+	Notes   []string // limitations that do not prevent syncing
 	// Skipped means that nothing was tested. OK is then true.
-	Skipped bool `json:"skipped,omitempty"`
+	Skipped bool
 	// Warnings describe settings that have no effect until an operator acts.
-	Warnings []string `json:"warnings,omitempty"`
+	Warnings []string
+	// Access has the results about the account besides Message, and Sample those of trying the binding
+	// on some of the system's records.
+	Access, Sample []Item
 	// Findings are mismatches between the binding and the system's current fields.
-	Findings []binding.Finding `json:"findings,omitempty"`
-	// Err is the error of the system, if it caused the failure.
-	Err error `json:"-"`
+	Findings []binding.Finding
+	// Err is the error of the system that Message describes.
+	Err error
 	// PactMismatch means that a hub node accepted the certificate, but does not serve a pact as
 	// this site has it.
-	PactMismatch bool `json:"-"`
+	PactMismatch bool
 	// ClockAhead is how far the remote clock is ahead of the local one, or nil if unknown.
-	ClockAhead *time.Duration `json:"clock_ahead_nanos,omitempty,string"`
-	// Schema describes the system's fields. It is nil if the connector cannot discover them.
-	Schema *connectors.Schema `json:"-"`
+	ClockAhead *time.Duration
+}
+
+// Outcome is the result of testing an [Item].
+type Outcome string
+
+// The values of Outcome.
+const (
+	Passed    Outcome = "ok"
+	Warned    Outcome = "warning"
+	Failed    Outcome = "failed"
+	Unchecked Outcome = "skipped"
+)
+
+// Item is one statement about a system. Its message may quote a field's value.
+type Item struct {
+	Outcome       Outcome
+	Message, Next string
 }
 
 // All tests whether an agent with this configuration could sync with each system and hub node. It
@@ -105,7 +124,8 @@ func Connection(ctx context.Context, conn spec.Connection) Result {
 		out.OK, out.Skipped, out.Message = true, true, "was not checked, because it has no binding and the default scope fails: "+err.Error()
 		return out
 	}
-	return out.withError(err)
+	out.addError(err)
+	return out
 }
 
 // Warner is an object that can find settings that are valid but probably wrong.
@@ -114,117 +134,158 @@ type Warner interface {
 	Warnings(ctx context.Context) ([]string, error)
 }
 
+// load returns s, or a copy with the object that takes the place of a deferred one.
+func load(ctx context.Context, s *spec.System) (*spec.System, error) {
+	if !s.IsDeferred() {
+		return s, nil
+	}
+	loaded := *s
+	var err error
+	if loaded.Object, err = connectors.Load(ctx, s.Object); err != nil {
+		return nil, err
+	}
+	return &loaded, loaded.CheckObject()
+}
+
+// checkSystem continues after a failure as long as the system responds, so that one run shows all problems.
 func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
 	out := Result{Subject: "system " + s.Name}
-	if s.IsDeferred() {
-		loaded := *s
-		var err error
-		if loaded.Object, err = connectors.Load(ctx, s.Object); err != nil {
-			return out.withError(err)
-		}
-		if err := loaded.CheckObject(); err != nil {
-			return out.withError(err)
-		}
-		s = &loaded
-	}
-	if checker, ok := s.Object.(connectors.Checker); ok {
-		if err := recording.Check(ctx, checker); err != nil {
-			return out.withError(err)
-		}
-	}
-	if s.Binding != nil {
-		if err := checkWrites(ctx, c, s); err != nil {
-			return out.withError(err)
-		}
-		out.Notes = append(out.Notes, notesLimitations(s)...)
-	}
-	if s.Binding != nil {
-		var others []*binding.Binding
-		for i := range c.Systems {
-			if b := c.Systems[i].Binding; b != nil {
-				others = append(others, b)
-			}
-		}
-		_, out.Findings = s.Binding.Targets(others)
-		out.Findings = append(out.Findings, s.Binding.Warnings()...)
-	}
-	facts := []string{"reachable"}
-	if source, ok := s.Object.(connectors.Source); ok {
-		page, err := recording.Source(source).Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
-		if err != nil {
-			return out.withError(err)
-		}
-		if len(page.Items) == 0 && !page.More {
-			facts = append(facts, "has no records in this scope")
-		}
-	} else if _, called := s.Object.(connectors.Checker); !called {
-		facts = []string{"was not called, because it cannot be tested without a write"}
-	}
-	if s.Binding == nil {
-		out.OK, out.Message = true, strings.Join(facts, ", ")+"; its binding was not checked"
-		out.Notes = append(out.Notes, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
+	s, err := load(ctx, s)
+	if err != nil {
+		out.addError(err)
 		return out
 	}
-	if d, ok := s.Object.(connectors.Discoverer); ok {
-		schema, err := recording.Discover(ctx, d)
-		if err != nil {
-			return out.withError(err)
+	out.Message = "reachable"
+	checker, called := s.Object.(connectors.Checker)
+	if called {
+		out.addError(recording.Check(ctx, checker))
+	}
+	var listErr error
+	if source, ok := s.Object.(connectors.Source); ok {
+		var page connectors.Page
+		page, listErr = recording.Source(source).Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
+		if out.Err == nil && listErr != nil {
+			out.addError(listErr)
+		} else if out.Err == nil && len(page.Items) == 0 && !page.More {
+			out.Message += ", has no records in this scope"
 		}
-		out.Schema, out.Findings = &schema, slices.Concat(out.Findings, s.Binding.Checks().CheckSchema(schema), s.Binding.Checks().CheckWrites(s.Capabilities()))
-		facts = append(facts, fmt.Sprintf("has %d fields", len(schema.Fields)))
+	} else if called {
+		listErr = out.Err
+	} else {
+		out.Message = "was not called, because it cannot be tested without a write"
 	}
-	out.OK, out.Message = len(yamlfile.Errors(out.Findings)) == 0, strings.Join(facts, ", ")
-	if !out.OK {
-		out.Next = "correct the binding at the positions shown"
+	switch {
+	case s.Binding == nil:
+		if out.Err == nil {
+			out.Message += "; its binding was not checked"
+		}
+		out.Notes = append(out.Notes, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
+	case listErr != nil && connectors.ClassOf(listErr) != connectors.ClassDenied:
+		out.Sample = []Item{{Unchecked, "the permissions and the binding were not checked", "fix the connection first"}}
+	default:
+		checkWrites(ctx, c, s, &out)
+		checkBinding(ctx, c, s, listErr == nil, &out)
+		checkClock(s, &out)
 	}
-	if clock, ok := s.Object.(connectors.Clocked); ok {
-		if ahead, known := clock.ClockOffset(); known {
-			out.ClockAhead = &ahead
-			if ahead.Abs() > MaxClockSkew {
-				out.Notes = append(out.Notes, fmt.Sprintf("its clock differs from this machine's by %s; edit times are adjusted accordingly", ahead.Round(time.Second)))
-			}
+	out.OK = out.Err == nil && len(yamlfile.Errors(out.Findings)) == 0
+	return out
+}
+
+// checkBinding compares a system's binding with its fields and, if it is listable, with some of its records.
+func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable bool, out *Result) {
+	var others []*binding.Binding
+	for i := range c.Systems {
+		if b := c.Systems[i].Binding; b != nil {
+			others = append(others, b)
 		}
 	}
-	if w, ok := s.Object.(Warner); ok {
-		warnings, err := w.Warnings(ctx)
-		if err != nil {
-			return out.withError(err)
-		}
-		out.Notes = append(out.Notes, warnings...)
-	}
+	_, out.Findings = s.Binding.Targets(others)
+	out.Findings = append(out.Findings, s.Binding.Warnings()...)
+	out.Notes = slices.Concat(notesLimitations(s), capabilityNotes(c.Site, s))
 	if fields := unguardedFields(s); len(fields) > 0 {
 		out.Notes = append(out.Notes, fmt.Sprintf("the system has neither conditional writes nor a history for %s: "+
 			"an edit that a user saves within about one round trip before the agent writes the same field is lost", strings.Join(fields, ", ")))
 	}
-	out.Notes = append(out.Notes, capabilityNotes(c.Site, s)...)
-	return out
+	var schema connectors.Schema
+	if d, ok := s.Object.(connectors.Discoverer); ok {
+		var err error
+		if schema, err = recording.Discover(ctx, d); err != nil {
+			out.addError(err)
+			return
+		}
+		out.Findings = slices.Concat(out.Findings, s.Binding.Checks().CheckSchema(schema), s.Binding.Checks().CheckWrites(s.Capabilities()))
+		if out.Err == nil {
+			out.Message += fmt.Sprintf(", has %d fields", len(schema.Fields))
+		}
+	}
+	if w, ok := s.Object.(Warner); ok {
+		warnings, err := w.Warnings(ctx)
+		out.addError(err)
+		out.Warnings = append(out.Warnings, warnings...)
+	}
+	if listable {
+		checkSample(ctx, c, s, schema, out)
+	}
+}
+
+func checkClock(s *spec.System, out *Result) {
+	if clock, ok := s.Object.(connectors.Clocked); ok {
+		if ahead, known := clock.ClockOffset(); known {
+			out.ClockAhead = &ahead
+		}
+	}
 }
 
 // checkWrites verifies that the account may make the writes that a system's binding needs. It
 // writes nothing.
-func checkWrites(ctx context.Context, c *spec.Config, s *spec.System) error {
-	checker, ok := s.Object.(connectors.WriteChecker)
-	if !ok {
-		return nil
+func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *Result) {
+	needs := needsOf(c, s)
+	if len(needs.Fields) == 0 && len(needs.Collections) == 0 && !needs.Deletes && !needs.Links {
+		return
 	}
+	result := connectors.WriteCheck{Unchecked: "the permissions to write, because only a write reveals them"}
+	if checker, ok := s.Object.(connectors.WriteChecker); ok {
+		result = checker.CheckWrites(ctx, needs)
+	}
+	out.addError(result.Err)
+	if result.Unchecked != "" {
+		out.Access = append(out.Access, Item{Unchecked, "not checked: " + result.Unchecked, trialAdvice(s)})
+	} else if result.Err == nil {
+		out.Access = append(out.Access, Item{Outcome: Passed, Message: "the account has the permissions for the binding's writes"})
+	}
+}
+
+// needsOf returns the writes that a system's binding makes.
+func needsOf(c *spec.Config, s *spec.System) (needs connectors.Needs) {
 	b := s.Binding
-	var fields []string
 	for _, f := range b.Fields() {
 		if b.Receives(f) {
-			fields = append(fields, b.Locals(f)...)
+			needs.Fields = append(needs.Fields, b.Locals(f)...)
 		}
 	}
-	if len(fields) > 0 && !b.LinkOnly() {
-		fields = slices.AppendSeq(fields, maps.Keys(b.OnCreate()))
+	if needs.Creates = len(needs.Fields) > 0 && !b.LinkOnly(); needs.Creates {
+		needs.Fields = append(needs.Fields, slices.Sorted(maps.Keys(b.OnCreate()))...)
 	}
-	fields = slices.AppendSeq(fields, maps.Keys(b.OnDelete().Set))
-	deletes := b.OnDelete().Delete && slices.ContainsFunc(c.Pacts, func(p *pact.Pact) bool {
+	needs.Fields = append(needs.Fields, slices.Sorted(maps.Keys(b.OnDelete().Set))...)
+	for _, r := range b.CollectionRules() {
+		if r.Receives() && s.Capabilities().Collections[r.Local].Add {
+			needs.Collections = append(needs.Collections, r.Local)
+		}
+	}
+	settings := b.Notes()
+	_, native := s.Object.(connectors.Linker)
+	needs.Links = settings.Links && settings.LinkField == "" && native
+	if settings.LinkField != "" {
+		needs.Fields = append(needs.Fields, settings.LinkField)
+	}
+	writesNotes := settings.Edits || settings.Links && settings.LinkField == "" && !native
+	if writesNotes && notes.CanComment(s.Capabilities(), settings) && !needs.Adds(connectors.Comments) {
+		needs.Collections = append(needs.Collections, connectors.Comments)
+	}
+	needs.Deletes = b.OnDelete().Delete && slices.ContainsFunc(c.Pacts, func(p *pact.Pact) bool {
 		return p.Name == b.Pact() && slices.ContainsFunc(p.Members, func(site crdt.Site) bool { return site != c.Site && p.MayDelete(site) })
 	})
-	if len(fields) == 0 && !deletes {
-		return nil
-	}
-	return checker.CheckWrites(ctx, fields, deletes)
+	return needs
 }
 
 // unguardedFields returns the local fields in which a write of the binding can replace a
@@ -280,14 +341,24 @@ func NotificationWarning(b *binding.Binding, c connectors.Capabilities) string {
 		" that is copied, including the partner's existing ones. " + c.QuietAdvice)
 }
 
-// withError returns the result with err as its message, and the next step for err's class.
-func (out Result) withError(err error) Result {
-	out.Err, out.Message = err, err.Error()
-	var e *connectors.Error
-	if !errors.As(err, &e) {
-		return out
+// addError records err unless it is nil or repeats an earlier one.
+func (out *Result) addError(err error) {
+	switch {
+	case err == nil:
+	case out.Err == nil:
+		out.Err, out.Message, out.Next = err, err.Error(), adviceFor(err)
+	case err.Error() != out.Message && !slices.ContainsFunc(out.Access, func(i Item) bool { return i.Message == err.Error() }):
+		out.Access = append(out.Access, Item{Failed, err.Error(), adviceFor(err)})
 	}
-	out.Next = cmp.Or(e.Hint, map[connectors.Class]string{
+}
+
+// adviceFor returns the next step after a connector's error, or "".
+func adviceFor(err error) string {
+	e, ok := errors.AsType[*connectors.Error](err)
+	if !ok {
+		return ""
+	}
+	return cmp.Or(e.Hint, map[connectors.Class]string{
 		connectors.ClassUnavailable:     "check the URL and the network, and that the system is running",
 		connectors.ClassDenied:          "give the account the permissions to read and write in this scope",
 		connectors.ClassUnauthenticated: "check the connection's auth settings and the content of its secret file",
@@ -296,7 +367,6 @@ func (out Result) withError(err error) Result {
 		connectors.ClassInvalid:         "check system.scope in the binding, and the connection's options in the agent's file",
 		connectors.ClassMalformed:       "check that the URL points to the API, and not to a login page or proxy",
 	}[e.Class])
-	return out
 }
 
 // notesLimitations returns a remark if the binding asks for notes that the system cannot show.

@@ -38,9 +38,6 @@ func checkNode(ctx context.Context, c *spec.Config, h spec.Hub, address string) 
 	out.OK, out.Message = true, fmt.Sprintf("reachable, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
 	ahead := time.UnixMilli(response.TimeMillis).Sub(now(c))
 	out.ClockAhead = &ahead
-	if ahead.Abs() > MaxClockSkew {
-		out.Notes = append(out.Notes, fmt.Sprintf("its clock differs from this machine's by %s; enable NTP", ahead.Round(time.Second)))
-	}
 	var problems, advice []string
 	for _, p := range response.Pacts {
 		if p.Refused != "" {

@@ -67,44 +67,44 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, fields []string, deletes bool) error {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	m, err := o.metadata.Get(ctx, o.loadMetadata)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
-	for _, name := range fields {
+	for _, name := range needs.Fields {
 		if f, ok := m.fields.Lookup(name); ok && f.ReadOnly {
-			return o.invalid(name, "the field is read-only")
+			return connectors.WriteCheck{Err: o.invalid(name, "the field is read-only")}
 		}
 	}
 	// A broken rule, such as a missing required field, shows that the permission exists.
 	err = o.DryRun(ctx, connectors.Write{Kind: connectors.WriteCreate, Fields: map[string]value.Value{fieldTitle: value.Text("Entente check")}})
 	if err != nil && !hasClass(err, connectors.ClassInvalid) {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
-	if !deletes {
-		return nil
+	if !needs.Deletes {
+		return connectors.WriteCheck{}
 	}
 	return o.checkDeletes(ctx)
 }
 
 // checkDeletes evaluates the permission WORK_ITEM_DELETE in the security namespace Project.
-func (o *object) checkDeletes(ctx context.Context) error {
+func (o *object) checkDeletes(ctx context.Context) connectors.WriteCheck {
 	const namespace, permission = "52d39943-cb85-4d7f-8fa8-c6baac873819", "8192"
 	id, err := o.projectID(ctx)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
 	r := o.request("check permissions", http.MethodGet, httpx.Path("_apis", "permissions", namespace, permission),
 		"tokens", "$PROJECT:vstfs:///Classification/TeamProject/"+strings.ToLower(id))
 	granted, err := list[bool](ctx, o.connection, r)
 	switch {
 	case hasClass(err, connectors.ClassDenied):
-		o.env.Log.WarnContext(ctx, "the token may not read permissions; the permission to delete work items was not checked")
+		return connectors.WriteCheck{Unchecked: "the permission to delete work items, because the token may not read permissions"}
 	case err != nil:
-		return err
+		return connectors.WriteCheck{Err: err}
 	case !slices.Contains(granted, true):
-		return o.client.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)
+		return connectors.WriteCheck{Err: o.client.Fail(r, connectors.ClassDenied, "", `the account lacks the project permission "Delete and restore work items"`)}
 	}
-	return nil
+	return connectors.WriteCheck{}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -185,8 +186,7 @@ func (o *object) lacksPushAccess(r repository) bool {
 	return o.env.Auth.Method != connectors.AuthApp && r.Permissions.Pull && !r.Permissions.Push
 }
 
-// Check implements connectors.Checker. Read-only access passes with a warning,
-// since it is enough for a binding that only sends.
+// Check implements connectors.Checker. Read-only access is enough for a binding that only sends.
 func (o *object) Check(ctx context.Context) error {
 	if _, err := o.self(ctx); err != nil {
 		return err
@@ -197,9 +197,6 @@ func (o *object) Check(ctx context.Context) error {
 	}
 	if !repo.HasIssues {
 		return o.fail("check", connectors.ClassDenied, "", "issues are turned off in the settings of "+o.scope.Repository)
-	}
-	if repo.Archived || o.lacksPushAccess(repo) {
-		o.env.Log.Warn("the repository is archived or the account lacks write access; writes will fail", "repository", o.scope.Repository)
 	}
 	if _, err := fetchPage[issue](ctx, o.connection, o.listIssues(nil, "desc", 1)); err != nil {
 		return o.repositoryError(err)
@@ -213,4 +210,35 @@ func (o *object) Check(ctx context.Context) error {
 		_, err = o.loadRelease(ctx)
 	}
 	return err
+}
+
+// CheckWrites implements connectors.WriteChecker. The repository shows the account's role. Only a classic token
+// also reveals what the token itself may do.
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+	const op = "check permissions"
+	var repo repository
+	resp, err := o.client.JSON(ctx, httpx.Request{Op: op, Path: o.path()}, &repo)
+	if err != nil {
+		return connectors.WriteCheck{Err: o.repositoryError(err)}
+	}
+	var result connectors.WriteCheck
+	var missing []string
+	if repo.Archived {
+		missing = append(missing, "the repository is archived")
+	}
+	if needs.Deletes && o.env.Auth.Method != connectors.AuthApp && repo.Permissions.Pull && !repo.Permissions.Admin {
+		missing = append(missing, "the account needs the role Admin to delete issues")
+	} else if o.lacksPushAccess(repo) {
+		missing = append(missing, "the account needs the role Write")
+	}
+	scopes := strings.Fields(strings.ReplaceAll(resp.Header.Get("X-OAuth-Scopes"), ",", " "))
+	if len(scopes) == 0 {
+		result.Unchecked = "the permissions of the app or the fine-grained token, because GitHub does not list them with the repository"
+	} else if !slices.Contains(scopes, "repo") && (repo.Private || !slices.Contains(scopes, "public_repo")) {
+		missing = append(missing, "the token needs the scope repo")
+	}
+	if len(missing) > 0 {
+		result.Err = o.fail(op, connectors.ClassDenied, "", strings.Join(missing, "; "))
+	}
+	return result
 }

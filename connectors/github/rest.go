@@ -107,7 +107,8 @@ type repository struct {
 	FullName    string `json:"full_name"`
 	HasIssues   bool   `json:"has_issues"`
 	Archived    bool
-	Permissions struct{ Pull, Push bool }
+	Private     bool
+	Permissions struct{ Pull, Push, Admin bool }
 }
 
 func (r repository) valid() bool { return r.FullName != "" }

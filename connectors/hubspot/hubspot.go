@@ -192,6 +192,28 @@ func (o *object) Capabilities() connectors.Capabilities {
 // ClockOffset implements connectors.Clocked.
 func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }
 
+// CheckWrites implements connectors.WriteChecker. HubSpot lists the scopes only for the token of a legacy private app.
+func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+	const op = "check scopes"
+	unchecked := connectors.WriteCheck{Unchecked: "the scopes to write, because HubSpot does not list those of this token"}
+	if o.env.Auth.Method != connectors.AuthToken {
+		return unchecked
+	}
+	info, err := o.describeToken(ctx, op)
+	if err != nil {
+		return connectors.WriteCheck{Err: err}
+	}
+	if len(info.Scopes) == 0 {
+		return unchecked
+	}
+	needed := "crm.objects." + o.plural + ".write"
+	// The legacy scope "tickets" covers reads and writes.
+	if !slices.Contains(info.Scopes, needed) && (o.name != typeTicket || !slices.Contains(info.Scopes, "tickets")) {
+		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the app lacks the scope "+needed)}
+	}
+	return connectors.WriteCheck{Unchecked: "the scopes for properties, notes and consent; the app has the scope to write records"}
+}
+
 // Check implements connectors.Checker.
 func (o *object) Check(ctx context.Context) error {
 	if _, err := o.metadata(ctx); err != nil {

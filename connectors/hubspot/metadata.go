@@ -143,19 +143,33 @@ func (o *object) loadMetadata(ctx context.Context) (*metadata, error) {
 	return m, nil
 }
 
-// loadApp returns options.app_id, or else asks for the app of the token. That call is documented only
+// tokenInfo describes the token of a private app.
+type tokenInfo struct {
+	AppID  int64
+	Scopes []string
+}
+
+// describeToken returns the zero tokenInfo if HubSpot does not know the token. The call is documented only
 // for legacy private apps, and its 404 can be an HTML page.
 // https://developers.hubspot.com/docs/apps/legacy-apps/private-apps/overview
+func (c *connection) describeToken(ctx context.Context, op string) (info tokenInfo, err error) {
+	_, err = c.client.JSON(ctx, httpx.Request{
+		Op: op, Method: http.MethodPost, Safe: true, Path: "oauth/v2/private-apps/get/access-token-info",
+		Body: body{"tokenKey": c.env.Auth.Secret.Reveal()},
+	}, &info)
+	if e, ok := errors.AsType[*connectors.Error](err); ok && (e.Status == http.StatusNotFound || e.Class == connectors.ClassInvalid) {
+		return tokenInfo{}, nil
+	}
+	return info, err
+}
+
+// loadApp returns options.app_id, or else asks for the app of the token.
 func (c *connection) loadApp(ctx context.Context) (string, error) {
 	const op = "identify the app"
-	info := struct{ AppID int64 }{c.opts.AppID}
+	info := tokenInfo{AppID: c.opts.AppID}
 	if info.AppID <= 0 {
-		_, err := c.client.JSON(ctx, httpx.Request{
-			Op: op, Method: http.MethodPost, Safe: true, Path: "oauth/v2/private-apps/get/access-token-info",
-			Body: body{"tokenKey": c.env.Auth.Secret.Reveal()},
-		}, &info)
-		e, ok := errors.AsType[*connectors.Error](err)
-		if unknown := ok && (e.Status == http.StatusNotFound || e.Class == connectors.ClassInvalid); err != nil && !unknown {
+		var err error
+		if info, err = c.describeToken(ctx, op); err != nil {
 			return "", err
 		}
 	}

@@ -30,13 +30,9 @@ func (o *object) quietQuery(ctx context.Context, quiet bool) (url.Values, error)
 }
 
 func (o *object) loadAdministers(ctx context.Context) (bool, error) {
-	var out struct {
-		Permissions map[string]struct{ HavePermission bool }
-	}
-	query := url.Values{"projectKey": {o.project}, "permissions": {"ADMINISTER,ADMINISTER_PROJECTS"}}
-	err := o.get(ctx, "read permissions", "mypermissions", query, &out)
+	granted, err := o.loadPermissions(ctx, "ADMINISTER", "ADMINISTER_PROJECTS")
 	if isNotFound(err) || connectors.ClassOf(err) == connectors.ClassDenied {
 		return false, nil
 	}
-	return out.Permissions["ADMINISTER"].HavePermission || out.Permissions["ADMINISTER_PROJECTS"].HavePermission, err
+	return granted["ADMINISTER"].HavePermission || granted["ADMINISTER_PROJECTS"].HavePermission, err
 }

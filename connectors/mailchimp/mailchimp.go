@@ -154,6 +154,23 @@ func (a audience) Check(ctx context.Context) error {
 	return a.explainMissing(op, err)
 }
 
+// CheckWrites implements connectors.WriteChecker. A key has the role of the user who created it.
+// https://mailchimp.com/developer/marketing/api/root/
+func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
+	const op = "check permissions"
+	var account struct{ Role string }
+	if _, err := m.get(ctx, op, url.Values{"fields": {"role"}}, &account); err != nil {
+		return connectors.WriteCheck{Err: err}
+	}
+	switch account.Role {
+	case "owner", "admin", "manager":
+		return connectors.WriteCheck{}
+	case "viewer", "author":
+		return connectors.WriteCheck{Err: m.fail(op, connectors.ClassDenied, "", "the key's user has the role "+account.Role+", but needs Manager or higher")}
+	}
+	return connectors.WriteCheck{Unchecked: "the permissions to write, because Mailchimp reports no known role"}
+}
+
 // explainMissing rewords the error for an unknown audience, which would otherwise be taken as a
 // statement about a record.
 func (a audience) explainMissing(op string, err error) error {

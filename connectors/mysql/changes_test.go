@@ -295,7 +295,7 @@ func TestCheckNamesTheFix(t *testing.T) {
 			check := func(statement string) error {
 				f.Exec(statement)
 				f.reopen() // a session keeps its global privileges
-				return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), []string{"name"}, true))
+				return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
 			}
 			if err := check(c.damage); err == nil || !strings.Contains(err.Error(), c.message) {
 				f.Errorf("after %s: %v", c.damage, err)

@@ -45,7 +45,7 @@ func TestHiddenTriggersStopWrites(t *testing.T) {
 			f.WantError(f.Do(sqltest.Create(named("a"))).Err, connectors.ClassUnavailable, "", remedy)
 			f.Exec(strings.Join(l.TriggerSetup(), ";\n"))
 		}
-		f.Must(f.CheckWrites(f.Context(), []string{"name"}, true))
+		f.Must(f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}, Deletes: true}).Err)
 		f.Must(f.Do(sqltest.Create(named("a"))).Err)
 		f.want("SELECT qty FROM items", "NULL")
 	})

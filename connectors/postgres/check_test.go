@@ -20,7 +20,7 @@ import (
 func TestCheckNamesTheFix(t *testing.T) {
 	onEachVersion(t, itemsSchema, func(f *fixture) {
 		check := func() error {
-			return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), []string{"name", "qty"}, true))
+			return errors.Join(f.Check(f.Context()), f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name", "qty"}, Deletes: true}).Err)
 		}
 		must(f.T, check())
 		for _, c := range []struct{ damage, fix string }{
@@ -42,7 +42,7 @@ func TestCheckNamesTheFix(t *testing.T) {
 			must(f.T, check())
 		}
 		f.exec("REVOKE INSERT, UPDATE, DELETE ON items FROM $ROLE; GRANT INSERT (name), UPDATE (name) ON items TO $ROLE")
-		must(f.T, f.CheckWrites(f.Context(), []string{"name"}, false))
+		must(f.T, f.CheckWrites(f.Context(), connectors.Needs{Fields: []string{"name"}}).Err)
 
 		must(f.T, f.db.Server.Exec(f.Context(), "ALTER SYSTEM SET max_slot_wal_keep_size = -1", "SELECT pg_reload_conf()"))
 		f.eventually("Check to report the setting", func() bool { return f.Check(f.Context()) != nil })

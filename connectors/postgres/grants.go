@@ -24,20 +24,20 @@ SELECT ARRAY(SELECT p FROM unnest('{INSERT,UPDATE}'::text[]) p WHERE EXISTS (SEL
 
 // CheckWrites implements connectors.WriteChecker. It reports all missing grants, each
 // with the statement that adds it.
-func (t *table) CheckWrites(ctx context.Context, fields []string, deletes bool) error {
+func (t *table) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	const op = "check writes to"
 	t.Layouts.Invalidate()
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
-		return t.Fail(op, err)
+		return connectors.WriteCheck{Err: t.Fail(op, err)}
 	}
-	problems := []error{t.checkGrants(ctx, l, fields, deletes), l.CheckTriggers()}
+	problems := []error{t.checkGrants(ctx, l, needs.Fields, needs.Deletes), l.CheckTriggers()}
 	for i, child := range t.children {
-		if deletes || slices.Contains(fields, child.field) {
+		if needs.Deletes || slices.Contains(needs.Fields, child.field) {
 			problems = append(problems, child.checkGrants(ctx, l.children[i], slices.Collect(maps.Keys(l.children[i].ByName)), true))
 		}
 	}
-	return t.Fail(op, sqlkit.JoinProblems(classify, problems))
+	return connectors.WriteCheck{Err: t.Fail(op, sqlkit.JoinProblems(classify, problems))}
 }
 
 // checkGrants is CheckWrites for one table.

@@ -44,7 +44,7 @@ func (f *fixture) skipTriggers() string {
 	must(f.T, err)
 	setup := strings.Join(l.TriggerSetup(), ";\n")
 	f.exec(setup)
-	must(f.T, f.CheckWrites(f.Context(), nil, true))
+	must(f.T, f.CheckWrites(f.Context(), connectors.Needs{Deletes: true}).Err)
 	return setup
 }
 

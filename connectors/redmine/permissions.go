@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -19,13 +20,21 @@ const permissionsMaxAge = 2 * time.Second
 // permissions lists the collections in which the account sees every entry.
 type permissions map[connectors.Collection]bool
 
-// loadPermissions reads the account's roles in the project. A role that cannot be
-// read grants nothing.
-func (p *project) loadPermissions(ctx context.Context) (permissions, error) {
+// role is a role of the account in the project.
+type role struct {
+	TimeEntries string `json:"time_entries_visibility"`
+	// Permissions is nil if the role cannot be read.
+	Permissions []string
+}
+
+func (r role) has(permission string) bool { return slices.Contains(r.Permissions, permission) }
+
+// loadRoles reads the account's roles in the project, unless it is an administrator.
+func (p *project) loadRoles(ctx context.Context) (roles []role, admin bool, err error) {
 	const op = "read permissions"
 	m, err := p.metadata.Get(ctx, p.loadMetadata)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	var account struct {
 		User struct {
@@ -37,36 +46,76 @@ func (p *project) loadPermissions(ctx context.Context) (permissions, error) {
 		}
 	}
 	if err := p.conn.get(ctx, op, "users/current.json", url.Values{"include": {"memberships"}}, &account); err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	if account.User.Admin {
-		return permissions{connectors.Comments: true, connectors.Worklogs: true}, nil
+		return nil, true, nil
 	}
-	granted := permissions{}
 	for _, membership := range account.User.Memberships {
 		if membership.Project.ID != m.projectID {
 			continue
 		}
-		for _, role := range membership.Roles {
-			var out struct {
-				Role struct {
-					TimeEntries string `json:"time_entries_visibility"`
-					Permissions []string
-				}
+		for _, r := range membership.Roles {
+			var out struct{ Role role }
+			if err := p.conn.get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !isHidden(err) {
+				return nil, false, err
 			}
-			if err := p.conn.get(ctx, op, "roles/"+strconv.Itoa(role.ID)+".json", nil, &out); err != nil && !isHidden(err) {
-				return nil, err
-			}
-			has := func(permission string) bool { return slices.Contains(out.Role.Permissions, permission) }
-			if has("view_private_notes") {
-				granted[connectors.Comments] = true
-			}
-			if has("view_time_entries") && out.Role.TimeEntries == "all" {
-				granted[connectors.Worklogs] = true
-			}
+			roles = append(roles, out.Role)
 		}
 	}
-	return granted, nil
+	return roles, false, nil
+}
+
+// loadPermissions returns what the account's roles let it see. A role that cannot be read grants nothing.
+func (p *project) loadPermissions(ctx context.Context) (permissions, error) {
+	roles, admin, err := p.loadRoles(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return permissions{
+		connectors.Comments: admin || slices.ContainsFunc(roles, func(r role) bool { return r.has("view_private_notes") }),
+		connectors.Worklogs: admin || slices.ContainsFunc(roles, func(r role) bool { return r.has("view_time_entries") && r.TimeEntries == "all" }),
+	}, nil
+}
+
+// CheckWrites implements connectors.WriteChecker.
+func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+	roles, admin, err := p.loadRoles(ctx)
+	switch {
+	case err != nil:
+		return connectors.WriteCheck{Err: err}
+	case admin:
+		return connectors.WriteCheck{}
+	case len(roles) == 0:
+		return connectors.WriteCheck{Err: p.fail("check permissions", connectors.ClassDenied, "", "the account is not a member of the project")}
+	}
+	notes, times := needs.Adds(connectors.Comments), needs.Adds(connectors.Worklogs)
+	var missing []string
+	for _, need := range []struct {
+		needed bool
+		name   string
+		anyOf  []string
+	}{
+		{needs.Creates, "Add issues", []string{"add_issues"}},
+		{len(needs.Fields) > 0 || needs.Adds(connectors.Attachments), "Edit issues", []string{"edit_issues"}},
+		{needs.Sets(fieldParent), "Manage subtasks", []string{"manage_subtasks"}},
+		{notes, "Add notes", []string{"add_issue_notes"}},
+		{notes, "Edit own notes", []string{"edit_own_issue_notes", "edit_issue_notes"}},
+		{times, "Log spent time", []string{"log_time"}},
+		{times, "Edit own time logs", []string{"edit_own_time_entries", "edit_time_entries"}},
+	} {
+		if need.needed && !slices.ContainsFunc(roles, func(r role) bool { return slices.ContainsFunc(need.anyOf, r.has) }) {
+			missing = append(missing, need.name)
+		}
+	}
+	switch list := strings.Join(missing, ", "); {
+	case list == "":
+		return connectors.WriteCheck{}
+	case slices.ContainsFunc(roles, func(r role) bool { return r.Permissions == nil }):
+		return connectors.WriteCheck{Unchecked: list + ", because a role of the account cannot be read"}
+	default:
+		return connectors.WriteCheck{Err: p.fail("check permissions", connectors.ClassDenied, "", "the account's roles lack these permissions: "+list)}
+	}
 }
 
 // partialCollections returns Record.Partial for a record that was read from i.

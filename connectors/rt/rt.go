@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -164,6 +165,24 @@ func (q *queue) Check(ctx context.Context) error {
 }
 
 func (q *queue) ClockOffset() (time.Duration, bool) { return q.conn.http.ClockOffset() }
+
+// CheckWrites implements connectors.WriteChecker. A queue has the link "create" if the account has the right
+// CreateTicket. Only an administrator can list the other rights.
+func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+	const op = "check rights"
+	type link struct{ Ref string }
+	var out struct {
+		Links []link `json:"_hyperlinks"`
+	}
+	if _, err := q.conn.get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+		return connectors.WriteCheck{Err: err}
+	}
+	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}
+	if needs.Creates && len(out.Links) > 0 && !slices.Contains(out.Links, link{"create"}) {
+		result.Err = q.conn.fail(op, connectors.ClassDenied, "", "the account lacks the right CreateTicket in the queue")
+	}
+	return result
+}
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {

@@ -248,19 +248,19 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, fields []string, deletes bool) error {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
 	m, err := o.freshMetadata(ctx)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
 	var missing []string
-	for permission, granted := range map[string]bool{"Create": m.Createable, "Edit": m.Updateable, "Delete": m.Deletable || !deletes} {
+	for permission, granted := range map[string]bool{"Create": m.Createable || !needs.Creates, "Edit": m.Updateable, "Delete": m.Deletable || !needs.Deletes} {
 		if !granted {
 			missing = append(missing, permission+" on "+m.Name)
 		}
 	}
-	for _, name := range fields {
+	for _, name := range needs.Fields {
 		if f := m.fields[name]; f != nil && f.ReadOnly {
 			missing = append(missing, "Edit on the field "+name)
 		}
@@ -271,7 +271,10 @@ func (o *object) CheckWrites(ctx context.Context, fields []string, deletes bool)
 		}
 	}
 	if slices.Sort(missing); missing != nil {
-		return o.fail(op, connectors.ClassDenied, "", "the user lacks these permissions: "+strings.Join(missing, ", "))
+		return connectors.WriteCheck{Err: o.fail(op, connectors.ClassDenied, "", "the user lacks these permissions: "+strings.Join(missing, ", "))}
 	}
-	return nil
+	if len(needs.Collections) > 0 {
+		return connectors.WriteCheck{Unchecked: "the permissions for comments and files, because Salesforce grants them by record"}
+	}
+	return connectors.WriteCheck{}
 }

@@ -176,8 +176,8 @@ func TestCheck(t *testing.T) {
 		wantError(t, org.open(c.scope).Check(t.Context()), c.class, c.field, c.message)
 	}
 	o := org.open(Scope{})
-	check(t, o.CheckWrites(t.Context(), []string{"Subject", "Owner"}, true))
-	wantError(t, o.CheckWrites(t.Context(), []string{"CaseNumber"}, false), connectors.ClassDenied, "", "CaseNumber")
+	check(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"Subject", "Owner"}, Deletes: true}).Err)
+	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"CaseNumber"}}).Err, connectors.ClassDenied, "", "CaseNumber")
 	for _, where := range []string{"Id = null) OR (Id != null", "Subject = 'a", `Subject = 'a\') OR (Id != null`} {
 		_, err := o.Object(connectors.ObjectConfig{Scope: Scope{Where: where}})
 		wantError(t, err, connectors.ClassInvalid, "scope.where", "unbalanced")

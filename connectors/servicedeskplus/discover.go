@@ -230,21 +230,23 @@ func (o *object) Check(ctx context.Context) error {
 
 // CheckWrites implements connectors.WriteChecker. The API does not report the
 // permissions of a role, only the fields that are read-only for it.
-func (o *object) CheckWrites(ctx context.Context, fields []string, _ bool) error {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	all, err := o.allFields(ctx)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
 	const op = "check permissions"
-	for _, name := range fields {
-		if f, _ := all.Lookup(name); f.ReadOnly && name != o.module.creator {
-			return o.fail(op, connectors.ClassDenied, name, "the field is read-only for this technician")
-		}
+	readOnly := slices.DeleteFunc(slices.Clone(needs.Fields), func(name string) bool {
+		f, _ := all.Lookup(name)
+		return !f.ReadOnly || name == o.module.creator
+	})
+	if len(readOnly) > 0 {
+		return connectors.WriteCheck{Err: o.fail(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.scope.OnClose)) {
 		if f, ok := o.bindable(all).Lookup(name); !ok || f.ReadOnly {
-			return connectors.BadSetting(o.env.Name, "scope.on_close", "%s have no writable field %q", o.module.plural, name)
+			return connectors.WriteCheck{Err: connectors.BadSetting(o.env.Name, "scope.on_close", "%s have no writable field %q", o.module.plural, name)}
 		}
 	}
-	return nil
+	return connectors.WriteCheck{Unchecked: "the permissions to write, because the API does not report those of a role"}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 )
@@ -12,76 +13,153 @@ import (
 // checkRows is the size of the sample that Check reads from each table.
 const checkRows = 20
 
+// probeTimeout limits a query of a whole system table, which may have millions of rows.
+const probeTimeout = 5 * time.Second
+
 // Check implements connectors.Checker. It verifies the scope against the dictionary, and
-// that ACLs do not hide the system tables, which would look like empty tables.
+// that ACLs do not hide the system tables, which would look like empty tables. It names all such tables.
 func (o *object) Check(ctx context.Context) error {
 	o.definition.Invalidate()
 	t, err := o.describe(ctx)
 	if err != nil {
-		return err
+		return o.explainDescribe(ctx, err)
 	}
 	if _, err := o.selfName(ctx); err != nil {
 		return err
 	}
-	qs := []query{o.scoped("")}
-	if len(t.journals) > 0 {
-		qs = append(qs, query{
-			table: tableJournal, where: []string{in("name", slices.Concat(t.classes, t.lineage[1:])...), "element=" + fieldComments}, fields: []string{"element_id", "value"},
-		})
-	}
-	if o.history {
-		qs = append(qs, query{table: tableAudit, where: []string{in("tablename", t.classes...)}, fields: []string{"documentkey", "newvalue"}})
-	}
-	if o.deletions {
-		qs = append(qs, query{table: tableDeletions, where: []string{in("tablename", t.classes...)}, fields: []string{"documentkey"}})
-	}
-	for i := range qs {
-		qs[i].limit = checkRows
-	}
-	results, err := o.getBatch(ctx, qs)
+	scope := o.scoped("")
+	scope.limit = checkRows
+	sample, err := o.get(ctx, scope)
 	if err != nil {
 		return err
 	}
-	if err := o.verifyScope(results[0].rows); err != nil {
+	if err := o.verifyScope(sample.rows); err != nil {
 		return err
 	}
-	for i := 1; i < len(qs); i++ {
-		if res := results[i]; len(res.rows) == 0 && res.hidden() || len(res.rows) > 0 && !hasFields(res.rows[0], qs[i].fields) {
-			return o.unreadable(qs[i].table)
-		}
+	var ids []string
+	for _, r := range sample.rows {
+		ids = append(ids, r.id())
+	}
+	hidden, err := o.hiddenTables(ctx, o.childProbes(t), ids)
+	if err != nil {
+		return err
+	}
+	if len(hidden) > 0 {
+		return o.unreadable(hidden...)
 	}
 	return nil
 }
 
+// explainDescribe returns an error that names all hidden system tables, if these are why the table's
+// definition failed to load with cause. Otherwise it returns cause.
+func (o *object) explainDescribe(ctx context.Context, cause error) error {
+	if class := connectors.ClassOf(cause); class == connectors.ClassUnauthenticated || class == connectors.ClassThrottled {
+		return cause
+	}
+	tables := []string{o.name, "task"}
+	hidden, err := o.hiddenTables(ctx, []probe{
+		{query: query{table: "sys_db_object", where: []string{in("name", tables...)}, fields: []string{"name"}}},
+		{query: query{table: "sys_dictionary", where: []string{in("name", tables...)}, fields: []string{"element"}}},
+		{query: query{table: "sys_choice", where: []string{in("name", tables...)}, fields: []string{"value"}}},
+	}, nil)
+	if err != nil || len(hidden) == 0 {
+		return cause
+	}
+	more, _ := o.hiddenTables(ctx, o.childProbes(&table{classes: tables[:1], lineage: tables, journals: []string{fieldComments}}), nil) // the next check reports an error
+	return o.unreadable(append(hidden, more...)...)
+}
+
+// probe is a query that shows whether the account can read a system table.
+type probe struct {
+	query
+	// record is the indexed field that refers to a record, or "" if the query is cheap without it.
+	record string
+}
+
+// childProbes returns the probes of the tables that hold the comments, history and deletions of t.
+func (o *object) childProbes(t *table) (probes []probe) {
+	if len(t.journals) > 0 {
+		where := []string{in("name", slices.Concat(t.classes, t.lineage[1:])...), "element=" + fieldComments}
+		probes = append(probes, probe{query{table: tableJournal, where: where, fields: []string{"element_id", "value"}}, "element_id"})
+	}
+	where := []string{in("tablename", t.classes...)}
+	if o.history {
+		probes = append(probes, probe{query{table: tableAudit, where: where, fields: []string{"documentkey", "newvalue"}}, "documentkey"})
+	}
+	if o.deletions {
+		probes = append(probes, probe{query: query{table: tableDeletions, where: where, fields: []string{"documentkey"}}})
+	}
+	return probes
+}
+
+// hiddenTables returns the tables of the probes that the account cannot read. ids are some records in scope.
+func (o *object) hiddenTables(ctx context.Context, probes []probe, ids []string) (hidden []string, err error) {
+	for _, p := range probes {
+		res, err := o.runProbe(ctx, p, ids)
+		denied := connectors.ClassOf(err) == connectors.ClassDenied
+		if err != nil && !denied {
+			return hidden, err
+		}
+		if denied || len(res.rows) == 0 && res.hidden() || len(res.rows) > 0 && !hasFields(res.rows[0], p.fields) {
+			hidden = append(hidden, p.table)
+		}
+	}
+	return hidden, nil
+}
+
+// runProbe reads the rows of the given records, as the sync does. Only if they have none does it search the whole
+// table. That may take too long on a large instance, which is no fault.
+func (o *object) runProbe(ctx context.Context, p probe, ids []string) (result, error) {
+	p.limit = checkRows
+	if p.record == "" {
+		return o.get(ctx, p.query)
+	}
+	if len(ids) > 0 {
+		q := p.query
+		q.where = append([]string{in(p.record, ids...)}, q.where...)
+		res, err := o.get(ctx, q)
+		if err != nil || res.total > 0 || len(res.rows) > 0 {
+			return res, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	res, err := o.get(ctx, p.query)
+	if connectors.ClassOf(err) == connectors.ClassUnavailable {
+		return result{}, nil
+	}
+	return res, err
+}
+
 // CheckWrites implements connectors.WriteChecker. ServiceNow has no API that evaluates
 // ACLs without writing, so it verifies only what the dictionary shows.
-func (o *object) CheckWrites(ctx context.Context, fields []string, _ bool) error {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	t, err := o.describe(ctx)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
-	for _, name := range fields {
+	for _, name := range needs.Fields {
 		f, ok := t.fields.Lookup(name)
 		switch {
 		case !ok:
 		case f.ReadOnly && name == "priority":
-			return o.invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")
+			return connectors.WriteCheck{Err: o.invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
 		case f.ReadOnly:
-			return o.invalid(name, "the field is read-only")
+			return connectors.WriteCheck{Err: o.invalid(name, "the field is read-only")}
 		case o.history && slices.Contains(t.unaudited, name):
-			return o.fail(connectors.ClassInvalid, "check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")
+			return connectors.WriteCheck{Err: o.fail(connectors.ClassInvalid, "check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
 		}
 	}
 	required, err := o.requiredValues(ctx, t)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
 	for _, path := range slices.Sorted(maps.Keys(o.filter.required)) {
 		name, _, _ := strings.Cut(path, ".")
-		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !slices.Contains(fields, name) {
-			return o.fail(connectors.ClassInvalid, "check "+o.name, "scope.query",
-				"the condition on %s fits several records, so new ones would be outside the scope; set %s to a sys_id under on_create", path, name)
+		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !slices.Contains(needs.Fields, name) {
+			return connectors.WriteCheck{Err: o.fail(connectors.ClassInvalid, "check "+o.name, "scope.query",
+				"the condition on %s fits several records, so new ones would be outside the scope; set %s to a sys_id under on_create", path, name)}
 		}
 	}
-	return nil
+	return connectors.WriteCheck{Unchecked: "the permissions to write, because ServiceNow evaluates its ACLs only in a write"}
 }

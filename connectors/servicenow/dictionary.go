@@ -255,7 +255,12 @@ func (o *object) validateTable(t *table) error {
 	return nil
 }
 
-// unreadable returns the error for a system table whose rows ACLs hide.
-func (o *object) unreadable(table string) error {
-	return o.badScope("", "ACLs hide rows of %s from the account; it needs read ACLs for %[1]s and %[1]s.*", table)
+// unreadable returns the error for system tables whose rows ACLs hide.
+func (o *object) unreadable(tables ...string) error {
+	acls := make([]string, len(tables))
+	for i, name := range tables {
+		acls[i] = name + " and " + name + ".*"
+	}
+	return o.badScope("", "ACLs hide rows of %s from the account; it needs read ACLs for %s, which the script in docs/connectors/servicenow.md creates",
+		strings.Join(tables, ", "), strings.Join(acls, ", "))
 }

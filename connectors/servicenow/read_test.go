@@ -299,3 +299,12 @@ func TestSimulatorReturnsOneRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestAllHiddenTablesAreNamedAtOnce(t *testing.T) {
+	for _, hidden := range [][]string{{tableJournal, tableAudit}, {"sys_dictionary", "sys_choice", tableJournal, tableAudit}} {
+		f := newFixture(t)
+		f.insert("incident", row{"comments": "text"})
+		f.Hidden = func(name string, _ map[string]string, _ string) bool { return slices.Contains(hidden, name) }
+		wantError(t, f.incidents().Check(t.Context()), connectors.ClassUnavailable, "", "rows of "+strings.Join(hidden, ", ")+" from")
+	}
+}

@@ -56,9 +56,9 @@ func TestPriorityIsDerived(t *testing.T) {
 	f := newFixture(t)
 	o, key := f.incidents(), f.insert("incident", nil)
 	wantError(t, f.update(o, key, row{"priority": "1"}), connectors.ClassInvalid, "priority", "read-only")
-	wantError(t, o.CheckWrites(t.Context(), []string{"priority"}, false), connectors.ClassInvalid, "priority", "impact, urgency")
-	wantError(t, o.CheckWrites(t.Context(), []string{"u_scratch"}, false), connectors.ClassInvalid, "u_scratch", "no_audit")
-	f.must(o.CheckWrites(t.Context(), []string{"impact", "urgency"}, true))
+	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"priority"}}).Err, connectors.ClassInvalid, "priority", "impact, urgency")
+	wantError(t, o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"u_scratch"}}).Err, connectors.ClassInvalid, "u_scratch", "no_audit")
+	f.must(o.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"impact", "urgency"}, Deletes: true}).Err)
 	f.must(f.update(o, key, row{"impact": "1", "urgency": "2"}))
 	if got := f.read(o, key).Fields["priority"].AsText(); got != "2" {
 		t.Errorf("the priority is %q, want 2", got)
@@ -185,7 +185,7 @@ func TestScopeNamesAGroup(t *testing.T) {
 	f.insert("sys_user_group", row{"name": "Storage", "active": "false"})
 	group := f.insert("sys_user_group", row{"name": "Storage", "active": "true"})
 	o := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storage"})
-	f.must(o.CheckWrites(t.Context(), nil, false))
+	f.must(o.CheckWrites(t.Context(), connectors.Needs{}).Err)
 	created := connectors.WriteOne(t.Context(), o, connectors.Write{Kind: connectors.WriteCreate})
 	f.must(created.Err)
 	if got := f.read(o, created.Key).Fields["assignment_group"].AsText(); got != string(group) {
@@ -193,10 +193,10 @@ func TestScopeNamesAGroup(t *testing.T) {
 	}
 
 	missing := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storge"})
-	wantError(t, missing.CheckWrites(t.Context(), nil, false), connectors.ClassUnavailable, "scope.query", "name=Storge")
+	wantError(t, missing.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassUnavailable, "scope.query", "name=Storge")
 
 	f.insert("sys_user_group", row{"name": "Storage", "active": "true"})
 	ambiguous := f.open(Scope{Table: "incident", Query: "assignment_group.name=Storage"})
-	wantError(t, ambiguous.CheckWrites(t.Context(), nil, false), connectors.ClassInvalid, "scope.query", "on_create")
-	f.must(ambiguous.CheckWrites(t.Context(), []string{"assignment_group"}, false))
+	wantError(t, ambiguous.CheckWrites(t.Context(), connectors.Needs{}).Err, connectors.ClassInvalid, "scope.query", "on_create")
+	f.must(ambiguous.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"assignment_group"}}).Err)
 }

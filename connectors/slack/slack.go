@@ -131,26 +131,29 @@ func (c *channel) Capabilities() connectors.Capabilities {
 }
 
 // Check implements connectors.Checker.
-func (c *channel) Check(ctx context.Context) error { return c.CheckWrites(ctx, nil, false) }
+func (c *channel) Check(ctx context.Context) error { return c.CheckWrites(ctx, connectors.Needs{}).Err }
 
 // CheckWrites implements connectors.WriteChecker. It also reports a placeholder that
 // names none of the fields, which would always be empty.
-func (c *channel) CheckWrites(ctx context.Context, fields []string, _ bool) error {
+func (c *channel) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	r := c.listRequest(methodHistory, url.Values{"limit": {"1"}})
 	result, err := c.conn.call(ctx, r)
 	if err != nil {
-		return err
+		return connectors.WriteCheck{Err: err}
 	}
 	scopes := strings.FieldsFunc(result.scopes, func(r rune) bool { return r == ',' || r == ' ' })
 	if len(scopes) > 0 && !slices.Contains(scopes, "chat:write") {
-		return c.conn.Fail(r, connectors.ClassDenied, "", "the token lacks the scope chat:write; add it and reinstall the app")
+		return connectors.WriteCheck{Err: c.conn.Fail(r, connectors.ClassDenied, "", "the token lacks the scope chat:write; add it and reinstall the app")}
 	}
 	for _, name := range append(c.message.fields(), c.update.fields()...) {
-		if len(fields) > 0 && !slices.Contains(fields, name) {
-			return c.fail("check", connectors.ClassInvalid, fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))
+		if len(needs.Fields) > 0 && !slices.Contains(needs.Fields, name) {
+			return connectors.WriteCheck{Err: c.fail("check", connectors.ClassInvalid, fmt.Sprintf("a template uses {%s}, but the binding writes no such field", name))}
 		}
 	}
-	return nil
+	if len(scopes) == 0 {
+		return connectors.WriteCheck{Unchecked: "the permission to post, because Slack did not list the token's scopes"}
+	}
+	return connectors.WriteCheck{}
 }
 
 func (c *channel) fail(op string, class connectors.Class, message string) *connectors.Error {

@@ -173,16 +173,20 @@ func (o *object) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker.
-func (o *object) CheckWrites(ctx context.Context, _ []string, deletes bool) error {
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
 	self, err := o.loadSelf(ctx)
 	switch {
 	case err != nil:
-		return err
+		return connectors.WriteCheck{Err: err}
 	case !self.isAgent() || self.OnlyPrivateComments:
-		return o.fail(connectors.ClassDenied, op, "", "the account may not edit tickets and add public comments; give it the administrator role")
-	case deletes && self.Role != "admin":
-		return o.fail(connectors.ClassDenied, op, "", "the account may not delete tickets; give it the administrator role")
+		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the account may not edit tickets and add public comments; give it the administrator role")}
+	case needs.Deletes && self.Role != "admin":
+		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the account may not delete tickets; give it the administrator role")}
+	case self.Role != "admin":
+		return connectors.WriteCheck{Unchecked: "which tickets and fields the account may edit, because that depends on its custom role"}
+	case o.env.Auth.Method == connectors.AuthClientCredentials || o.env.Auth.Method == connectors.AuthAuthorizationCode:
+		return connectors.WriteCheck{Unchecked: "whether the OAuth token may write; the account's role may"}
 	}
-	return nil
+	return connectors.WriteCheck{}
 }

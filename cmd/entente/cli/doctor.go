@@ -18,18 +18,22 @@ import (
 
 func newDoctor() *cobra.Command {
 	var file string
-	var checks []string
+	var checks, trial []string
 	var strict bool
 	var record cmdutil.RecordFlag
 	c := &cobra.Command{
 		Use:   "doctor",
 		Short: "Diagnose an agent or hub node",
 		Long: `Diagnose an agent or hub node, and show who must fix each problem. Run it before the first sync, and whenever
-something fails. Nothing is changed, and the agent or node need not be running.
+something fails. Nothing is changed without --trial, and the agent or node need not be running.
 
 The checks cover the configuration, DNS and connectivity (net), proxies (proxy), certificates (tls), clocks (clock),
 the store and disk space (store), credentials and permissions (creds), whether each binding fits its system
 (binding), the pacts (pact), and the state of the agent's process (sync).
+
+What only a write can prove is reported as not checked. --trial SYSTEM then creates one marked record with the
+system's binding, edits it, adds a comment and a file, takes it through the statuses, and deletes it if it may.
+Agents never share that record, but the system may notify its users of it.
 
 The exit code is 2 if the configuration is invalid or only a binding does not fit, and 3 for any other failure.`,
 		Args: cobra.NoArgs,
@@ -52,13 +56,14 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 				return render.EnvironmentError(err)
 			}
 			defer record.Report(c.ErrOrStderr())
-			findings := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Specs: specs, Software: cmdutil.Software(), Recorder: recorder})
+			findings := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Trial: trial, Specs: specs, Software: cmdutil.Software(), Recorder: recorder})
 			return reportDoctor(c, strict, findings)
 		},
 	}
 	addConfigFlag(c, &file)
 	c.Flags().StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
 	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
+	c.Flags().StringSliceVar(&trial, "trial", nil, "also write one marked test record to each of these systems")
 	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
 	record.Add(c)
 	render.AddOutputFlag(c)

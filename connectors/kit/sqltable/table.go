@@ -78,15 +78,15 @@ func (t *Table) Check(ctx context.Context) error {
 }
 
 // CheckWrites implements connectors.WriteChecker with statements that match no row.
-func (t *Table) CheckWrites(ctx context.Context, fields []string, deletes bool) error {
+func (t *Table) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
 	const op = "check writes to"
 	l, err := t.Reload(ctx)
 	if err != nil {
-		return t.Fail(op, err)
+		return connectors.WriteCheck{Err: t.Fail(op, err)}
 	}
-	statements := l.emptyWrites(fields, deletes)
+	statements := l.emptyWrites(needs.Fields, needs.Deletes)
 	for i, c := range l.Children {
-		if deletes || slices.Contains(fields, c.Field) {
+		if needs.Deletes || slices.Contains(needs.Fields, c.Field) {
 			statements = append(statements, l.ChildLayouts[i].emptyWrites(nil, true)...)
 		}
 	}
@@ -94,12 +94,12 @@ func (t *Table) CheckWrites(ctx context.Context, fields []string, deletes bool) 
 	problems := []error{l.CheckTriggers()}
 	for _, statement := range statements {
 		err := t.db.transact(ctx, sqlkit.DryRun, func(ctx context.Context, s Session) error { return s.exec(ctx, statement) })
-		// The first write creates the correlations table. MariaDB names a required column that is not among fields.
+		// The first write creates the correlations table. MariaDB names a required column that is not among the fields.
 		if err != nil && !t.db.failure(err).Stale && t.db.failure(err).Columns == nil {
 			problems = append(problems, err)
 		}
 	}
-	return t.Fail(op, sqlkit.JoinProblems(t.db.Classify, problems))
+	return connectors.WriteCheck{Err: t.Fail(op, sqlkit.JoinProblems(t.db.Classify, problems))}
 }
 
 // emptyWrites returns statements that need the privileges for writing the fields, or all columns if

@@ -122,6 +122,8 @@ type Site struct {
 	PageSize int
 	// DenyAgent takes the Jira Service Management license from the sync account.
 	DenyAgent bool
+	// Withheld lists the keys of permissions that the call mypermissions denies to all accounts.
+	Withheld []string
 
 	server  *simkit.Server
 	cloud   bool

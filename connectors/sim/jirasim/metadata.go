@@ -58,7 +58,8 @@ func myPermissions(c *call) (any, error) {
 		if key == "ADMINISTER" || key == "USER_PICKER" {
 			scope = "GLOBAL"
 		}
-		granted[key] = object{"id": strconv.Itoa(i), "key": key, "type": scope, "havePermission": c.isAdmin() || !forAdministrators(key)}
+		has := (c.isAdmin() || !forAdministrators(key)) && !slices.Contains(c.Withheld, key)
+		granted[key] = object{"id": strconv.Itoa(i), "key": key, "type": scope, "havePermission": has}
 	}
 	return object{"permissions": granted}, nil
 }

@@ -48,6 +48,8 @@ type object = map[string]any
 
 // Account is the state of one simulator. Access it only within Server.Edit.
 type Account struct {
+	// Role is what the API root reports for the key's user. The default is "manager".
+	Role      string
 	server    *simkit.Server
 	audiences map[string]*audience
 	campaigns []*campaign

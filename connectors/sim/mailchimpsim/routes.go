@@ -1,6 +1,7 @@
 package mailchimpsim
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,6 +25,7 @@ type call struct {
 func (a *Account) registerRoutes() {
 	const list, read, write = simkit.KindList, simkit.KindRead, simkit.KindWrite
 	const memberPath = "lists/{list}/members/{member}"
+	a.route("GET", "{$}", read, func(*call) (object, error) { return object{"role": cmp.Or(a.Role, "manager")}, nil })
 	a.route("GET", "ping", read, func(*call) (object, error) { return object{"health_status": "Everything's Chimpy!"}, nil })
 	a.route("GET", "lists/{list}", read, func(c *call) (object, error) { return object{"id": c.list.id}, nil })
 	a.route("GET", "lists/{list}/merge-fields", read, (*call).listMergeFields)

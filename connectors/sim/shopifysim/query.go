@@ -24,6 +24,15 @@ func (s *Shop) queryRoot() object {
 		"shop":     object{"currencyCode": Currency},
 		"location": s.locations[0],
 		"product":  byID("Product"), "productVariant": byID("ProductVariant"), "customer": byID("Customer"), "order": byID("Order"),
+		"currentAppInstallation": resolver(func(args) any {
+			scopes := []any{}
+			for _, name := range []string{"products", "inventory", "publications", "files", "orders", "customers", "merchant_managed_fulfillment_orders"} {
+				if !slices.Contains(s.Withheld, "write_"+name) {
+					scopes = append(scopes, object{"handle": "write_" + name})
+				}
+			}
+			return object{"accessScopes": scopes}
+		}),
 		"nodes": resolver(func(a args) any {
 			nodes := []any{}
 			for _, id := range texts(a, "ids") {

@@ -80,6 +80,8 @@ type Shop struct {
 	Uploads int
 	// Denied lists the GraphQL fields that the app may not read, such as "defaultPhoneNumber".
 	Denied []string
+	// Withheld lists the access scopes that the app's installation does not show.
+	Withheld []string
 
 	server          *simkit.Server
 	query, mutation object

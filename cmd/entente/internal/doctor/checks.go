@@ -9,7 +9,6 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +20,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // minFreeBytes is the free disk space below which the store check fails.
@@ -58,6 +59,9 @@ func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
 			peers[i].Warnings = append(peers[i].Warnings, a.ChainWarnings[s.Name]...)
 		}
 		d.reportPeers(peers)
+	}
+	for _, name := range d.Trial {
+		d.runTrial(ctx, &a.Config, name)
 	}
 	if d.wants("store") {
 		d.checkAgentStore(ctx, &a.Config)
@@ -117,6 +121,7 @@ func (d *doctor) reportAccess(result *check.Result, who string) {
 	default:
 		d.add("creds", result.Subject, Failed, who, result.Next, "%s", result.Message)
 	}
+	d.addItems("creds", result.Subject, who, result.Access)
 	if who == whoHub {
 		for _, warning := range result.Warnings {
 			d.add("creds", result.Subject, Warning, who, "enable it, or remove the setting from the agent's file", "%s", warning)
@@ -134,12 +139,37 @@ func (d *doctor) reportBinding(result *check.Result) {
 		d.add("binding", result.Subject, state, whoUser, cmp.Or(f.Suggestion, "correct the binding"), "%s:%d:%d: %s: %s", f.File, f.Line, f.Column, f.Code, f.Message)
 		d.setCode(f.Code)
 	}
+	d.addItems("binding", result.Subject, whoUser, result.Sample)
 	for _, warning := range result.Warnings {
 		d.add("binding", result.Subject, Warning, whoUser, "", "%s", warning)
 	}
 	for _, note := range result.Notes {
 		d.add("binding", result.Subject, Note, "", "", "%s", note)
 	}
+}
+
+// addItems records the items, each of which who must fix. What was not checked is up to the user.
+func (d *doctor) addItems(name, subject, who string, items []check.Item) {
+	for _, item := range items {
+		party := who
+		if item.Outcome == check.Unchecked {
+			party = whoUser
+		}
+		d.add(name, subject, State(item.Outcome), party, item.Next, "%s", item.Message)
+	}
+}
+
+// runTrial writes a trial record to the named system.
+func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
+	var names []string
+	for i := range c.Systems {
+		if c.Systems[i].Name == name {
+			d.addItems("trial", "system "+name, whoSystem, check.Trial(ctx, c, &c.Systems[i]))
+			return
+		}
+		names = append(names, c.Systems[i].Name)
+	}
+	d.add("config", "system "+name, Failed, whoUser, yamlfile.DidYouMean(name, names), "--trial: the agent has no such system")
 }
 
 // checkPacts reports whether a hub node serves the agent's active pacts in the same version.
@@ -206,20 +236,22 @@ func (d *doctor) checkRunningAgent(ctx context.Context, c *agent.Config) {
 		d.reportStopped(c)
 		return
 	}
-	if status.Ready {
+	states := map[adminv1.Problem_Severity]State{problem.Info: Note, problem.Critical: Failed}
+	for _, p := range status.Problems {
+		d.add("sync", "agent", cmp.Or(states[p.Severity], Warning), whoUser, remedyOf(p), "%s", p.Message)
+		d.setCode(p.Code)
+	}
+	if !problem.NeedsAction(status.Problems) && status.Ready {
 		d.add("sync", "agent", OK, "", "", "is running and ready")
 	}
-	// Other problems, such as catching up with the hub, end by themselves.
-	stopped := slices.ContainsFunc(admin.Hubs(status), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) ||
-		slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Refused != "" }) ||
-		slices.ContainsFunc(status.Connections, func(c *adminv1.ConnectionStatus) bool { return c.AuthFailure != nil })
-	if stopped {
-		d.add("sync", "agent", Failed, whoUser, "fix the failures above, and run entente agent reload", "%s", admin.ProblemText(status))
-		return
+}
+
+// remedyOf returns the next step for a problem, without the advice to run the doctor.
+func remedyOf(p *adminv1.Problem) string {
+	if len(p.Command) == 0 || p.Command[0] == "doctor" {
+		return p.Remedy
 	}
-	for _, problem := range status.Problems {
-		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem.Message)
-	}
+	return p.Remedy + " See: entente " + strings.Join(p.Command, " ")
 }
 
 // reportStopped reports an agent that does not respond. That is expected before its first start.

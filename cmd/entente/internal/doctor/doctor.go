@@ -1,6 +1,6 @@
 // Package doctor diagnoses an agent or hub node. Run checks its configuration, network,
 // certificates, clocks, store, credentials and bindings, and reports who must fix each problem. It changes
-// nothing and works whether or not the process is running.
+// nothing, except in a trial, and works whether or not the process is running.
 package doctor
 
 import (
@@ -67,6 +67,7 @@ type Finding struct {
 // Options configures Run.
 type Options struct {
 	Checks   []string // a subset of Checks; empty selects all
+	Trial    []string // the systems in which check.Trial writes a record
 	Specs    map[string]connectors.Spec
 	Software string
 	Recorder *recording.Recorder // may be nil
@@ -132,6 +133,10 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	doc, _ := yamlfile.Parse(file, src)
 	if doc != nil && doc.Kind() == configfile.KindHub {
+		if len(o.Trial) > 0 {
+			d.add("config", file, Failed, whoUser, "select an agent's configuration with -f FILE", "a hub node has no system for a trial")
+			return d.findings
+		}
 		node, err := hubconfig.LoadHub(file, log, metrics)
 		if d.reportConfig(file, err) {
 			d.checkHubNode(ctx, node)

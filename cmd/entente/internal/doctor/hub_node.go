@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/x509"
 	"os"
-	"strings"
 
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 	hubconfig "github.com/entente-sync/entente/hub/config"
@@ -61,12 +60,8 @@ func (d *doctor) checkHubNode(ctx context.Context, h *hubconfig.Hub) {
 func (d *doctor) showHubProblems(list []*adminv1.Problem) {
 	states := map[adminv1.Problem_Severity]State{problem.Info: OK, problem.Warning: Warning, problem.Critical: Failed}
 	for _, p := range list {
-		next := p.Remedy
-		if len(p.Command) > 0 {
-			next += " See: entente " + strings.Join(p.Command, " ")
-		}
 		if check := cmp.Or(hubChecks[p.Code], "sync"); d.wants(check) {
-			d.add(check, p.Code, states[p.Severity], whoHub, next, "%s", p.Message)
+			d.add(check, p.Code, states[p.Severity], whoHub, remedyOf(p), "%s", p.Message)
 		}
 	}
 	if d.wants("sync") && !problem.NeedsAction(list) {

@@ -136,7 +136,7 @@ func (t *Table) WantError(err error, class connectors.Class, field, part string)
 // Run tests an object for the table items of [Schema].
 func Run(t *Table) {
 	t.Must(t.Check(t.Context()))
-	t.Must(t.CheckWrites(t.Context(), []string{"code", "lines"}, true))
+	t.Must(t.CheckWrites(t.Context(), connectors.Needs{Fields: []string{"code", "lines"}, Deletes: true}).Err)
 	testSchema(t)
 	testChildren(t)
 	testChildChanges(t)

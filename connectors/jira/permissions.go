@@ -1,0 +1,90 @@
+package jira
+
+import (
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+// permission is a permission of Jira, with the name that administrators see.
+type permission struct {
+	key, name string
+	needed    bool
+}
+
+// permissionsFor returns the permissions that the writes need. Jira does not reveal whether a workflow also
+// asks for Resolve issues or Close issues.
+func permissionsFor(n connectors.Needs) []permission {
+	comments, files, worklogs := n.Adds(connectors.Comments), n.Adds(connectors.Attachments), n.Adds(connectors.Worklogs)
+	links := slices.ContainsFunc(n.Fields, func(name string) bool { return strings.HasPrefix(name, linkPrefix) })
+	return slices.DeleteFunc([]permission{
+		{"CREATE_ISSUES", "Create issues", n.Creates},
+		{"EDIT_ISSUES", "Edit issues", len(n.Fields) > 0},
+		{"TRANSITION_ISSUES", "Transition issues", n.Sets(fieldStatus)},
+		{"ASSIGN_ISSUES", "Assign issues", n.Sets("assignee")},
+		{"MODIFY_REPORTER", "Modify reporter", n.Sets("reporter")},
+		{"USER_PICKER", "Browse users and groups (global)", n.Sets("assignee", "reporter")},
+		{"SCHEDULE_ISSUES", "Schedule issues", n.Sets("duedate")},
+		{"RESOLVE_ISSUES", "Resolve issues", n.Sets("fixVersions")},
+		{"SET_ISSUE_SECURITY", "Set issue security", n.Sets(fieldSecurity)},
+		{"LINK_ISSUES", "Link issues", links || n.Links},
+		{"DELETE_ISSUES", "Delete issues", n.Deletes},
+		{"ADD_COMMENTS", "Add comments", comments},
+		{"EDIT_OWN_COMMENTS", "Edit own comments", comments},
+		{"DELETE_OWN_COMMENTS", "Delete own comments", comments},
+		{"CREATE_ATTACHMENTS", "Create attachments", files},
+		{"DELETE_OWN_ATTACHMENTS", "Delete own attachments", files},
+		{"WORK_ON_ISSUES", "Work on issues", worklogs},
+		{"EDIT_OWN_WORKLOGS", "Edit own worklogs", worklogs},
+		{"DELETE_OWN_WORKLOGS", "Delete own worklogs", worklogs},
+	}, func(p permission) bool { return !p.needed })
+}
+
+// forAll returns the key of the permission that includes p, such as EDIT_ALL_COMMENTS, or p's own.
+func (p permission) forAll() string { return strings.Replace(p.key, "_OWN_", "_ALL_", 1) }
+
+// CheckWrites implements connectors.WriteChecker.
+func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connectors.WriteCheck {
+	needed := permissionsFor(needs)
+	if len(needed) == 0 {
+		return connectors.WriteCheck{}
+	}
+	var keys, missing []string
+	for _, p := range needed {
+		keys = append(keys, p.key, p.forAll())
+	}
+	granted, err := o.loadPermissions(ctx, slices.Compact(keys)...)
+	if isNotFound(err) || connectors.ClassOf(err) == connectors.ClassDenied {
+		return connectors.WriteCheck{Unchecked: "the permissions to write, because Jira did not list them: " + err.Error()}
+	}
+	if err != nil {
+		return connectors.WriteCheck{Err: err}
+	}
+	for _, p := range needed {
+		if !granted[p.key].HavePermission && !granted[p.forAll()].HavePermission {
+			missing = append(missing, p.name)
+		}
+	}
+	if len(missing) > 0 {
+		return connectors.WriteCheck{Err: &connectors.Error{
+			Class: connectors.ClassDenied, System: o.env.Name, Op: "check permissions",
+			Message: "the account lacks these permissions in " + o.project + ": " + strings.Join(missing, ", "),
+			Hint:    "Grant them under Project settings > Permissions, or remove the rules that need them from the binding.",
+		}}
+	}
+	return connectors.WriteCheck{}
+}
+
+// loadPermissions asks which of the given permissions the account has in the project.
+// https://developer.atlassian.com/cloud/jira/platform/rest/v3/api-group-permissions/
+func (o *object) loadPermissions(ctx context.Context, keys ...string) (map[string]struct{ HavePermission bool }, error) {
+	var out struct {
+		Permissions map[string]struct{ HavePermission bool }
+	}
+	query := url.Values{"projectKey": {o.project}, "permissions": {strings.Join(keys, ",")}}
+	err := o.get(ctx, "read permissions", "mypermissions", query, &out)
+	return out.Permissions, err
+}

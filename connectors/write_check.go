@@ -1,0 +1,41 @@
+package connectors
+
+import (
+	"context"
+	"slices"
+)
+
+// WriteChecker is a Sink that can verify its permissions to write without changing
+// anything. It is called only for a binding that writes.
+type WriteChecker interface {
+	// CheckWrites names all the permissions that the account lacks, not only the first.
+	CheckWrites(ctx context.Context, needs Needs) WriteCheck
+}
+
+// Needs lists the writes that a binding makes.
+type Needs struct {
+	// Fields are set by creates and updates.
+	Fields []string
+	// Collections get new entries, which are then updated and deleted.
+	Collections []Collection
+	// Creates and Deletes refer to records, and Links to calls of a [Linker].
+	Creates, Deletes, Links bool
+}
+
+// Sets reports whether any of the fields is written.
+func (n Needs) Sets(fields ...string) bool {
+	return slices.ContainsFunc(fields, func(name string) bool { return slices.Contains(n.Fields, name) })
+}
+
+// Adds reports whether entries are added to the collection.
+func (n Needs) Adds(c Collection) bool { return slices.Contains(n.Collections, c) }
+
+// WriteCheck is the result of WriteChecker.CheckWrites. The zero WriteCheck states that the account
+// may make all the writes.
+type WriteCheck struct {
+	// Err is ClassDenied if the account lacks a permission.
+	Err error
+	// Unchecked names the permissions that only a write can prove, and the reason, as in
+	// "the permission to delete, because the token may not read permissions".
+	Unchecked string
+}
