@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-hostile test-move test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql bench-verify fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -160,6 +160,9 @@ bench-sql: ## PostgreSQL to PostgreSQL, beside Bucardo and pglogical (Debian, ro
 	go test -tags long -count=1 -v -timeout 120m -run '^TestReplication$$' ./bench/perf/replication -args \
 		-rows 100000 -rounds 3 -pgbench 10s -rest 30s $(call store,replication) $(ARGS)
 	$(SUMMARY)
+
+bench-verify: ## entente verify of 100,000 PostgreSQL rows, beside their first load (Debian, root)
+	go test -tags long -count=1 -v -timeout 60m -run '^TestVerify$$' ./bench/perf/replication -args -rows 100000 $(ARGS)
 
 bench-scale: ## one agent's rate, memory and disk space with up to a million records; updates the docs
 	go run ./bench/perf/agent -scale -json $(RESULTS)/scale.json -markdown $(TABLES) $(ARGS)

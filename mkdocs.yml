@@ -103,6 +103,7 @@ nav:
           - guides/conflicts-and-undo.md
           - guides/change-a-binding.md
           - guides/backfill.md
+          - guides/verify.md
           - guides/link-records.md
           - guides/erasure.md
       - Examples:

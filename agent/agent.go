@@ -307,6 +307,10 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		if s := a.systems.Running[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.Poller.List(a.ctx, e) })
 		}
+	case effect.Inspect:
+		if s := a.systems.Running[e.System]; s != nil && !stopping {
+			a.group.Go(func() error { return s.Poller.Inspect(a.ctx, e) })
+		}
 	case effect.Write:
 		// While the agent stops, the writer still gets the write and reports it as not sent.
 		// Otherwise it would be in doubt at the next start, and a counter that changed meanwhile

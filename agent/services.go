@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/service/status"
 	"github.com/entente-sync/entente/agent/internal/service/summary"
 	"github.com/entente-sync/entente/agent/internal/service/undo"
+	"github.com/entente-sync/entente/agent/internal/service/verify"
 	"github.com/entente-sync/entente/agent/internal/systems"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/connectors"
@@ -75,6 +76,7 @@ func (a *Agent) buildServices() {
 		PersonServiceClient:   people.New(env, a.hubs, a.status.StoppedSystems),
 		RecordServiceClient:   records.New(env, hooks),
 		UndoServiceClient:     undo.New(env, a.hubs),
+		VerifyServiceClient:   verify.New(env, a.hubs.IsConnected, a.systems.Stopped()),
 	}
 }
 

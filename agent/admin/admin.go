@@ -59,6 +59,7 @@ type API struct {
 	adminv1.RecordServiceClient
 	adminv1.SetupServiceClient
 	adminv1.UndoServiceClient
+	adminv1.VerifyServiceClient
 }
 
 // NewClient returns the API of the agent that listens on the socket at path.
@@ -85,6 +86,7 @@ func Bind(c *adminrpc.Client) *API {
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
 		SetupServiceClient:    adminrpc.Bind(c, adminv1.NewSetupServiceClient),
 		UndoServiceClient:     adminrpc.Bind(c, adminv1.NewUndoServiceClient, timeout),
+		VerifyServiceClient:   adminrpc.Bind(c, adminv1.NewVerifyServiceClient, timeout),
 	}
 }
 
@@ -106,6 +108,7 @@ func Handler(api *API) http.Handler {
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewPersonServiceHandler(api, options)))
 	mux.Handle(adminv1.NewUndoServiceHandler(api, options))
+	mux.Handle(adminv1.NewVerifyServiceHandler(api, options))
 	return mux
 }
 
@@ -201,6 +204,11 @@ func (a *API) ConflictGroups(ctx context.Context) ([]*adminv1.ConflictGroup, err
 // Jobs returns the latest job of every system.
 func (a *API) Jobs(ctx context.Context) ([]*adminv1.Job, error) {
 	return listAll(ctx, a.ListJobs, &adminv1.ListJobsRequest{}, (*adminv1.ListJobsResponse).GetJobs)
+}
+
+// Verifications returns the latest verification of a system, of each system of a pact, or of all if name is "".
+func (a *API) Verifications(ctx context.Context, name string) ([]*adminv1.Verification, error) {
+	return listAll(ctx, a.ListVerifications, &adminv1.ListVerificationsRequest{Name: name}, (*adminv1.ListVerificationsResponse).GetVerifications)
 }
 
 // Bindings returns all stored versions of all bindings.

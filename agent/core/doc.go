@@ -19,6 +19,7 @@
 //	Write            Written
 //	Find             Found
 //	List             JobListed
+//	Inspect          Inspected
 //	ReadAttachment   AttachmentRead
 //	FetchAttachment  AttachmentFetched
 //
@@ -86,9 +87,10 @@
 //	published   record numbers and unapplied values, reported to other sites
 //	erasure     erased records, their local copies, and the purge of the store
 //	pipeline    the order of all stages for one record that was read
-//	dryrun      previews of what syncing a record would do, and why it differs from the pact
-//	jobs        backfills, resyncs, rebinds and sweeps
+//	jobs        backfills, resyncs and rebinds
 //	pauses      paused systems
+//	dryrun      previews of what syncing a record would do, and why it differs from the pact
+//	sweep       the comparison of all records with the pact, periodically and on request
 //	hubsync     handshake, feed, acknowledgments, lease and reseed
 //	operator    the operator's commands
 //

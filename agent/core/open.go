@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/links"
 	"github.com/entente-sync/entente/agent/internal/core/operator"
 	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/internal/core/sweep"
 	"github.com/entente-sync/entente/agent/store/inbox"
 )
 
@@ -123,7 +124,7 @@ func recoverCalls(t *txn.Txn, system string) error {
 	if err := jobs.RequeueReads(t, system); err != nil {
 		return err
 	}
-	if err := jobs.ResumeSweep(t, system); err != nil {
+	if err := sweep.Resume(t, system); err != nil {
 		return err
 	}
 	for _, name := range []string{system, queue.TransferQueue(system)} {

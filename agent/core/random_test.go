@@ -190,6 +190,7 @@ func runWorld(t *testing.T, cfg worldConfig, seed uint64) {
 	if w.writes() != before {
 		w.fatalf("reading all records again caused %d writes", w.writes()-before)
 	}
+	w.checkVerify()
 }
 
 // runOperatorCommands issues the random operator commands that k enables.

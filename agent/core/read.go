@@ -18,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/pipeline"
 	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/internal/core/sweep"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -56,7 +57,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	// The poller restarts the stream of a system with time ranges. Another one may skip changes until its clock has
 	// passed the cursor again.
 	if back := queue.LastListing(st).SetBack(e.ClockAhead); back > 0 && !t.Config.Systems[e.System].Capabilities.TimeRanges {
-		if err := jobs.SweepBy(t, e.System, t.Now+back.Milliseconds()); err != nil {
+		if err := sweep.StartBy(t, e.System, t.Now+back.Milliseconds()); err != nil {
 			return err
 		}
 	}
@@ -83,9 +84,9 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	}
 	switch {
 	case e.Rescan && t.Config.Systems[e.System].Capabilities.Table:
-		return jobs.SweepBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
+		return sweep.StartBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
 	case e.Rescan:
-		return jobs.StartSweep(t, e.System)
+		return sweep.Start(t, e.System)
 	}
 	return nil
 }
@@ -223,10 +224,16 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 		}
 	}
 	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
-	if handled, err := jobs.FinishRead(t, &e, read); err != nil || handled {
+	handled, err := jobs.FinishRead(t, &e, read)
+	if err != nil {
 		return err
 	}
-	return pipeline.IngestRecord(t, e.System, &e.Record, read)
+	if !handled {
+		if err := pipeline.IngestRecord(t, e.System, &e.Record, read); err != nil {
+			return err
+		}
+	}
+	return sweep.HandleSynced(t, &e)
 }
 
 // handleReadFailed retries or holds a record whose read failed. A record that is not found counts

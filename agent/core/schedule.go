@@ -54,7 +54,7 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = []string{e.System}
 	case event.Vanished:
 		systems = []string{e.System}
-	case event.Sampled, event.Restored, event.RestoreChecked:
+	case event.Sampled, event.Restored, event.RestoreChecked, event.Inspected:
 	case event.Observed:
 		systems = []string{e.System}
 	case event.ReadFailed:

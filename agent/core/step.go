@@ -3,8 +3,6 @@ package core
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -23,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/pauses"
 	"github.com/entente-sync/entente/agent/internal/core/queue"
 	"github.com/entente-sync/entente/agent/internal/core/refs"
+	"github.com/entente-sync/entente/agent/internal/core/sweep"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -147,6 +146,9 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		if err := handleReadFailed(t, e); err != nil {
 			return err
 		}
+		if err := sweep.HandleReadFailed(t, &e); err != nil {
+			return err
+		}
 		return refs.WakeIfStalled(t, e.System, queue.KeyItem(e.Key))
 	case event.Written:
 		return handleWritten(t, e)
@@ -167,7 +169,18 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.RereadFeed:
 		return hubsync.HandleRereadFeed(t, e)
 	case event.JobListed:
+		if e.Job == 0 {
+			return sweep.HandleListed(t, e)
+		}
 		return jobs.HandleListed(t, e)
+	case event.Inspected:
+		return sweep.HandleInspected(t, e)
+	case event.VerifyCommand:
+		return sweep.HandleVerify(t, e)
+	case event.RepairCommand:
+		return sweep.HandleRepair(t, e)
+	case event.CancelVerifyCommand:
+		return sweep.HandleCancel(t, e)
 	case event.ResolveHoldCommand:
 		return operator.HandleResolveHold(t, e)
 	case event.ResolveBrakeCommand:
@@ -246,10 +259,8 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 
 // handleWoken does the periodic work.
 func handleWoken(t *txn.Txn) error {
-	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := jobs.AdvanceSweep(t, system); err != nil {
-			return err
-		}
+	if err := sweep.Advance(t); err != nil {
+		return err
 	}
 	if err := hubsync.ProcessArrivedKeys(t); err != nil {
 		return err

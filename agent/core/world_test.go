@@ -309,8 +309,17 @@ func (s *site) execute(e effect.Effect) {
 			s.listedPages++
 			page, err := s.client(e.System).List(context.Background(), e.Cursor, 1+s.w.rng.IntN(5))
 			return nil, event.JobListed{
-				System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
+				System: e.System, Job: e.Job, Sweep: e.Sweep, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
 			}
+		})
+	case effect.Inspect:
+		s.tasks = append(s.tasks, func() (task, event.Event) {
+			result := event.Inspected{NowMillis: s.clock(), System: e.System, Sweep: e.Sweep}
+			for _, key := range e.Keys {
+				_, read := s.readIn(e.System, key)()
+				result.Results = append(result.Results, read)
+			}
+			return nil, result
 		})
 	case effect.Notice:
 		s.notices = append(s.notices, e)

@@ -108,12 +108,22 @@ type FetchAttachment struct {
 	Bytes  int64
 }
 
-// List requests Source.Scan for a job, or for the sweep if Job is 0. The driver answers with
-// event.JobListed.
+// List requests Source.Scan for a job or a requested sweep, or for the periodic sweep if Job and Sweep
+// are 0. The driver answers with event.JobListed.
 type List struct {
+	System     string
+	Job, Sweep int64
+	Cursor     connectors.Cursor
+	// Records asks for Item.Record, and Times for Summary.Updated, if the connector can provide them.
+	Records, Times bool
+}
+
+// Inspect requests Connector.Read for a requested sweep, which only compares the records. The driver
+// answers with event.Inspected.
+type Inspect struct {
 	System string
-	Job    int64
-	Cursor connectors.Cursor
+	Sweep  int64
+	Keys   []connectors.Key
 }
 
 func (Publish) effect()            {}
@@ -124,6 +134,7 @@ func (Wake) effect()               {}
 func (ReadAttachment) effect()     {}
 func (FetchAttachment) effect()    {}
 func (List) effect()               {}
+func (Inspect) effect()            {}
 func (Notice) effect()             {}
 func (CommandResult) effect()      {}
 func (ResolveBrakeResult) effect() {}

@@ -61,10 +61,11 @@ const (
 
 // Codes of refusals of job commands.
 const (
-	RefusedUnknownSystem = "admin.not_found"
-	RefusedJobRunning    = "job.running"
-	RefusedNoJob         = "admin.not_found"
-	RefusedJobEnded      = "job.ended"
+	RefusedUnknownSystem  = "admin.not_found"
+	RefusedJobRunning     = "job.running"
+	RefusedNoJob          = "admin.not_found"
+	RefusedJobEnded       = "job.ended"
+	RefusedVerifyReplaced = "verify.replaced"
 )
 
 // Codes of refusals of an event.UndoCommand.

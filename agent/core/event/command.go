@@ -93,6 +93,37 @@ type StartJobCommand struct {
 // Now implements Event.
 func (e StartJobCommand) Now() int64 { return e.NowMillis }
 
+// VerifyCommand starts a requested sweep, which compares a system with its pact and changes neither.
+// The command is already done if such a sweep is running.
+type VerifyCommand struct {
+	NowMillis   int64
+	System      string
+	Sample      uint64 // the number of records to compare; 0 means all
+	SinceMillis int64  // excludes the records that were last changed earlier
+}
+
+// Now implements Event.
+func (e VerifyCommand) Now() int64 { return e.NowMillis }
+
+// RepairCommand syncs the records in which a finished sweep has found differences, and compares them again.
+type RepairCommand struct {
+	NowMillis int64
+	System    string
+	Sweep     int64 // when the requested sweep started
+}
+
+// Now implements Event.
+func (e RepairCommand) Now() int64 { return e.NowMillis }
+
+// CancelVerifyCommand cancels a system's requested sweep.
+type CancelVerifyCommand struct {
+	NowMillis int64
+	System    string
+}
+
+// Now implements Event.
+func (e CancelVerifyCommand) Now() int64 { return e.NowMillis }
+
 // SetJobStateCommand pauses, resumes (model.JobRunning) or cancels a job. It is not an error if the job
 // is in that state already. It produces an effect.CommandResult.
 type SetJobStateCommand struct {

@@ -233,19 +233,34 @@ type AttachmentFetched struct {
 // Now implements Event.
 func (e AttachmentFetched) Now() int64 { return e.NowMillis }
 
-// JobListed is the result of a List.
+// JobListed is the result of a List. The driver may deliver the page of a requested sweep in parts, of which only the
+// last has Next.
 type JobListed struct {
-	NowMillis int64
-	System    string
-	Job       int64
-	Items     []connectors.Item
-	Next      connectors.Cursor
-	More      bool
-	Fault     *model.Fault // nil on success
+	NowMillis  int64
+	System     string
+	Job        int64
+	Sweep      int64
+	ClockAhead time.Duration // as in Observed
+	Items      []connectors.Item
+	Next       connectors.Cursor
+	More       bool
+	Fault      *model.Fault // nil on success
 }
 
 // Now implements Event.
 func (e JobListed) Now() int64 { return e.NowMillis }
+
+// Inspected is the result of an Inspect.
+type Inspected struct {
+	NowMillis int64
+	System    string
+	Sweep     int64
+	// Results has an Observed or a ReadFailed for each key, in order.
+	Results []Event
+}
+
+// Now implements Event.
+func (e Inspected) Now() int64 { return e.NowMillis }
 
 // SyncRequested asks to sync one local record now. The record is read, and is shared even if its
 // system is manual or it is older than System.BackfillBefore. The binding's scope, restrictions and

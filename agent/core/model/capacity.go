@@ -4,6 +4,9 @@ package model
 // and every call in progress is a row in the store.
 const MaxBatch = 512
 
+// InspectedBatches is the number of batches that a requested sweep reads at once.
+const InspectedBatches = 4
+
 // CallKind distinguishes calls by how much of a system's capacity they take.
 type CallKind uint8
 

@@ -116,6 +116,10 @@ type System struct {
 	BackfillBefore time.Time
 	// SweepInterval is the time between two sweeps; 0 means DefaultSweepInterval.
 	SweepInterval time.Duration
+	// IdlePoll is the longest time between two polls.
+	IdlePoll time.Duration
+	// WriteOnly means that reads return the agent's own record of its writes, and so prove nothing.
+	WriteOnly bool
 	// Filter evaluates the filters of jobs. If it is nil, every record passes.
 	Filter Filter
 	// Excludes reports whether the binding's match is false for every record with these fields, whatever its

@@ -114,6 +114,19 @@ func NormalizeText(v value.Value) value.Value {
 	return value.Text(letters)
 }
 
+// HasWords reports whether text has the letters and digits of part in their order, in any case. It may have others
+// between the words, as markup adds.
+func HasWords(text, part string) bool {
+	rest := NormalizeText(value.Text(text)).AsText()
+	for word := range strings.FieldsFuncSeq(part, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }) {
+		var found bool
+		if _, rest, found = strings.Cut(rest, strings.ToLower(word)); !found {
+			return false
+		}
+	}
+	return true
+}
+
 // TrimText normalizes line ends, and removes white space at the end of lines and around the text.
 func TrimText(s string) string {
 	lines := strings.Split(strings.ReplaceAll(s, "\r\n", "\n"), "\n")

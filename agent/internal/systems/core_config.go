@@ -3,6 +3,7 @@ package systems
 import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/driver/mirror"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/crdt"
@@ -83,7 +84,9 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 			excludes = b.Excludes
 		}
 		onExisting, linkBy := binding.OnExisting(b)
+		_, mirrored := s.Source.(*mirror.Object)
 		out.Systems[name] = model.System{
+			IdlePoll: s.IdlePoll, WriteOnly: mirrored,
 			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
 			Record: b.Record(), Targets: targets, Siblings: b.Siblings(active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,

@@ -217,6 +217,22 @@ func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []c
 	return names, err
 }
 
+// RecordIDs returns the IDs of up to n records of one type that follow after, in ascending order. An empty
+// after precedes all IDs.
+func RecordIDs(tx store.Tx, pact crdt.Pact, typ crdt.Type, after []byte, n int) (ids []crdt.RecordID, err error) {
+	rows := records.Range(string(pact), string(typ))
+	if len(after) > 0 {
+		rows = rows.After(records.At(string(pact), string(typ), string(after)).Key())
+	}
+	err = rows.Keys(tx, func(key table.Key) error {
+		if ids = append(ids, key.ID(2)); len(ids) == n {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return ids, err
+}
+
 // Scan calls fn for each register of a pact as it was received, starting at the position from (nil
 // for the first), until fn returns store.ErrStop. fn also receives the register's position. Positions
 // ascend in byte order.

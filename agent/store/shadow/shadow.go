@@ -144,6 +144,11 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	return records.At(system, table.ID(id)).Get(tx)
 }
 
+// Exists reports whether a record is linked in a system.
+func Exists(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
+	return records.At(system, table.ID(id)).Exists(tx)
+}
+
 // GetShared is like Get, but a [table.Buffer] returns the same Record to every caller. One that changes it
 // must call PutIndexed.
 func GetShared(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {

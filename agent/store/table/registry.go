@@ -65,6 +65,7 @@ var (
 
 	// agent/internal/store/verified
 	VerifyResults = define[agentv1.VerifyResult](0x90, "verify results", system)
+	Findings      = define[agentv1.Finding](0x91, "findings", system, text("sweep"), localKey, record)
 
 	// agent/core/txn
 	Identity   = define[agentv1.Identity]('a', "identity")
@@ -138,10 +139,12 @@ var (
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
 
 	// agent/internal/core/jobs
-	Jobs         = define[agentv1.Job]('b', "jobs", system)
-	JobItems     = define[agentv1.JobItem]('B', "job items", system, localKey)
-	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system)
-	SweptRecords = define[agentv1.Marker]('m', "swept records", system, localKey)
+	Jobs     = define[agentv1.Job]('b', "jobs", system)
+	JobItems = define[agentv1.JobItem]('B', "job items", system, localKey)
+
+	// agent/internal/core/sweep
+	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system, text("sweep"))
+	SweptRecords = define[agentv1.Marker]('m', "swept records", system, text("sweep"), localKey)
 
 	// agent/internal/core/disclosure
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)

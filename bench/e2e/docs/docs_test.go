@@ -79,6 +79,7 @@ var testedPages = map[string]string{
 	"docs/guides/holds-and-brakes.md":   "bench/e2e/docs/operate: TestAdministratorGuides",
 	"docs/guides/conflicts-and-undo.md": "bench/e2e/docs/operate: TestAdministratorGuides",
 	"docs/guides/change-a-binding.md":   "bench/e2e/docs/operate: TestAdministratorGuides",
+	"docs/guides/verify.md":             "bench/e2e/docs/operate: TestAdministratorGuides",
 	"docs/guides/backfill.md":           "bench/e2e/docs/operate: TestAdministratorGuides",
 	"docs/guides/erasure.md":            "bench/e2e/docs/operate: TestAdministratorGuides",
 	"docs/guides/link-records.md":       "bench/e2e/docs/operate: TestAdministratorGuides",

@@ -54,6 +54,7 @@ type round struct {
 	results        *report.Run
 	last           bool   // no round follows
 	binary         string // of Entente; empty for other tools
+	hubAddress     string // likewise
 	// processes has the ID of each process whose CPU time is reported, including its descendants'.
 	processes map[string]int
 	// idle reports whether the tool has no work left. It may be nil.

@@ -71,18 +71,18 @@ var (
 	connection = regexp.MustCompile(`pid=(\d+),.*\n.* bytes_acked:(\d+) bytes_received:(\d+)`)
 )
 
-// startEntente runs a hub of one node and two agents, as separate processes with default settings.
-func startEntente(r *round) {
+// connectEntente runs a hub of one node and two agents, as separate processes with default settings. It returns them
+// by name once the pact is accepted.
+func connectEntente(r *round) map[string]*deploytest.Server {
 	hub := deploytest.StartHub(r.T, r.binary)
 	servers := map[string]*deploytest.Server{"hub": hub}
-	var hubAddress string
 	join := func(site string, db *pgtest.Database) *deploytest.Server {
 		agent := deploytest.NewServer(r.T, r.binary, "agent")
 		agent.Entente("agent", "init", hub.Token(site))
 		path := filepath.Join(agent.Dir, "agent.yaml")
 		written, err := os.ReadFile(path)
 		must(r, err)
-		hubAddress = string(loopback.Find(hubSection.Find(written)))
+		r.hubAddress = string(loopback.Find(hubSection.Find(written)))
 		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "secret"), pgtest.Password)
 		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "bindings", "items.yaml"), fmt.Sprintf(binding, r.items.eachColumn(", %[1]s: %[1]s")))
 		deploytest.WriteFile(r.T, path, fmt.Sprintf(agentFile, site, agent.Metrics, hubSection.Find(written), db.URL(db.Server.Addr), db.Name))
@@ -97,13 +97,19 @@ func startEntente(r *round) {
 		r.processes[name] = s.PID()
 	}
 	r.idle = func() bool { return r.isIdle(source) && r.isIdle(target) && r.isIdle(source) }
+	return servers
+}
+
+// startEntente calls connectEntente, and prepares the measurements.
+func startEntente(r *round) {
+	servers := connectEntente(r)
 	r.awaitIdle()
 	if *profiles != "" {
 		r.profile = func(phase string) func() { return r.startProfiles(servers, phase) }
 	}
-	agents := map[string]*deploytest.Server{"source agent": source, "target agent": target}
+	agents := map[string]*deploytest.Server{"source agent": servers["source agent"], "target agent": servers["target agent"]}
 	r.bytes = func() map[string]int64 {
-		bytes := r.traffic(hubAddress, agents)
+		bytes := r.traffic(r.hubAddress, agents)
 		for name, s := range servers {
 			bytes["disk of "+name] = r.diskUsage(s)
 		}

@@ -20,9 +20,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/internal/core/history"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
 	"github.com/entente-sync/entente/agent/internal/core/ops"
 	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/internal/core/sweep"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -153,9 +153,9 @@ func awaitSweeps(t *txn.Txn, p *pact.Pact) (*agentv1.DisclosureScan, error) {
 	for _, system := range systems {
 		over := true
 		if old.Version != p.Version {
-			over, err = false, jobs.StartLinkedSweep(t, system)
+			over, err = false, sweep.StartLinked(t, system)
 		} else if slices.Contains(old.Sweeping, system) {
-			over, err = jobs.IsLinkedSweepOver(t, system)
+			over, err = sweep.IsLinkedOver(t, system)
 		}
 		if err != nil {
 			return nil, err
@@ -179,7 +179,7 @@ func awaitsSweepRead(t *txn.Txn, key crdt.Key) (bool, error) {
 		if sh == nil {
 			continue
 		}
-		if waits, err := jobs.AwaitsSweepRead(t, system, sh.Key); err != nil || waits {
+		if waits, err := sweep.AwaitsRead(t, system, sh.Key); err != nil || waits {
 			return waits, err
 		}
 	}

@@ -1,6 +1,6 @@
 // Package dryrun reports what syncing a record would do. It runs the real sync code on a
 // transaction whose writes stay in memory, and describes the resulting ops, writes and holds as a
-// list of [PlannedAction]. [Verify] explains how a record differs from the pact. The package
+// list of [PlannedAction]. [VerifyRead] explains how a record differs from the pact. The package
 // stores nothing in the agent's database.
 package dryrun
 

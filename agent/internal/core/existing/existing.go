@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/internal/core/history"
@@ -49,6 +50,11 @@ const (
 	// only new records. It is a date in UTC.
 	recentBackfill = 48 * time.Hour
 )
+
+// DecisionHold returns the hold that asks what to do with a system's existing records, if it is open.
+func DecisionHold(t *txn.Txn, system string) (holds.Hold, bool, error) {
+	return holds.Load(t, system, holdID(), "")
+}
 
 type state = agentv1.ExistingRecords
 

@@ -142,6 +142,12 @@ func Compare(t *txn.Txn, rc *record.Context, open *plan.Intent) (differences []p
 	return differences, err
 }
 
+// Distrust applies [plan.Distrust].
+func Distrust(t *txn.Txn, rc *record.Context, f crdt.Field, outgoing bool) error {
+	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.Distrust(s, f, outgoing) })
+	return err
+}
+
 // ReportNegative applies [plan.ReportNegative].
 func ReportNegative(t *txn.Txn, rc *record.Context) error {
 	_, err := run(t, rc, plan.ReportNegative)

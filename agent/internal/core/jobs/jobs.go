@@ -2,11 +2,9 @@
 // edits.
 //
 // A [Job] is a backfill, resync or rebind. [Advance] lists its records and starts their reads, and
-// [FinishRead] and [FailRead] count the results. A sweep runs periodically ([AdvanceSweep]) and
-// finds what the change stream missed: a skipped change or record, a deleted record, a restored
-// backup. agentv1.Sweep describes its two phases.
+// [FinishRead] and [FailRead] count the results.
 //
-// The package owns the tables Jobs, JobItems, Sweeps and SweptRecords.
+// The package owns the tables Jobs and JobItems.
 package jobs
 
 import (
@@ -125,7 +123,7 @@ func HandleStart(t *txn.Txn, e event.StartJobCommand) error {
 		Kind: e.Kind, State: model.JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
 		StartedMillis: t.Now, RunMillis: t.Now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != model.JobRebind,
 	}
-	if e.Kind == model.JobResync && !e.DryRun {
+	if e.Kind == model.JobResync {
 		if err := retryRefused(t, e.System, e.Key); err != nil {
 			return err
 		}

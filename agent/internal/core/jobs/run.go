@@ -194,11 +194,8 @@ func addListedItem(t *txn.Txn, system string, j *Job, item connectors.Item) erro
 	return nil
 }
 
-// HandleListed handles a page of the listing of a job or sweep.
+// HandleListed handles a page of the listing of a job.
 func HandleListed(t *txn.Txn, e event.JobListed) error {
-	if e.Job == 0 {
-		return handleSweepPage(t, e)
-	}
 	j, ok, err := Get(t.Tx, e.System)
 	if err != nil || !ok || j.StartedMillis != e.Job || !j.listing {
 		return err

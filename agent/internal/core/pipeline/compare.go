@@ -4,29 +4,49 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/internal/core/fields"
 	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/internal/core/links"
 	"github.com/entente-sync/entente/agent/internal/core/plan"
 	"github.com/entente-sync/entente/agent/internal/core/record"
-	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/agent/internal/core/refs"
 )
 
-// Compare returns the result of [plan.Compare] for a read of the record whose shadow is sh. The caller must pass a dry
-// run, because converting a reference may queue work.
-func Compare(t *txn.Txn, system string, sh *shadow.Record, rec *connectors.Record, read record.ReadInfo) ([]plan.Difference, error) {
-	rc := newContext(t, system, rec, read)
-	rc.Shadow = sh
-	if err := fields.ExpandSets(t, rc, sh.ID); err != nil {
+// CompareFields returns the result of [plan.Compare] for a read of a linked record. The caller must pass a dry run,
+// because converting a reference may queue work.
+func CompareFields(t *txn.Txn, rc *record.Context) ([]plan.Difference, error) {
+	if err := fields.ExpandSets(t, rc, rc.Shadow.ID); err != nil {
 		return nil, err
 	}
-	open, err := intents.Load(t, system, sh.ID)
+	if differences, err := fields.Compare(t, rc, nil); err != nil || len(differences) == 0 { // only the reasons need more
+		return nil, err
+	}
+	open, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	if err != nil {
 		return nil, err
 	}
-	if rc.Unconfirmed, err = intents.UnconfirmedWrites(t, system, sh.ID); err != nil {
+	if rc.Unconfirmed, err = intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID); err != nil {
 		return nil, err
 	}
 	if _, err := fields.Attribute(t, rc, open); err != nil { // an unknown author changes a reason, but hides no difference
 		return nil, err
 	}
 	return fields.Compare(t, rc, open)
+}
+
+// IsMeantToBeShared reports whether the binding selects an unlinked record, and no operator has excluded it.
+func IsMeantToBeShared(t *txn.Txn, rc *record.Context) (bool, error) {
+	if rc.Rec.Deleted || sendsNoFields(rc) {
+		return false, nil
+	}
+	if unlinked, err := refs.IsMarkedUnlinked(t, rc.System, rc.Rec.Key); err != nil || unlinked {
+		return false, err
+	}
+	if erased, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key); err != nil || !erased.IsZero() {
+		return false, err
+	}
+	if old, err := awaitsBackfill(t, rc); err != nil || old {
+		return false, err
+	}
+	unselected, err := awaitsRequest(t, rc)
+	verdict := links.Admit(rc, links.Claim{Unselected: unselected}).Verdict
+	return verdict == links.Admitted || verdict == links.MatchFailed, err
 }

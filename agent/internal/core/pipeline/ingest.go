@@ -27,7 +27,7 @@ import (
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
 func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) error {
-	rc := newContext(t, system, rec, read)
+	rc := NewContext(t, system, rec, read)
 	id, ok, err := t.RecordByKey(system, rec.Key)
 	if err != nil {
 		return err
@@ -51,7 +51,7 @@ func IngestWritten(t *txn.Txn, system string, id crdt.RecordID, rec *connectors.
 	if sh == nil || sh.Key != rec.Key {
 		return IngestRecord(t, system, rec, read)
 	}
-	rc := newContext(t, system, rec, read)
+	rc := NewContext(t, system, rec, read)
 	rc.Shadow = sh
 	return syncRecord(t, rc)
 }
@@ -65,7 +65,7 @@ func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.R
 	if err := intents.Save(t, system, in); err != nil {
 		return err
 	}
-	rc := newContext(t, system, rec, read)
+	rc := NewContext(t, system, rec, read)
 	rc.Shadow = sh
 	lifecycle.AdmitLinked(t, rc, in) // the link then has its final exemption, and is emitted once
 	earlier, err := links.Register(t, system, in.Record)
@@ -83,7 +83,8 @@ func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.R
 	return links.Emit(t, system, rc.Shadow) // the read did not confirm the create
 }
 
-func newContext(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) *record.Context {
+// NewContext returns the context for a read of a record, without its shadow.
+func NewContext(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) *record.Context {
 	rec = history.SeparateNotes(rec)
 	sys := t.Config.Systems[system]
 	sys.Binding = fields.RecordBinding(t, system, rec)

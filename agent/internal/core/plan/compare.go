@@ -2,9 +2,14 @@ package plan
 
 import (
 	"cmp"
+	"math"
 	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/store/verified"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -13,24 +18,12 @@ import (
 // Difference is a field whose local value does not represent the pact's.
 type Difference struct {
 	Field  crdt.Field // for a set, the register of the element
-	Reason Reason
-	Code   string // of the hold for ReasonHeld, or the shadow.Unshared for ReasonKept; otherwise ""
+	Reason verified.Reason
+	Code   string // the shadow.Unshared for verified.Kept; otherwise ""
+	// Outgoing means that the local value is to be sent, for verified.Drifted.
+	Outgoing bool
+	Hold     Hold // for verified.Held; it may not be open yet
 }
-
-// Reason explains a [Difference].
-type Reason string
-
-// Reasons for a difference. Syncing the record removes the first three.
-const (
-	ReasonEdited     Reason = "edited"      // a local edit is not sent yet
-	ReasonOutdated   Reason = "outdated"    // a newer version is not written yet
-	ReasonWriting    Reason = "writing"     // a write is not confirmed yet
-	ReasonHeld       Reason = "held"        // the field has a hold, or would get one
-	ReasonKeyMissing Reason = "key missing" // the key of the pact's value has not arrived
-	ReasonKept       Reason = "kept"        // the local value is deliberately not shared
-	ReasonOneWay     Reason = "one way"     // the agent does not write the field
-	ReasonConverted  Reason = "converted"   // the system has stored the written value in another form
-)
 
 // Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
 // [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
@@ -59,8 +52,7 @@ func Compare(s State, open *Intent) ([]Difference, Plan) {
 	p.editShadow().SplitWrites = false
 	updateFields(p, nil)
 	for i := range differing {
-		d := &differing[i]
-		d.Reason, d.Code = explain(p, d.Field, open)
+		differing[i] = explain(p, differing[i].Field, open)
 	}
 	return differing, Plan{Needs: p.plan.Needs}
 }
@@ -74,27 +66,110 @@ func (scalar) agrees(p *planner, f crdt.Field, observed model.Tuple) bool {
 }
 
 // explain returns why f differs, once p has captured and updated the record.
-func explain(p *planner, f crdt.Field, open *Intent) (_ Reason, code string) {
-	sh, problem, version := p.Shadow.Fields.Get(f), p.register(f).Problem, compareVersion(p.register(f), p.Shadow.Fields.Get(f).Version)
-	if !KindOf(p.Pact, f).Versioned() {
+func explain(p *planner, f crdt.Field, open *Intent) Difference {
+	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), p.register(f)
+	problem, version, versioned := r.Problem, compareVersion(r, sh.Version), KindOf(p.Pact, f).Versioned()
+	if !versioned {
 		_, problem = sumOf(p, f)
 	}
+	observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f))
 	emitted := slices.ContainsFunc(p.ops, func(op *Op) bool { return op.Key.Field == f || model.VisibleField(op.Key.Field) == f })
+	d := Difference{Field: f}
 	switch h, held := p.hold(f); {
 	case isWriting(open, f):
-		return ReasonWriting, ""
+		d.Reason = verified.Unwritten
 	case held:
-		return ReasonHeld, h.Code
-	case emitted, slices.Contains(p.unsettled.Debounced, f):
-		return ReasonEdited, ""
+		d.Reason, d.Hold = verified.Held, h
+	case emitted, slices.Contains(p.unsettled.Debounced, f), version == VersionOlder:
+		d.Reason = verified.Unsent
 	case awaitsKey(problem):
-		return ReasonKeyMissing, ""
-	case p.plan.Write.Has(f), version == VersionNewer && p.Sys.Binding.Receives(f):
-		return ReasonOutdated, ""
-	case sh.Unshared != "", sh.Person != shadow.PersonShared:
-		return ReasonKept, string(cmp.Or(sh.Unshared, shadow.UnsharedPerson))
-	case !p.Sys.Binding.Receives(f):
-		return ReasonOneWay, ""
+		d.Reason = verified.KeyMissing
+	case p.plan.Write.Has(f), version == VersionNewer && b.Receives(f):
+		d.Reason = verified.Unwritten
+	case sh.Unshared != "", sh.Person != shadow.PersonShared, isUnidentified(p, f, observed), isPerson(p, f) && hasUnmappedPerson(p, f, observed):
+		d.Reason, d.Code = verified.Kept, string(cmp.Or(sh.Unshared, shadow.UnsharedPerson))
+	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.Agent.isAuthor(r.Op.Author):
+		d.Reason, d.Outgoing = verified.Drifted, true
+	case !b.Receives(f), versioned && r.IsZero():
+		d.Reason = verified.OneWay
+	case !versioned, isLocalForm(p, f, observed, r):
+		d.Reason = verified.Converted
+	default:
+		d.Reason = verified.Drifted
 	}
-	return ReasonConverted, ""
+	return d
+}
+
+// isLocalForm reports whether observed is as close as the system gets to the value in r. The shadow claims that
+// already, so this tests the values.
+func isLocalForm(p *planner, f crdt.Field, observed model.Tuple, r *Register) bool {
+	val, ok := r.readable()
+	if !ok {
+		return false
+	}
+	writes, problem := p.put(f, val, p.Rec.Fields)
+	if problem != nil {
+		return problem.Keep
+	}
+	want, _ := model.TupleOf(model.Overlay(observed, writes), p.Sys.Binding.Locals(f))
+	if model.EqualTuple(observed, want) || sameConverted(p, f, observed, want) || truncatedBySystem(p, f, want, observed) {
+		return true
+	}
+	if hasParts(p, f) { // systems normalize parts, and fill in defaults
+		return !valueIgnored(p, f, observed, want)
+	}
+	stored, problem := p.get(f, observed)
+	if problem != nil {
+		return false
+	}
+	if written, problem := p.get(f, want); problem == nil {
+		val = written
+	}
+	return isNormalForm(val, stored, isExact(p, f))
+}
+
+// isNormalForm reports whether a system may turn the pact value written into stored: by rounding it, or unless it is
+// exact, by changing its case, spacing or markup.
+func isNormalForm(written, stored value.Value, exact bool) bool {
+	switch kind := written.Kind(); {
+	case written.Equal(stored):
+		return true
+	case kind == value.KindDecimal && stored.Kind() == kind:
+		return isRounded(written.AsDecimal(), stored.AsDecimal())
+	case kind == value.KindTime && stored.Kind() == kind:
+		return slices.ContainsFunc([]time.Duration{time.Millisecond, time.Second, time.Minute, 24 * time.Hour}, func(unit time.Duration) bool {
+			return stored.AsTime().Truncate(unit).Equal(stored.AsTime()) && written.AsTime().Sub(stored.AsTime()).Abs() < unit
+		})
+	case kind == value.KindMap && slices.Equal(written.Keys(), stored.Keys()): // such as an amount of money
+		return !slices.ContainsFunc(written.Keys(), func(name string) bool {
+			a, _ := written.Get(name)
+			b, _ := stored.Get(name)
+			return !isNormalForm(a, b, exact)
+		})
+	case exact:
+		return model.TrimTextValue(written).Equal(model.TrimTextValue(stored))
+	}
+	return model.NormalizeText(written).Equal(model.NormalizeText(stored))
+}
+
+// isRounded reports whether the decimal stored is written with fewer places.
+func isRounded(written, stored string) bool {
+	_, long, _ := strings.Cut(written, ".")
+	_, short, _ := strings.Cut(stored, ".")
+	a, errA := strconv.ParseFloat(written, 64)
+	b, errB := strconv.ParseFloat(stored, 64)
+	return errA == nil && errB == nil && len(short) < len(long) && math.Abs(a-b) < math.Pow10(-len(short))
+}
+
+// Distrust clears what the shadow claims about a field with the reason [verified.Drifted], so that the next read
+// sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local one for a restore.
+func Distrust(s State, f crdt.Field, outgoing bool) Plan {
+	p := &planner{State: s}
+	old := p.Shadow.Fields.Get(f)
+	if outgoing {
+		p.setShadow(f, shadow.Field{Version: old.Version})
+	} else {
+		p.setShadow(f, shadow.Field{Observed: old.Observed, Unshared: shadow.UnsharedDiscarded})
+	}
+	return p.finish()
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/internal/store/verified"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -350,18 +351,22 @@ func TestCompare(t *testing.T) {
 	}{
 		{"equal", nil, nil},
 		{"the same edit on both sides", given{edited("title", scanner), received("title", scanner)}, nil},
-		{"a local edit", given{edited("title", scanner)}, []Difference{{"title", ReasonEdited, ""}}},
-		{"a newer version", given{received("title", scanner)}, []Difference{{"title", ReasonOutdated, ""}}},
-		{"a local delta", given{edited("stock", value.Int(3))}, []Difference{{"stock", ReasonEdited, ""}}},
-		{"another site's delta", given{sold(9)}, []Difference{{"stock", ReasonOutdated, ""}}},
-		{"no mapping", given{edited("title", value.Text("bad"))}, []Difference{{"title", ReasonHeld, "value.unmapped"}}},
+		{"a local edit", given{edited("title", scanner)}, []Difference{{Field: "title", Reason: verified.Unsent}}},
+		{"a newer version", given{received("title", scanner)}, []Difference{{Field: "title", Reason: verified.Unwritten}}},
+		{"a local delta", given{edited("stock", value.Int(3))}, []Difference{{Field: "stock", Reason: verified.Unsent}}},
+		{"another site's delta", given{sold(9)}, []Difference{{Field: "stock", Reason: verified.Unwritten}}},
+		{"no mapping", given{edited("title", value.Text("bad"))}, []Difference{{Field: "title", Reason: verified.Held, Code: "value.unmapped"}}},
 		{
 			"an edit that is not sent",
 			given{edited("title", scanner), bound(sameNames{oneWay: true})},
-			[]Difference{{"title", ReasonKept, string(shadow.UnsharedOneWay)}},
+			[]Difference{{Field: "title", Reason: verified.Kept, Code: string(shadow.UnsharedOneWay)}},
 		},
 	} {
-		if got, p := Compare(syncedRecord(row.changes...), nil); !slices.Equal(got, row.want) || len(p.Actions) > 0 || p.Shadow != nil {
+		got, p := Compare(syncedRecord(row.changes...), nil)
+		for i := range got {
+			got[i].Code, got[i].Hold = got[i].Code+got[i].Hold.Code, Hold{}
+		}
+		if !slices.Equal(got, row.want) || len(p.Actions) > 0 || p.Shadow != nil {
 			t.Errorf("%s: got %v and %+v, want %v and an empty plan", row.name, got, p, row.want)
 		}
 	}

@@ -44,11 +44,20 @@ func (l *Loop) reportCached(records []*connectors.Record) error {
 }
 
 func (l *Loop) readBatch(ctx context.Context, batch []effect.Read) error {
+	l.config.Gate.Wait(ctx)
+	events, err := l.fetchBatch(ctx, batch)
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+	return Report(l.config.Engine, events)
+}
+
+// fetchBatch reads records, and returns the builder of each one's event. The result is incomplete if ctx has ended.
+func (l *Loop) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(int64) event.Event, error) {
 	keys := make([]connectors.Key, len(batch))
 	for i, r := range batch {
 		keys[i] = r.Key
 	}
-	l.config.Gate.Wait(ctx)
 	sel := l.config.Select()
 	read := func(keys []connectors.Key) []connectors.ReadResult {
 		return ReadAll(connectors.WithPriority(ctx, batch[0].Priority), l.config.Connector, keys, sel)
@@ -64,12 +73,12 @@ func (l *Loop) readBatch(ctx context.Context, batch []effect.Read) error {
 	}
 	unchecked := l.detectRestore(ctx)
 	if ctx.Err() != nil {
-		return nil
+		return nil, nil
 	}
 	if _, failed := errors.AsType[*connectors.Error](unchecked); failed {
 		results = slices.Repeat([]connectors.ReadResult{{Err: unchecked}}, len(keys))
 	} else if unchecked != nil {
-		return unchecked
+		return nil, unchecked
 	}
 	l.config.Gate.Report(results[0].Err)
 	errs := make([]*error, len(results))
@@ -90,7 +99,7 @@ func (l *Loop) readBatch(ctx context.Context, batch []effect.Read) error {
 			events[i] = l.observed(&results[i].Record)
 		}
 	}
-	return Report(l.config.Engine, events)
+	return events, nil
 }
 
 // ReadAll calls source.Read and returns exactly one result per key. A missing
@@ -193,27 +202,4 @@ func (l *Loop) MissingFields() []string {
 		return *missing
 	}
 	return nil
-}
-
-// List scans one page for a job or a sweep and passes it to the core.
-func (l *Loop) List(ctx context.Context, e effect.List) error {
-	priority := connectors.PriorityBackfill
-	if e.Job == 0 { // a sweep
-		priority = connectors.PrioritySweep
-	}
-	l.config.Gate.Wait(ctx)
-	q := connectors.Query{Cursor: e.Cursor, Select: l.config.Select(), KeysOnly: true, Summarize: l.config.Summarize()}
-	page, err := l.fetchPage(connectors.WithPriority(ctx, priority), recording.Source(l.config.Connector).Scan, q, &l.bulkLimit)
-	if ctx.Err() != nil {
-		return nil // requested again at the next start
-	}
-	var fault *model.Fault
-	if err != nil {
-		fault = model.FaultOf(asConnectorError(e.System, err))
-	}
-	return l.config.Engine.StepAll(func(now int64) event.Event {
-		return event.JobListed{
-			NowMillis: now, System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: fault,
-		}
-	})
 }

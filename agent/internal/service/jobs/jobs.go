@@ -125,7 +125,7 @@ func (s *Service) describe(tx store.Tx, system *service.System, j *corejobs.Job)
 }
 
 // StartJob starts a job in every selected system, or in none. A resync of whole systems
-// first rewinds the feed, unless it is a dry run.
+// first rewinds the feed.
 func (s *Service) StartJob(ctx context.Context, req *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
 	if err := service.CheckLimits(req); err != nil {
 		return nil, err
@@ -133,6 +133,9 @@ func (s *Service) StartJob(ctx context.Context, req *adminv1.StartJobRequest) (*
 	resync := req.Kind == adminv1.Job_KIND_RESYNC
 	if !resync && req.Kind != adminv1.Job_KIND_BACKFILL {
 		return nil, adminrpc.Invalidf("kind must be backfill or resync")
+	}
+	if resync && req.DryRun {
+		return nil, adminrpc.Invalidf("a resync has no dry run").WithHint("list the differences with: entente verify")
 	}
 	ctx, cancel := context.WithTimeout(ctx, service.CallTimeout)
 	defer cancel()
@@ -146,7 +149,7 @@ func (s *Service) StartJob(ctx context.Context, req *adminv1.StartJobRequest) (*
 	if err := s.checkNoOpenJob(systems); err != nil {
 		return nil, err
 	}
-	if resync && req.Record == "" && !req.DryRun {
+	if resync && req.Record == "" {
 		if err := s.rewindFeeds(ctx, systems); err != nil {
 			return nil, err
 		}

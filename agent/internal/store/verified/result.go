@@ -26,6 +26,11 @@ type Counts struct {
 	Differing  uint64 // differs, is missing or is extra
 }
 
+// Of returns the count for an outcome other than Unsettled.
+func (c *Counts) Of(o Outcome) *uint64 {
+	return [...]*uint64{Equal: &c.Equal, Intended: &c.Intended, UnderWay: &c.UnderWay, Unreadable: &c.Unreadable, Differing: &c.Differing}[o]
+}
+
 // Checked returns the number of all records.
 func (c Counts) Checked() uint64 {
 	return c.Equal + c.Intended + c.UnderWay + c.Unreadable + c.Differing
@@ -48,17 +53,19 @@ func Latest(tx store.Tx, system string) (r Result, ok bool, err error) {
 func PutLatest(tx store.Tx, system string, r Result) error { return results.At(system).Put(tx, r) }
 
 func encodeResult(r Result) *agentv1.VerifyResult {
-	return &agentv1.VerifyResult{StartedMillis: r.StartedMillis, FinishedMillis: r.FinishedMillis, Full: r.Full, Counts: encodeCounts(r.Counts)}
+	return &agentv1.VerifyResult{StartedMillis: r.StartedMillis, FinishedMillis: r.FinishedMillis, Full: r.Full, Counts: EncodeCounts(r.Counts)}
 }
 
 func decodeResult(_ *table.Decoder, m *agentv1.VerifyResult) Result {
-	return Result{StartedMillis: m.StartedMillis, FinishedMillis: m.FinishedMillis, Full: m.Full, Counts: decodeCounts(m.Counts)}
+	return Result{StartedMillis: m.StartedMillis, FinishedMillis: m.FinishedMillis, Full: m.Full, Counts: DecodeCounts(m.Counts)}
 }
 
-func encodeCounts(c Counts) *agentv1.VerifyCounts {
+// EncodeCounts returns the stored form of c.
+func EncodeCounts(c Counts) *agentv1.VerifyCounts {
 	return &agentv1.VerifyCounts{Equal: c.Equal, Intended: c.Intended, UnderWay: c.UnderWay, Unreadable: c.Unreadable, Differing: c.Differing}
 }
 
-func decodeCounts(m *agentv1.VerifyCounts) Counts {
+// DecodeCounts is the inverse of EncodeCounts. m may be nil.
+func DecodeCounts(m *agentv1.VerifyCounts) Counts {
 	return Counts{Equal: m.GetEqual(), Intended: m.GetIntended(), UnderWay: m.GetUnderWay(), Unreadable: m.GetUnreadable(), Differing: m.GetDiffering()}
 }

@@ -29,6 +29,8 @@ func TestAdministratorGuides(t *testing.T) {
 	d.runConflictsAndUndo()
 	p.Next("docs/guides/change-a-binding.md")
 	d.runChangeABinding()
+	p.Next("docs/guides/verify.md")
+	p.Run(page.Hooks{"the agents are idle": d.awaitIdle})
 	p.Next("docs/guides/backfill.md")
 	p.Run(page.Hooks{"the agents are idle": d.awaitIdle})
 	p.Next("docs/guides/erasure.md")

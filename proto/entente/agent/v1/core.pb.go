@@ -2678,125 +2678,6 @@ func (x *JobItem) GetFailedMillis() int64 {
 	return 0
 }
 
-// Sweep is the progress of a search for changes that a system's change stream missed. It first
-// scans the system and reads the records whose revision is not known. It then reads the linked
-// records that the scan did not list.
-type Sweep struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	DueMillis      int64                  `protobuf:"varint,1,opt,name=due_millis,json=dueMillis" json:"due_millis,omitempty"`                // of the next record or page
-	After          string                 `protobuf:"bytes,2,opt,name=after" json:"after,omitempty"`                                          // local key of the last record that was queued or passed over
-	Scanning       bool                   `protobuf:"varint,3,opt,name=scanning" json:"scanning,omitempty"`                                   // first phase
-	CheckingLinked bool                   `protobuf:"varint,4,opt,name=checking_linked,json=checkingLinked" json:"checking_linked,omitempty"` // second phase
-	Pending        []string               `protobuf:"bytes,5,rep,name=pending" json:"pending,omitempty"`                                      // local keys from the last page that still have to be read
-	Cursor         []byte                 `protobuf:"bytes,6,opt,name=cursor" json:"cursor,omitempty"`                                        // of the next page, unless last_page is set
-	LastPage       bool                   `protobuf:"varint,7,opt,name=last_page,json=lastPage" json:"last_page,omitempty"`
-	ScanMillis     int64                  `protobuf:"varint,8,opt,name=scan_millis,json=scanMillis" json:"scan_millis,omitempty"`  // when the first phase last made progress
-	Again          bool                   `protobuf:"varint,9,opt,name=again" json:"again,omitempty"`                              // the next sweep starts as soon as this one ends
-	LinkedOnly     uint32                 `protobuf:"varint,10,opt,name=linked_only,json=linkedOnly" json:"linked_only,omitempty"` // the number of sweeps, including this one, that read no unlinked record
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *Sweep) Reset() {
-	*x = Sweep{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Sweep) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Sweep) ProtoMessage() {}
-
-func (x *Sweep) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
-func (*Sweep) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
-}
-
-func (x *Sweep) GetDueMillis() int64 {
-	if x != nil {
-		return x.DueMillis
-	}
-	return 0
-}
-
-func (x *Sweep) GetAfter() string {
-	if x != nil {
-		return x.After
-	}
-	return ""
-}
-
-func (x *Sweep) GetScanning() bool {
-	if x != nil {
-		return x.Scanning
-	}
-	return false
-}
-
-func (x *Sweep) GetCheckingLinked() bool {
-	if x != nil {
-		return x.CheckingLinked
-	}
-	return false
-}
-
-func (x *Sweep) GetPending() []string {
-	if x != nil {
-		return x.Pending
-	}
-	return nil
-}
-
-func (x *Sweep) GetCursor() []byte {
-	if x != nil {
-		return x.Cursor
-	}
-	return nil
-}
-
-func (x *Sweep) GetLastPage() bool {
-	if x != nil {
-		return x.LastPage
-	}
-	return false
-}
-
-func (x *Sweep) GetScanMillis() int64 {
-	if x != nil {
-		return x.ScanMillis
-	}
-	return 0
-}
-
-func (x *Sweep) GetAgain() bool {
-	if x != nil {
-		return x.Again
-	}
-	return false
-}
-
-func (x *Sweep) GetLinkedOnly() uint32 {
-	if x != nil {
-		return x.LinkedOnly
-	}
-	return 0
-}
-
 // Pause describes a paused system. None of its records is read or written.
 type Pause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2811,7 +2692,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2823,7 +2704,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2836,7 +2717,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2886,7 +2767,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2898,7 +2779,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2911,7 +2792,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2953,7 +2834,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2965,7 +2846,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2978,7 +2859,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -3061,7 +2942,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3073,7 +2954,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3086,7 +2967,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -3156,7 +3037,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3168,7 +3049,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3181,7 +3062,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -3446,22 +3327,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\bjob_only\x18\x02 \x01(\bR\ajobOnly\x12\x17\n" +
 	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x1a\n" +
 	"\bfailures\x18\x04 \x01(\x04R\bfailures\x12#\n" +
-	"\rfailed_millis\x18\x05 \x01(\x03R\ffailedMillis\"\xa8\x02\n" +
-	"\x05Sweep\x12\x1d\n" +
-	"\n" +
-	"due_millis\x18\x01 \x01(\x03R\tdueMillis\x12\x14\n" +
-	"\x05after\x18\x02 \x01(\tR\x05after\x12\x1a\n" +
-	"\bscanning\x18\x03 \x01(\bR\bscanning\x12'\n" +
-	"\x0fchecking_linked\x18\x04 \x01(\bR\x0echeckingLinked\x12\x18\n" +
-	"\apending\x18\x05 \x03(\tR\apending\x12\x16\n" +
-	"\x06cursor\x18\x06 \x01(\fR\x06cursor\x12\x1b\n" +
-	"\tlast_page\x18\a \x01(\bR\blastPage\x12\x1f\n" +
-	"\vscan_millis\x18\b \x01(\x03R\n" +
-	"scanMillis\x12\x14\n" +
-	"\x05again\x18\t \x01(\bR\x05again\x12\x1f\n" +
-	"\vlinked_only\x18\n" +
-	" \x01(\rR\n" +
-	"linkedOnly\"\x8d\x01\n" +
+	"\rfailed_millis\x18\x05 \x01(\x03R\ffailedMillis\"\x8d\x01\n" +
 	"\x05Pause\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12!\n" +
 	"\funtil_millis\x18\x02 \x01(\x03R\vuntilMillis\x12\x0e\n" +
@@ -3509,7 +3375,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
@@ -3542,41 +3408,40 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*JobCounts)(nil),       // 28: entente.agent.v1.JobCounts
 	(*WriteCounts)(nil),     // 29: entente.agent.v1.WriteCounts
 	(*JobItem)(nil),         // 30: entente.agent.v1.JobItem
-	(*Sweep)(nil),           // 31: entente.agent.v1.Sweep
-	(*Pause)(nil),           // 32: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 33: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 34: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 35: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 36: entente.agent.v1.LostOp
-	(*OpID)(nil),            // 37: entente.agent.v1.OpID
-	(*LocalValue)(nil),      // 38: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 39: entente.agent.v1.Version
-	(*Base)(nil),            // 40: entente.agent.v1.Base
-	(*Position)(nil),        // 41: entente.agent.v1.Position
+	(*Pause)(nil),           // 31: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 32: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 33: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 34: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 35: entente.agent.v1.LostOp
+	(*OpID)(nil),            // 36: entente.agent.v1.OpID
+	(*LocalValue)(nil),      // 37: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 38: entente.agent.v1.Version
+	(*Base)(nil),            // 39: entente.agent.v1.Base
+	(*Position)(nil),        // 40: entente.agent.v1.Position
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	3,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
 	2,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	37, // 2: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	36, // 2: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
 	7,  // 3: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	37, // 4: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	37, // 5: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	37, // 6: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	36, // 4: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	36, // 5: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	36, // 6: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
 	18, // 7: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	19, // 8: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	37, // 9: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	38, // 10: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	38, // 11: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	39, // 12: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	36, // 9: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	37, // 10: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	37, // 11: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	38, // 12: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
 	17, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	37, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	40, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	36, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	39, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
 	23, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	37, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	41, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	36, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	40, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
 	28, // 19: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
 	29, // 20: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	37, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	36, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
 	22, // [22:22] is the sub-list for method output_type
 	22, // [22:22] is the sub-list for method input_type
 	22, // [22:22] is the sub-list for extension type_name
@@ -3596,7 +3461,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

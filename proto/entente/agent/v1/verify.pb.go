@@ -169,6 +169,485 @@ func (x *VerifyCounts) GetUnreadable() uint64 {
 	return 0
 }
 
+// Sweep is the progress of a comparison of a system with its pact. Package sweep describes its phases.
+type Sweep struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Phase             uint32                 `protobuf:"varint,1,opt,name=phase" json:"phase,omitempty"`                                      // see sweep.Phase
+	DueMillis         int64                  `protobuf:"varint,2,opt,name=due_millis,json=dueMillis" json:"due_millis,omitempty"`             // of the next step, or of the next periodic sweep
+	StartedMillis     int64                  `protobuf:"varint,3,opt,name=started_millis,json=startedMillis" json:"started_millis,omitempty"` // also identifies the sweep
+	FinishedMillis    int64                  `protobuf:"varint,4,opt,name=finished_millis,json=finishedMillis" json:"finished_millis,omitempty"`
+	Position          []byte                 `protobuf:"bytes,5,opt,name=position" json:"position,omitempty"`                  // where the phase continues: the scan's cursor, or the key of the last row
+	LastPage          bool                   `protobuf:"varint,6,opt,name=last_page,json=lastPage" json:"last_page,omitempty"` // the phase ends once pending is empty
+	Pending           []string               `protobuf:"bytes,7,rep,name=pending" json:"pending,omitempty"`                    // local keys that have to be read next
+	Counts            *VerifyCounts          `protobuf:"bytes,8,opt,name=counts" json:"counts,omitempty"`
+	Unshared          uint64                 `protobuf:"varint,9,opt,name=unshared" json:"unshared,omitempty"`                                               // the listed records that are not meant to be shared
+	Unsettled         uint64                 `protobuf:"varint,10,opt,name=unsettled" json:"unsettled,omitempty"`                                            // the findings that have no outcome yet
+	SettleUntilMillis int64                  `protobuf:"varint,11,opt,name=settle_until_millis,json=settleUntilMillis" json:"settle_until_millis,omitempty"` // a round that starts later is the last one
+	LastRound         bool                   `protobuf:"varint,12,opt,name=last_round,json=lastRound" json:"last_round,omitempty"`
+	Number            uint64                 `protobuf:"varint,13,opt,name=number" json:"number,omitempty"`                                         // of completed sweeps; selects the records that are read despite a known revision
+	Awaited           string                 `protobuf:"bytes,14,opt,name=awaited" json:"awaited,omitempty"`                                        // the local key that was queued last
+	ScanMillis        int64                  `protobuf:"varint,15,opt,name=scan_millis,json=scanMillis" json:"scan_millis,omitempty"`               // when the scan last made progress
+	Again             bool                   `protobuf:"varint,16,opt,name=again" json:"again,omitempty"`                                           // the next sweep starts as soon as this one ends
+	LinkedOnly        uint32                 `protobuf:"varint,17,opt,name=linked_only,json=linkedOnly" json:"linked_only,omitempty"`               // the number of sweeps, including this one, that read no unlinked record
+	Uncounted         bool                   `protobuf:"varint,18,opt,name=uncounted" json:"uncounted,omitempty"`                                   // not all records were compared, so the sweep has no result
+	FollowUpMillis    int64                  `protobuf:"varint,19,opt,name=follow_up_millis,json=followUpMillis" json:"follow_up_millis,omitempty"` // when the records that were not equal are checked again; 0 means never
+	NextMillis        int64                  `protobuf:"varint,32,opt,name=next_millis,json=nextMillis" json:"next_millis,omitempty"`               // when the next sweep is due, during such a follow-up
+	Sample            uint64                 `protobuf:"varint,20,opt,name=sample" json:"sample,omitempty"`                                         // the number of records to compare; 0 means all
+	Sampled           uint64                 `protobuf:"varint,21,opt,name=sampled" json:"sampled,omitempty"`
+	Wrapped           bool                   `protobuf:"varint,22,opt,name=wrapped" json:"wrapped,omitempty"`                                          // the sample has passed the highest record ID
+	SinceMillis       int64                  `protobuf:"varint,23,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`               // excludes the records that were last changed earlier
+	Calling           bool                   `protobuf:"varint,24,opt,name=calling" json:"calling,omitempty"`                                          // a call is in flight
+	Failures          uint64                 `protobuf:"varint,25,opt,name=failures" json:"failures,omitempty"`                                        // consecutive failed calls
+	WaitCode          string                 `protobuf:"bytes,26,opt,name=wait_code,json=waitCode" json:"wait_code,omitempty"`                         // why the sweep waits
+	PollAfterMillis   int64                  `protobuf:"varint,27,opt,name=poll_after_millis,json=pollAfterMillis" json:"poll_after_millis,omitempty"` // a poll that starts later lists all edits that the sweep has seen
+	Repaired          bool                   `protobuf:"varint,28,opt,name=repaired" json:"repaired,omitempty"`
+	Canceled          bool                   `protobuf:"varint,29,opt,name=canceled" json:"canceled,omitempty"`
+	ErrorCode         string                 `protobuf:"bytes,30,opt,name=error_code,json=errorCode" json:"error_code,omitempty"` // why the sweep has failed
+	ErrorMessage      string                 `protobuf:"bytes,31,opt,name=error_message,json=errorMessage" json:"error_message,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *Sweep) Reset() {
+	*x = Sweep{}
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sweep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sweep) ProtoMessage() {}
+
+func (x *Sweep) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sweep.ProtoReflect.Descriptor instead.
+func (*Sweep) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_verify_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Sweep) GetPhase() uint32 {
+	if x != nil {
+		return x.Phase
+	}
+	return 0
+}
+
+func (x *Sweep) GetDueMillis() int64 {
+	if x != nil {
+		return x.DueMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetStartedMillis() int64 {
+	if x != nil {
+		return x.StartedMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetFinishedMillis() int64 {
+	if x != nil {
+		return x.FinishedMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetPosition() []byte {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *Sweep) GetLastPage() bool {
+	if x != nil {
+		return x.LastPage
+	}
+	return false
+}
+
+func (x *Sweep) GetPending() []string {
+	if x != nil {
+		return x.Pending
+	}
+	return nil
+}
+
+func (x *Sweep) GetCounts() *VerifyCounts {
+	if x != nil {
+		return x.Counts
+	}
+	return nil
+}
+
+func (x *Sweep) GetUnshared() uint64 {
+	if x != nil {
+		return x.Unshared
+	}
+	return 0
+}
+
+func (x *Sweep) GetUnsettled() uint64 {
+	if x != nil {
+		return x.Unsettled
+	}
+	return 0
+}
+
+func (x *Sweep) GetSettleUntilMillis() int64 {
+	if x != nil {
+		return x.SettleUntilMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetLastRound() bool {
+	if x != nil {
+		return x.LastRound
+	}
+	return false
+}
+
+func (x *Sweep) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *Sweep) GetAwaited() string {
+	if x != nil {
+		return x.Awaited
+	}
+	return ""
+}
+
+func (x *Sweep) GetScanMillis() int64 {
+	if x != nil {
+		return x.ScanMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetAgain() bool {
+	if x != nil {
+		return x.Again
+	}
+	return false
+}
+
+func (x *Sweep) GetLinkedOnly() uint32 {
+	if x != nil {
+		return x.LinkedOnly
+	}
+	return 0
+}
+
+func (x *Sweep) GetUncounted() bool {
+	if x != nil {
+		return x.Uncounted
+	}
+	return false
+}
+
+func (x *Sweep) GetFollowUpMillis() int64 {
+	if x != nil {
+		return x.FollowUpMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetNextMillis() int64 {
+	if x != nil {
+		return x.NextMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetSample() uint64 {
+	if x != nil {
+		return x.Sample
+	}
+	return 0
+}
+
+func (x *Sweep) GetSampled() uint64 {
+	if x != nil {
+		return x.Sampled
+	}
+	return 0
+}
+
+func (x *Sweep) GetWrapped() bool {
+	if x != nil {
+		return x.Wrapped
+	}
+	return false
+}
+
+func (x *Sweep) GetSinceMillis() int64 {
+	if x != nil {
+		return x.SinceMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetCalling() bool {
+	if x != nil {
+		return x.Calling
+	}
+	return false
+}
+
+func (x *Sweep) GetFailures() uint64 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *Sweep) GetWaitCode() string {
+	if x != nil {
+		return x.WaitCode
+	}
+	return ""
+}
+
+func (x *Sweep) GetPollAfterMillis() int64 {
+	if x != nil {
+		return x.PollAfterMillis
+	}
+	return 0
+}
+
+func (x *Sweep) GetRepaired() bool {
+	if x != nil {
+		return x.Repaired
+	}
+	return false
+}
+
+func (x *Sweep) GetCanceled() bool {
+	if x != nil {
+		return x.Canceled
+	}
+	return false
+}
+
+func (x *Sweep) GetErrorCode() string {
+	if x != nil {
+		return x.ErrorCode
+	}
+	return ""
+}
+
+func (x *Sweep) GetErrorMessage() string {
+	if x != nil {
+		return x.ErrorMessage
+	}
+	return ""
+}
+
+// Finding is a record that a sweep has not found to be equal.
+type Finding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Outcome       uint32                 `protobuf:"varint,1,opt,name=outcome" json:"outcome,omitempty"` // see verified.Outcome
+	Number        string                 `protobuf:"bytes,2,opt,name=number" json:"number,omitempty"`    // that users see, if it is not the local key
+	Record        []byte                 `protobuf:"bytes,3,opt,name=record" json:"record,omitempty"`
+	Differences   []*Difference          `protobuf:"bytes,4,rep,name=differences" json:"differences,omitempty"`
+	Omitted       uint64                 `protobuf:"varint,5,opt,name=omitted" json:"omitted,omitempty"`        // the number of further differences
+	Fingerprint   string                 `protobuf:"bytes,6,opt,name=fingerprint" json:"fingerprint,omitempty"` // of the last comparison
+	Reads         uint64                 `protobuf:"varint,7,opt,name=reads" json:"reads,omitempty"`            // that a periodic sweep has queued
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Finding) Reset() {
+	*x = Finding{}
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Finding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Finding) ProtoMessage() {}
+
+func (x *Finding) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Finding.ProtoReflect.Descriptor instead.
+func (*Finding) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_verify_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Finding) GetOutcome() uint32 {
+	if x != nil {
+		return x.Outcome
+	}
+	return 0
+}
+
+func (x *Finding) GetNumber() string {
+	if x != nil {
+		return x.Number
+	}
+	return ""
+}
+
+func (x *Finding) GetRecord() []byte {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *Finding) GetDifferences() []*Difference {
+	if x != nil {
+		return x.Differences
+	}
+	return nil
+}
+
+func (x *Finding) GetOmitted() uint64 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
+func (x *Finding) GetFingerprint() string {
+	if x != nil {
+		return x.Fingerprint
+	}
+	return ""
+}
+
+func (x *Finding) GetReads() uint64 {
+	if x != nil {
+		return x.Reads
+	}
+	return 0
+}
+
+// Difference is one part of a record that does not match the pact. See verified.Difference.
+type Difference struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind" json:"kind,omitempty"`
+	Field         string                 `protobuf:"bytes,2,opt,name=field" json:"field,omitempty"`
+	Entry         string                 `protobuf:"bytes,3,opt,name=entry" json:"entry,omitempty"`
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason" json:"reason,omitempty"`
+	Code          string                 `protobuf:"bytes,5,opt,name=code" json:"code,omitempty"`
+	Message       string                 `protobuf:"bytes,6,opt,name=message" json:"message,omitempty"`
+	Outgoing      bool                   `protobuf:"varint,7,opt,name=outgoing" json:"outgoing,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Difference) Reset() {
+	*x = Difference{}
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Difference) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Difference) ProtoMessage() {}
+
+func (x *Difference) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_verify_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Difference.ProtoReflect.Descriptor instead.
+func (*Difference) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_verify_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Difference) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Difference) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *Difference) GetEntry() string {
+	if x != nil {
+		return x.Entry
+	}
+	return ""
+}
+
+func (x *Difference) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Difference) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Difference) GetMessage() string {
+	if x != nil {
+		return x.Message
+	}
+	return ""
+}
+
+func (x *Difference) GetOutgoing() bool {
+	if x != nil {
+		return x.Outgoing
+	}
+	return false
+}
+
 var File_entente_agent_v1_verify_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_verify_proto_rawDesc = "" +
@@ -186,7 +665,64 @@ const file_entente_agent_v1_verify_proto_rawDesc = "" +
 	"\bintended\x18\x04 \x01(\x04R\bintended\x12\x1e\n" +
 	"\n" +
 	"unreadable\x18\x05 \x01(\x04R\n" +
-	"unreadableBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"unreadable\"\xfd\a\n" +
+	"\x05Sweep\x12\x14\n" +
+	"\x05phase\x18\x01 \x01(\rR\x05phase\x12\x1d\n" +
+	"\n" +
+	"due_millis\x18\x02 \x01(\x03R\tdueMillis\x12%\n" +
+	"\x0estarted_millis\x18\x03 \x01(\x03R\rstartedMillis\x12'\n" +
+	"\x0ffinished_millis\x18\x04 \x01(\x03R\x0efinishedMillis\x12\x1a\n" +
+	"\bposition\x18\x05 \x01(\fR\bposition\x12\x1b\n" +
+	"\tlast_page\x18\x06 \x01(\bR\blastPage\x12\x18\n" +
+	"\apending\x18\a \x03(\tR\apending\x126\n" +
+	"\x06counts\x18\b \x01(\v2\x1e.entente.agent.v1.VerifyCountsR\x06counts\x12\x1a\n" +
+	"\bunshared\x18\t \x01(\x04R\bunshared\x12\x1c\n" +
+	"\tunsettled\x18\n" +
+	" \x01(\x04R\tunsettled\x12.\n" +
+	"\x13settle_until_millis\x18\v \x01(\x03R\x11settleUntilMillis\x12\x1d\n" +
+	"\n" +
+	"last_round\x18\f \x01(\bR\tlastRound\x12\x16\n" +
+	"\x06number\x18\r \x01(\x04R\x06number\x12\x18\n" +
+	"\aawaited\x18\x0e \x01(\tR\aawaited\x12\x1f\n" +
+	"\vscan_millis\x18\x0f \x01(\x03R\n" +
+	"scanMillis\x12\x14\n" +
+	"\x05again\x18\x10 \x01(\bR\x05again\x12\x1f\n" +
+	"\vlinked_only\x18\x11 \x01(\rR\n" +
+	"linkedOnly\x12\x1c\n" +
+	"\tuncounted\x18\x12 \x01(\bR\tuncounted\x12(\n" +
+	"\x10follow_up_millis\x18\x13 \x01(\x03R\x0efollowUpMillis\x12\x1f\n" +
+	"\vnext_millis\x18  \x01(\x03R\n" +
+	"nextMillis\x12\x16\n" +
+	"\x06sample\x18\x14 \x01(\x04R\x06sample\x12\x18\n" +
+	"\asampled\x18\x15 \x01(\x04R\asampled\x12\x18\n" +
+	"\awrapped\x18\x16 \x01(\bR\awrapped\x12!\n" +
+	"\fsince_millis\x18\x17 \x01(\x03R\vsinceMillis\x12\x18\n" +
+	"\acalling\x18\x18 \x01(\bR\acalling\x12\x1a\n" +
+	"\bfailures\x18\x19 \x01(\x04R\bfailures\x12\x1b\n" +
+	"\twait_code\x18\x1a \x01(\tR\bwaitCode\x12*\n" +
+	"\x11poll_after_millis\x18\x1b \x01(\x03R\x0fpollAfterMillis\x12\x1a\n" +
+	"\brepaired\x18\x1c \x01(\bR\brepaired\x12\x1a\n" +
+	"\bcanceled\x18\x1d \x01(\bR\bcanceled\x12\x1d\n" +
+	"\n" +
+	"error_code\x18\x1e \x01(\tR\terrorCode\x12#\n" +
+	"\rerror_message\x18\x1f \x01(\tR\ferrorMessage\"\xe5\x01\n" +
+	"\aFinding\x12\x18\n" +
+	"\aoutcome\x18\x01 \x01(\rR\aoutcome\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\tR\x06number\x12\x16\n" +
+	"\x06record\x18\x03 \x01(\fR\x06record\x12>\n" +
+	"\vdifferences\x18\x04 \x03(\v2\x1c.entente.agent.v1.DifferenceR\vdifferences\x12\x18\n" +
+	"\aomitted\x18\x05 \x01(\x04R\aomitted\x12 \n" +
+	"\vfingerprint\x18\x06 \x01(\tR\vfingerprint\x12\x14\n" +
+	"\x05reads\x18\a \x01(\x04R\x05reads\"\xae\x01\n" +
+	"\n" +
+	"Difference\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05field\x18\x02 \x01(\tR\x05field\x12\x14\n" +
+	"\x05entry\x18\x03 \x01(\tR\x05entry\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
+	"\x04code\x18\x05 \x01(\tR\x04code\x12\x18\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\x12\x1a\n" +
+	"\boutgoing\x18\a \x01(\bR\boutgoingBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_verify_proto_rawDescOnce sync.Once
@@ -200,18 +736,23 @@ func file_entente_agent_v1_verify_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_verify_proto_rawDescData
 }
 
-var file_entente_agent_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_entente_agent_v1_verify_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_entente_agent_v1_verify_proto_goTypes = []any{
 	(*VerifyResult)(nil), // 0: entente.agent.v1.VerifyResult
 	(*VerifyCounts)(nil), // 1: entente.agent.v1.VerifyCounts
+	(*Sweep)(nil),        // 2: entente.agent.v1.Sweep
+	(*Finding)(nil),      // 3: entente.agent.v1.Finding
+	(*Difference)(nil),   // 4: entente.agent.v1.Difference
 }
 var file_entente_agent_v1_verify_proto_depIdxs = []int32{
 	1, // 0: entente.agent.v1.VerifyResult.counts:type_name -> entente.agent.v1.VerifyCounts
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	1, // 1: entente.agent.v1.Sweep.counts:type_name -> entente.agent.v1.VerifyCounts
+	4, // 2: entente.agent.v1.Finding.differences:type_name -> entente.agent.v1.Difference
+	3, // [3:3] is the sub-list for method output_type
+	3, // [3:3] is the sub-list for method input_type
+	3, // [3:3] is the sub-list for extension type_name
+	3, // [3:3] is the sub-list for extension extendee
+	0, // [0:3] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_verify_proto_init() }
@@ -225,7 +766,7 @@ func file_entente_agent_v1_verify_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_verify_proto_rawDesc), len(file_entente_agent_v1_verify_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

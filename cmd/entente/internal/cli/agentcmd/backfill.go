@@ -39,7 +39,6 @@ func (j *jobStarter) addFlags(c *cobra.Command, kind adminv1.Job_Kind) {
 	j.req.Kind = kind
 	j.agents.addFlags(c)
 	addRateFlag(c, &j.req.Rate)
-	c.Flags().BoolVarP(&j.req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
 	c.Flags().BoolVar(&j.wait, "wait", false, "show progress until the job ends; Ctrl-C leaves the job running")
 }
 
@@ -115,6 +114,7 @@ func newBackfillStart() *cobra.Command {
 		RunE: j.run,
 	}
 	j.addFlags(c, adminv1.Job_KIND_BACKFILL)
+	c.Flags().BoolVarP(&j.req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
 	c.Flags().Var(pastTime(&j.req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
 	c.Flags().StringVar(&j.req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
 	return c
@@ -124,9 +124,9 @@ func newResync() *cobra.Command {
 	var j jobStarter
 	c := &cobra.Command{
 		Use:   "resync SYSTEM|PACT [RECORD]",
-		Short: "Compare shared records with the hub and repair differences",
+		Short: "Read the shared records and the linked records again, and sync them",
 		Long: "Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n" +
-			"deleted. With RECORD, only that record is read.\n" + recordHelp,
+			"deleted. With RECORD, only that record is read. To see what differs, use \"entente verify\".\n" + recordHelp,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: j.run,
 	}

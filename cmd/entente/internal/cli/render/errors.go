@@ -20,7 +20,7 @@ const (
 	ExitFailed      = 1 // a runtime failure or a failed check
 	ExitInvalid     = 2 // bad usage or configuration, or a rejected request
 	ExitEnvironment = 3 // unreachable, timed out or denied
-	ExitFound       = 4 // only with --exit-code: success, with findings
+	ExitFound       = 4 // success, with findings: only with --exit-code, and from verify
 )
 
 // Codes of errors that the CLI itself detects.

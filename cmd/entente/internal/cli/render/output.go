@@ -57,10 +57,24 @@ func Nagios(c *cobra.Command) bool {
 	return format(c) == "nagios" && c.Flags().Lookup("output").Annotations[nagiosAnnotation] != nil
 }
 
+// csvAnnotation is the flag annotation that AddCSVFormat sets.
+const csvAnnotation = "entente_csv"
+
+// AddCSVFormat lets the --output flag of c accept "csv". The command prints that format itself; see CSV.
+func AddCSVFormat(c *cobra.Command) {
+	c.Flags().Lookup("output").Usage = "output format: table, wide, json, jsonl, yaml or csv"
+	cobra.CheckErr(c.Flags().SetAnnotation("output", csvAnnotation, []string{"true"}))
+}
+
+// CSV reports whether the user asked for CSV.
+func CSV(c *cobra.Command) bool {
+	return format(c) == "csv" && c.Flags().Lookup("output").Annotations[csvAnnotation] != nil
+}
+
 // CheckOutputFlag reports an error if c does not support the requested format.
 func CheckOutputFlag(c *cobra.Command) error {
 	switch f := format(c); {
-	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0, Nagios(c):
+	case slices.Contains(formats, f), f == "name" && len(nameKeys(c)) > 0, Nagios(c), CSV(c):
 		return nil
 	case f == "name":
 		return errors.New("--output: this command does not list names")

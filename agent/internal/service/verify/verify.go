@@ -1,0 +1,287 @@
+// Package verify implements VerifyService, which compares systems with their pacts. The core does that in
+// a requested sweep.
+package verify
+
+import (
+	"context"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/internal/core/sweep"
+	"github.com/entente-sync/entente/agent/internal/store/verified"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxPageDifferences ends a page of records early, so that it fits into a response.
+const maxPageDifferences = 2000
+
+// Service implements adminv1.VerifyServiceHandler.
+type Service struct {
+	env       *service.Env
+	connected func(crdt.Pact) bool
+	stopped   []*adminv1.SystemStatus
+}
+
+// New returns the service. connected reports whether the hub of a pact is connected. stopped lists the systems that
+// are configured but do not run.
+func New(env *service.Env, connected func(crdt.Pact) bool, stopped []*adminv1.SystemStatus) *Service {
+	return &Service{env, connected, stopped}
+}
+
+func (s *Service) selectSystems(name string) ([]*service.System, error) {
+	systems := s.env.SystemsNamed(name)
+	if len(systems) == 0 && name != "" {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, service.CodeUnknownName, "the agent has no system or pact %q", name).WithHint("use a name from: entente status")
+	}
+	return systems, nil
+}
+
+// StartVerification starts a verification in every selected system, or in none.
+func (s *Service) StartVerification(ctx context.Context, req *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
+	if req.Sample > 0 && req.Since != nil {
+		return nil, adminrpc.Invalidf("sample and since exclude each other")
+	}
+	for _, system := range s.stopped {
+		if req.Name == "" || req.Name == system.System || req.Name == system.Pact {
+			return nil, adminrpc.Errorf(adminrpc.Unavailable, "verify.system_stopped", "cannot verify %s, because the system is not running", system.System).
+				WithHint("see why with entente status, or name another system")
+		}
+	}
+	systems, err := s.selectSystems(req.Name)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.StartVerificationResponse{}
+	systems = slices.DeleteFunc(systems, func(system *service.System) bool {
+		writeOnly := s.env.Engine.Core().Systems[system.Name].WriteOnly
+		if writeOnly {
+			resp.WriteOnly = append(resp.WriteOnly, system.Name)
+		}
+		return writeOnly
+	})
+	if err := s.checkCanStart(req, systems); err != nil {
+		return nil, err
+	}
+	for _, system := range systems {
+		_, err := s.command(func(now int64) event.Event {
+			return event.VerifyCommand{NowMillis: now, System: system.Name, Sample: uint64(req.Sample), SinceMillis: service.Millis(req.Since)}
+		})
+		if err != nil {
+			return nil, err
+		}
+		s.env.Audit(ctx, "verification started", "", "system", system.Name)
+	}
+	resp.Verifications, err = s.describeAll(systems)
+	return resp, err
+}
+
+func (s *Service) checkCanStart(req *adminv1.StartVerificationRequest, systems []*service.System) error {
+	for _, system := range systems {
+		if !s.connected(system.Pact.Name) {
+			return adminrpc.Errorf(adminrpc.Unavailable, "agent.hub_unreachable",
+				"cannot verify %s: the agent is not connected to the hub, so it may lack the latest changes of pact %s", system.Name, system.Pact.Name).
+				WithHint("entente status")
+		}
+	}
+	all, err := s.describeAll(systems)
+	if err != nil {
+		return err
+	}
+	for _, v := range all { // a relative time differs at each call, so any earlier one will do
+		covers := v.Sample == req.Sample && (v.Since == nil) == (req.Since == nil) && service.Millis(v.Since) <= service.Millis(req.Since)
+		if isRunning(v) && !covers {
+			return adminrpc.Errorf(adminrpc.Refused, "verify.running", "a verification of other records of %s is running", v.System).
+				WithHint("wait for it with entente verify %[1]s --last, or run: entente verify %[1]s --cancel", v.System)
+		}
+	}
+	return nil
+}
+
+func isRunning(v *adminv1.Verification) bool {
+	return v.State == adminv1.Verification_STATE_READING || v.State == adminv1.Verification_STATE_CONFIRMING
+}
+
+// command sends a command, and returns a refusal as an error.
+func (s *Service) command(build func(nowMillis int64) event.Event) (alreadyDone bool, err error) {
+	result, err := s.env.Command(build)
+	if err != nil {
+		return false, err
+	}
+	if result.Refusal.Code != "" {
+		return false, service.RefusalError(result.Refusal, "run entente verify again")
+	}
+	return result.AlreadyDone, nil
+}
+
+// ListVerifications returns the latest verification of each selected system.
+func (s *Service) ListVerifications(_ context.Context, req *adminv1.ListVerificationsRequest) (*adminv1.ListVerificationsResponse, error) {
+	systems, err := s.selectSystems(req.Name)
+	if err != nil {
+		return nil, err
+	}
+	all, err := s.describeAll(systems)
+	if err != nil {
+		return nil, err
+	}
+	page, next, err := adminrpc.Paginate(req, all, (*adminv1.Verification).GetSystem)
+	return &adminv1.ListVerificationsResponse{Verifications: page, NextPageToken: next}, err
+}
+
+func (s *Service) describeAll(systems []*service.System) ([]*adminv1.Verification, error) {
+	return service.Read(s.env, func(tx store.Tx) (all []*adminv1.Verification, err error) {
+		for _, system := range systems {
+			status, ok, err := sweep.StatusOf(tx, system.Name)
+			if err != nil {
+				return nil, err
+			}
+			linked, inactive, err := shadow.Count(tx, system.Name)
+			if err != nil {
+				return nil, err
+			}
+			if ok {
+				all = append(all, s.describe(system, &status, uint32(linked-inactive)))
+			}
+		}
+		return all, nil
+	})
+}
+
+func (s *Service) describe(system *service.System, status *sweep.Status, linked uint32) *adminv1.Verification {
+	c := status.Counts
+	v := &adminv1.Verification{
+		Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), Started: service.Time(status.StartedMillis),
+		Sample: uint32(status.Sample), Since: service.Time(status.SinceMillis), Done: uint32(c.Checked() + status.Unsettled),
+		Equal: uint32(c.Equal), Intended: uint32(c.Intended), UnderWay: uint32(c.UnderWay), Unreadable: uint32(c.Unreadable), Differing: uint32(c.Differing),
+		Unshared: uint32(status.Unshared), Unsettled: uint32(status.Unsettled), Repaired: status.Repaired,
+		WaitCode: status.WaitCode, ErrorCode: status.ErrorCode, ErrorMessage: status.ErrorMessage,
+	}
+	if v.Total = v.Done; v.WaitCode != "" {
+		v.WaitUntil = service.Time(status.WaitUntilMillis)
+	}
+	switch {
+	case status.Canceled:
+		v.State = adminv1.Verification_STATE_CANCELED
+	case status.ErrorCode != "":
+		v.State = adminv1.Verification_STATE_FAILED
+	case status.Phase == sweep.Idle:
+		v.State = adminv1.Verification_STATE_DONE
+	case status.Phase >= sweep.Reopening:
+		v.State = adminv1.Verification_STATE_CONFIRMING
+	default:
+		if v.Sample > 0 {
+			linked = min(linked, v.Sample)
+		}
+		v.State, v.Total = adminv1.Verification_STATE_READING, max(v.Done, linked)
+	}
+	if !isRunning(v) {
+		v.Finished = service.Time(status.FinishedMillis)
+	}
+	return v
+}
+
+// ListDifferingRecords returns a page of the findings of a finished verification.
+func (s *Service) ListDifferingRecords(_ context.Context, req *adminv1.ListDifferingRecordsRequest) (*adminv1.ListDifferingRecordsResponse, error) {
+	size, after, err := adminrpc.ParsePage(req)
+	if err != nil {
+		return nil, err
+	}
+	findings := verified.Findings{System: req.System, Sweep: sweep.Requested}
+	return service.Read(s.env, func(tx store.Tx) (*adminv1.ListDifferingRecordsResponse, error) {
+		status, ok, err := sweep.StatusOf(tx, req.System)
+		if err != nil {
+			return nil, err
+		}
+		if !ok || status.Phase != sweep.Idle || status.StartedMillis != service.Millis(req.Started) {
+			return nil, adminrpc.Errorf(adminrpc.Refused, "verify.replaced", "another verification of %s has started since", req.System).
+				WithHint("entente verify %s --last", req.System)
+		}
+		resp, differences := &adminv1.ListDifferingRecordsResponse{}, 0
+		if status.Canceled || status.ErrorCode != "" { // it may not have removed the findings of the one before
+			return resp, nil
+		}
+		err = findings.Each(tx, []byte(after), func(subject verified.Subject, found verified.Finding) error {
+			if found.Outcome == verified.Unsettled || found.Outcome == verified.Intended && !req.Intended {
+				return nil
+			}
+			resp.Records = append(resp.Records, describeFinding(s.env.System(req.System), subject, &found, req.Intended))
+			if differences += len(found.Differences); len(resp.Records) < size && differences < maxPageDifferences {
+				return nil
+			}
+			resp.NextPageToken = adminrpc.PageToken(req, string(findings.Position(subject)))
+			return store.ErrStop
+		})
+		return resp, err
+	})
+}
+
+var outcomes = map[verified.Outcome]adminv1.RecordDifference_Outcome{
+	verified.Intended: adminv1.RecordDifference_OUTCOME_INTENDED, verified.UnderWay: adminv1.RecordDifference_OUTCOME_UNDER_WAY,
+	verified.Unreadable: adminv1.RecordDifference_OUTCOME_UNREADABLE, verified.Differing: adminv1.RecordDifference_OUTCOME_DIFFERING,
+}
+
+// describeFinding converts a finding. system is nil if it no longer runs.
+func describeFinding(system *service.System, subject verified.Subject, found *verified.Finding, intended bool) *adminv1.DifferingRecord {
+	out := &adminv1.DifferingRecord{Key: string(subject.Key), Number: found.Number, Omitted: uint32(found.Omitted)}
+	if !found.Record.IsZero() {
+		out.Record = found.Record.String()
+	}
+	for _, d := range found.Differences {
+		if d.Reason.Outcome() == verified.Intended && !intended {
+			continue
+		}
+		if system != nil && d.Field != "" { // the register of a set's element means nothing to users
+			d.Field = system.Pact.FieldOf(system.RecordKey(found.Record).Sibling(d.Field))
+		}
+		out.Differences = append(out.Differences, &adminv1.RecordDifference{
+			Outcome: outcomes[d.Reason.Outcome()], Kind: string(d.Kind), Field: string(d.Field), Entry: d.Entry,
+			Reason: string(d.Reason), Code: d.Code, Message: d.Message, Outgoing: d.Outgoing,
+		})
+	}
+	return out
+}
+
+// RepairVerification starts the repair of what a verification has found.
+func (s *Service) RepairVerification(ctx context.Context, req *adminv1.RepairVerificationRequest) (*adminv1.RepairVerificationResponse, error) {
+	system := s.env.System(req.System)
+	if system == nil {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, service.CodeUnknownName, "the agent has no system %q", req.System).WithHint("use a name from: entente status")
+	}
+	_, err := s.command(func(now int64) event.Event {
+		return event.RepairCommand{NowMillis: now, System: system.Name, Sweep: service.Millis(req.Started)}
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.env.Audit(ctx, "repair started", "", "system", system.Name)
+	all, err := s.describeAll([]*service.System{system})
+	if err != nil {
+		return nil, err
+	}
+	return &adminv1.RepairVerificationResponse{Verification: all[0]}, nil // the core refuses the command if there is none
+}
+
+// CancelVerification cancels the running verifications of the selected systems.
+func (s *Service) CancelVerification(ctx context.Context, req *adminv1.CancelVerificationRequest) (*adminv1.CancelVerificationResponse, error) {
+	systems, err := s.selectSystems(req.Name)
+	if err != nil {
+		return nil, err
+	}
+	var canceled []*service.System
+	for _, system := range systems {
+		idle, err := s.command(func(now int64) event.Event { return event.CancelVerifyCommand{NowMillis: now, System: system.Name} })
+		if err != nil {
+			return nil, err
+		}
+		if !idle {
+			canceled = append(canceled, system)
+			s.env.Audit(ctx, "verification canceled", "", "system", system.Name)
+		}
+	}
+	all, err := s.describeAll(canceled)
+	return &adminv1.CancelVerificationResponse{Verifications: all}, err
+}
