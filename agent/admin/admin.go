@@ -206,9 +206,9 @@ func (a *API) Jobs(ctx context.Context) ([]*adminv1.Job, error) {
 	return listAll(ctx, a.ListJobs, &adminv1.ListJobsRequest{}, (*adminv1.ListJobsResponse).GetJobs)
 }
 
-// Verifications returns the latest verification of a system, of each system of a pact, or of all if name is "".
-func (a *API) Verifications(ctx context.Context, name string) ([]*adminv1.Verification, error) {
-	return listAll(ctx, a.ListVerifications, &adminv1.ListVerificationsRequest{Name: name}, (*adminv1.ListVerificationsResponse).GetVerifications)
+// Verifications returns the latest verification of each system that req selects.
+func (a *API) Verifications(ctx context.Context, req *adminv1.ListVerificationsRequest) ([]*adminv1.Verification, error) {
+	return listAll(ctx, a.ListVerifications, req, (*adminv1.ListVerificationsResponse).GetVerifications)
 }
 
 // Bindings returns all stored versions of all bindings.

@@ -68,7 +68,7 @@ func obstacle(s *spec.System) string {
 // trialAdvice returns the next step for something that only a write can test.
 func trialAdvice(s *spec.System) string {
 	if obstacle(s) != "" {
-		return "watch entente holds after the first writes"
+		return "after the first writes, run: entente holds"
 	}
 	return "entente doctor --trial " + s.Name
 }

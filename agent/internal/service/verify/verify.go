@@ -43,6 +43,9 @@ func (s *Service) selectSystems(name string) ([]*service.System, error) {
 
 // StartVerification starts a verification in every selected system, or in none.
 func (s *Service) StartVerification(ctx context.Context, req *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
 	if req.Sample > 0 && req.Since != nil {
 		return nil, adminrpc.Invalidf("sample and since exclude each other")
 	}

@@ -91,7 +91,7 @@ func (v *verifier) run(c *cobra.Command, args []string) error {
 func (v *verifier) start(ctx context.Context) (all verifications, writeOnly []string, err error) {
 	all, err = query(ctx, &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Verification, error) {
 		if v.last {
-			return api.Verifications(ctx, v.req.Name)
+			return api.Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.req.Name})
 		}
 		resp, err := api.StartVerification(ctx, &v.req)
 		writeOnly = append(writeOnly, resp.GetWriteOnly()...)
@@ -135,7 +135,7 @@ func awaitVerifications(c *cobra.Command, all verifications) error {
 				continue
 			}
 			resume := all.agents[i].command("verify", v.System, "--last")
-			now, err := all.agents[i].Verifications(ctx, v.System)
+			now, err := all.agents[i].Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.System})
 			if ctx.Err() != nil { // exit code 0 would claim that all is equal
 				return errors.New("stopped waiting; the check continues, and its result is shown by: " + resume)
 			}
