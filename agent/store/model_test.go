@@ -99,52 +99,57 @@ func changeBoth(rng *rand.Rand, got, want Tx) (err error) {
 // The store goes through rollbacks, checkpoints, collections, restarts and crashes, also while a view is
 // open, and with locations that have all rows or few.
 func TestBadgerMatchesMemory(t *testing.T) {
-	errInjected := errors.New("injected error")
 	for _, slots := range []int{slotsMax, 64} {
-		setForTest(t, &slotsMax, slots)
-		setForTest(t, &checkpointWrites, 700)
-		setForTest(t, &logFileBytes, 64<<10)
-		rng, model := rand.New(rand.NewPCG(1, uint64(slots))), NewMemory()
-		s := openStore(t, t.TempDir())
-		update := func() {
-			fails := rng.IntN(5) == 0
-			err := model.Update(func(want Tx) error {
-				return s.Update(func(got Tx) error {
-					if err := changeBoth(rng, got, want); err != nil || !fails {
-						return err
-					}
-					return errInjected
-				})
-			})
-			if !errors.Is(err, errInjected) {
-				check(t, err)
-			}
-		}
-		for round := range 24 {
-			check(t, model.Clone().View(func(want Tx) error {
-				return s.View(func(got Tx) (err error) {
-					for range 15 {
-						update()
-						for range 20 {
-							err = errors.Join(err, compareReads(rng, got, want))
-						}
-					}
+		// A subtest closes its stores before the next one changes the limits.
+		t.Run(fmt.Sprint(slots, " slots"), func(t *testing.T) { compareWithMemory(t, slots) })
+	}
+}
+
+func compareWithMemory(t *testing.T, slots int) {
+	errInjected := errors.New("injected error")
+	setForTest(t, &slotsMax, slots)
+	setForTest(t, &checkpointWrites, 700)
+	setForTest(t, &logFileBytes, 64<<10)
+	rng, model := rand.New(rand.NewPCG(1, uint64(slots))), NewMemory()
+	s := openStore(t, t.TempDir())
+	update := func() {
+		fails := rng.IntN(5) == 0
+		err := model.Update(func(want Tx) error {
+			return s.Update(func(got Tx) error {
+				if err := changeBoth(rng, got, want); err != nil || !fails {
 					return err
-				})
-			}))
-			switch round % 8 {
-			case 2, 6:
-				check(t, s.collect(t.Context(), isIdle))
-			case 3:
-				s = openStore(t, crashCopy(t, s))
-			case 7:
-				check(t, s.Close())
-				s = openStore(t, filepath.Dir(s.dir))
-			}
+				}
+				return errInjected
+			})
+		})
+		if !errors.Is(err, errInjected) {
+			check(t, err)
 		}
-		if s.index.locations.incomplete != (slots == 64) {
-			t.Errorf("with %d slots, incomplete is %v", slots, s.index.locations.incomplete)
+	}
+	for round := range 24 {
+		check(t, model.Clone().View(func(want Tx) error {
+			return s.View(func(got Tx) (err error) {
+				for range 15 {
+					update()
+					for range 20 {
+						err = errors.Join(err, compareReads(rng, got, want))
+					}
+				}
+				return err
+			})
+		}))
+		switch round % 8 {
+		case 2, 6:
+			check(t, s.collect(t.Context(), isIdle))
+		case 3:
+			s = openStore(t, crashCopy(t, s))
+		case 7:
+			check(t, s.Close())
+			s = openStore(t, filepath.Dir(s.dir))
 		}
+	}
+	if s.index.locations.incomplete != (slots == 64) {
+		t.Errorf("with %d slots, incomplete is %v", slots, s.index.locations.incomplete)
 	}
 }
 

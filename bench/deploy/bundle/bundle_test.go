@@ -79,7 +79,7 @@ func TestBundleHasNoCanaries(t *testing.T) {
 		"metrics.txt": "entente_agent_", "goroutines.txt": "Supervisor", "heap.pprof": "inuse_space", "config.json": `"sandbox"`,
 		"doctor.json": "system tracker", "log.jsonl": "agent started", "version.json": "protocol",
 	})
-	check(globex.Agent, "agent", map[string]string{"status.json": "KIND_CONFIG_REJECTED", "doctor.json": `"failed"`, "log.jsonl": "was not applied"})
+	check(globex.Agent, "agent", map[string]string{"status.json": `"code": "config\.rejected"`, "doctor.json": `"failed"`, "log.jsonl": "was not applied"})
 	check(hub, "hub", map[string]string{"members.json": "MEMBER_ROLE_LEADER", "pacts.json": "globex", "digests.json": "tickets", "metrics.txt": "entente_hub_"})
 	if err := errors.Join(hub.Stop(deploytest.Timeout), acme.Agent.Stop(deploytest.Timeout)); err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -72,7 +73,13 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 	}{
 		{"REFUSED", fail(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassDenied, Calls: writes}), func(t *testing.T, c *company.Company) {
 			c.System.SetFaults()
-			retryHolds(t, c)
+			// The agent's own retries may close the holds first.
+			_, err := c.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
+				Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: "tracker"},
+			})
+			if err != nil && adminrpc.CodeOf(err) != "hold.unknown" {
+				t.Fatal(err)
+			}
 		}},
 		{"SYSTEM_DOWN", fail(memory.Fault{Kind: memory.Unauthenticated}), heal},
 		{"PAUSED", func(t *testing.T, c *company.Company) {

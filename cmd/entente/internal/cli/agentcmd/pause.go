@@ -84,13 +84,3 @@ func pausedSystems(pauses []*adminv1.Pause) string {
 	}
 	return cmp.Or(prefixed("paused: ", strings.Join(names, ", ")), "nothing is paused")
 }
-
-// describePause returns the period, the operator and the reason of a pause, as far as
-// they are known.
-func describePause(p *adminv1.Pause) string {
-	text := "since " + dateTime(p.Since) + prefixed(" by ", p.By)
-	if p.Until != nil {
-		text += ", until " + dateTime(p.Until)
-	}
-	return text + prefixed(": ", cmp.Or(p.Reason, p.Notice))
-}
