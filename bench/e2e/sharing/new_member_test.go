@@ -88,7 +88,11 @@ func TestHostileNewMemberReadsNoOverwrittenValue(t *testing.T) {
 	for _, s := range w.sites {
 		status, err := s.api.Status(t.Context())
 		w.must(err)
-		if !status.Ready || problem.NeedsAction(status.Problems) || slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Conflicts > 0 }) {
+		// The sandbox cannot remove the password from its history, which both operators are told.
+		others := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool {
+			return p.Code == "entry.kept_elsewhere" || p.Code == "entry.not_removed"
+		})
+		if !status.Ready || problem.NeedsAction(others) || slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Conflicts > 0 }) {
 			t.Errorf("%s: %v", s.name, status)
 		}
 	}
