@@ -52,7 +52,7 @@ func (m *windowMeter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	time.Sleep(roundTrip / 2)
 }
 
-// TestLostEditWindow reports the figures of "Edits during a write" in docs/limitations.md.
+// TestLostEditWindow measures the time that is named under "Edits during a write" in docs/limitations.md.
 func TestLostEditWindow(t *testing.T) {
 	const tickets = 20
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
