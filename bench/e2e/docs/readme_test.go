@@ -16,8 +16,8 @@ import (
 	"time"
 )
 
-// TestReadme runs the README's commands in order. "make run" stays in the background until the end,
-// as the README describes.
+// TestReadme runs the README's commands in order. "make run" and "entente up" stay in the
+// background until the end.
 func TestReadme(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
@@ -29,6 +29,10 @@ func TestReadme(t *testing.T) {
 			dryRun(ctx, t, command)
 		case command == "make run":
 			stop := startInBackground(ctx, t, command)
+			defer stop()
+			ran++
+		case strings.HasPrefix(command, "bin/entente up "):
+			stop := startInBackground(ctx, t, strings.Replace(command, "~", t.TempDir(), 1))
 			defer stop()
 			ran++
 		default:
@@ -47,7 +51,7 @@ func TestReadme(t *testing.T) {
 func shell(ctx context.Context, command string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "bash", "-c", command)
 	cmd.Dir = root
-	cmd.Env = append(os.Environ(), "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"), "MAKEFLAGS=")
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	return cmd
