@@ -37,17 +37,7 @@ func Templates() []Template {
 		{Name: "mirror", Summary: "share all records, and receive all", apply: (*templateEditor).shareAll},
 		{
 			Name: "escalate-from", Summary: "a service desk: share the tickets that staff escalate, and receive no new ones", forTickets: true,
-			apply: func(e *templateEditor) {
-				e.shareByLabel(escalateLabel)
-				e.set("accept", `"false"`)
-				if e.hasNotes {
-					e.set("on_change", `[{field: status, to: [done], note: "`+e.otherSide+` has resolved this."}]`)
-				}
-				e.setInRule("title", "direction", "send") // the customer sees these two
-				e.setInRule("description", "direction", "send")
-				e.removeRule("assignee") // each team has its own owner, and its own labels
-				e.removeRule("labels")
-			},
+			apply: (*templateEditor).escalate,
 		},
 		{
 			Name: "escalate-to", Summary: "a team: receive the escalated tickets, and share none of your own", forTickets: true, sharesNone: true,
@@ -175,6 +165,28 @@ type templateEditor struct {
 
 func (e *templateEditor) set(key, value string) { setKey(e.binding, key, value) }
 
+// escalate makes the binding of a service desk, whose ticket and the team's issue each have a life of their own.
+func (e *templateEditor) escalate() {
+	e.shareByLabel(escalateLabel)
+	e.set("accept", `"false"`)
+	// The customer sees these, or they decide the ticket's SLA.
+	for _, field := range []string{"title", "description", "priority", "type", "reporter"} {
+		e.setInRule(field, "direction", "send")
+	}
+	e.remove("fields", "assignee")
+	e.remove("fields", "labels")
+	e.remove("tests") // they expect the rules of the ready binding
+	if !e.hasNotes {  // only the status itself can show the team's progress
+		e.setInRule("status", "direction", "receive")
+		e.setInRule("resolution", "direction", "receive")
+		return
+	}
+	e.remove("fields", "status")
+	e.remove("fields", "resolution")
+	e.set("on_change", `[{field: status, to: [done], note: "`+e.otherSide+` has resolved this. Please tell the customer."},`+
+		` {field: status, note: "`+e.otherSide+` has set its status to {status}."}]`)
+}
+
 func (e *templateEditor) shareAll() {
 	if e.label != "" {
 		e.shareByLabel(e.label)
@@ -213,7 +225,7 @@ func fieldExpression(local string) string {
 	return "it[" + strconv.Quote(local) + "]"
 }
 
-// rule returns the local field of a pact field, or "" if it is not bound, and whether the rule is only that name.
+// rule returns the local field of a pact field, or "" unless it has exactly one, and whether the rule is only that name.
 func (e *templateEditor) rule(field string) (local string, short bool) {
 	doc, _ := yamlfile.Parse("", e.binding.Text) // a generated file has no syntax errors
 	if doc == nil {
@@ -232,7 +244,7 @@ func (e *templateEditor) rule(field string) (local string, short bool) {
 // setInRule sets a key in the rule of a pact field, if the binding has that rule.
 func (e *templateEditor) setInRule(field, key, value string) {
 	local, short := e.rule(field)
-	if local == "" || e.err != nil {
+	if e.err != nil || yamlfile.Extract(string(e.binding.Text), "fields", field) == "" {
 		return
 	}
 	path := []string{"fields", field, key}
@@ -244,11 +256,12 @@ func (e *templateEditor) setInRule(field, key, value string) {
 	e.binding.Text = []byte(text)
 }
 
-func (e *templateEditor) removeRule(field string) {
-	if local, _ := e.rule(field); local == "" || e.err != nil {
+// remove removes a key, if the binding has it.
+func (e *templateEditor) remove(path ...string) {
+	if e.err != nil {
 		return
 	}
 	var text string
-	text, e.err = yamlfile.Remove(string(e.binding.Text), "fields", field)
+	text, e.err = yamlfile.Remove(string(e.binding.Text), path...)
 	e.binding.Text = []byte(text)
 }

@@ -85,7 +85,9 @@ func (v *verdict) checkFollower(f follower, groups [2]map[string][]Ticket, texts
 		return
 	}
 	got, want := own[0].Fields[fieldStatus], bugs[0].Fields[fieldStatus]
-	if (v.profiles[f.site].Stages[got] == Done) != (v.profiles[1-f.site].Stages[want] == Done) {
+	// Nobody resolves a follower by hand.
+	wantDone := v.profiles[1-f.site].Stages[want] == Done && !slices.Contains(v.profiles[f.site].Keeps, fieldStatus)
+	if (v.profiles[f.site].Stages[got] == Done) != wantDone {
 		v.report(Lost, f.marker+" "+fieldStatus, "a follower at %s has the status %q, and its bug %q", name, got, want)
 	}
 }

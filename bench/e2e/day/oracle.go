@@ -120,6 +120,7 @@ func (o *oracle) check(tickets [2][]Ticket) []Violation {
 			v.checkEntry(s, e, now, texts)
 		}
 		v.checkFields(s, now)
+		v.checkResolvedNote(s, now)
 	}
 	return v.violations
 }
@@ -248,10 +249,30 @@ func (v *verdict) checkFields(s *story, now [2]Ticket) {
 						change.from.Name, s.settled[e.site].Fields[field], e.value, p.Name, left[site], got)
 				}
 			case !edited && s.settled[site].Key == "": // a new copy has its system's default
+			case field == fieldStatus && site != s.origin && s.settled[site].Key == "" && p.Stages[got] == New: // so does one that keeps its status
 			case field == fieldAssignee && left[site] == "" && s.edits[fieldStatus].value != "": // a rule assigned it
 			case got != left[site]:
 				v.report(Undone, subject, "%s had %q, and now has %q", p.Name, left[site], got)
 			}
+		}
+	}
+}
+
+// checkResolvedNote checks that a ticket has got one more ResolvedNote if its copy was resolved, and otherwise none.
+func (v *verdict) checkResolvedNote(s *story, now [2]Ticket) {
+	for site, p := range v.profiles {
+		if p.ResolvedNote == "" || now[site].Key == "" {
+			continue
+		}
+		note, stages := entry{marker: p.ResolvedNote, internal: true}, v.profiles[1-site].Stages
+		want := countEntry(s.settled[site], note)
+		if stages[now[1-site].Fields[fieldStatus]] == Done && stages[s.settled[1-site].Fields[fieldStatus]] != Done {
+			want++
+		}
+		if got := countEntry(now[site], note); got < want {
+			v.report(Lost, s.marker+" note", "%s was not told that the copy is resolved", p.Name)
+		} else if got > want {
+			v.report(Doubled, s.marker+" note", "%s was told %d times that the copy is resolved, want %d", p.Name, got, want)
 		}
 	}
 }

@@ -55,6 +55,8 @@ type Profile struct {
 	SharesNone bool
 	// Keeps has the fields that the partner's edits must not change.
 	Keeps []string
+	// ResolvedNote is a text of the internal note that a ticket gets each time the partner resolves its copy, or "".
+	ResolvedNote string
 }
 
 // Profiles returns the profile of each system, by the name of its simulator or connector.

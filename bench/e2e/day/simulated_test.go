@@ -28,8 +28,9 @@ func TestOrdinaryDay(t *testing.T) {
 	t.Run("escalate", func(t *testing.T) {
 		t.Parallel()
 		desk, team := Simulate(t, "zendesk", false), Simulate(t, "jira", false)
-		desk.Template, desk.Keeps = "escalate-from", []string{fieldTitle, fieldDescription, fieldAssignee, fieldLabels}
-		team.Template, team.Keeps, team.SharesNone = "escalate-to", []string{fieldAssignee, fieldLabels}, true
+		desk.Template, desk.Keeps = "escalate-from", []string{fieldTitle, fieldDescription, fieldStatus, fieldPriority, fieldAssignee, fieldLabels}
+		desk.ResolvedNote = "globex has resolved this"
+		team.Template, team.Keeps, team.SharesNone = "escalate-to", []string{fieldStatus, fieldAssignee, fieldLabels}, true
 		runDay(t, desk, team, actions, 50)
 	})
 }

@@ -37,9 +37,35 @@ func TestTemplateEscalate(t *testing.T) {
 		team.reply(bug.Key, "It is their broken proxy")
 		team.edit(bug.Key, fields{"title": "Export fails behind bad proxies"})
 		desk.await("Export fails", hasNote("It is their broken proxy"))
+		desk.note(desk.create(fields{"title": "No CSV file"}), "/link "+bug.Number)
+		follower := desk.await("No CSV file", hasNote("now follows"))
+		ticket := desk.await("Export fails", lacksComment("has set its status"))
+
+		// The desk's status stays at the desk.
+		desk.edit(ticket.Key, fields{"status": desk.Resolve})
+		s.settle()
+		team.await("Export fails", hasField("status", bug.Fields["status"]))
+		desk.edit(ticket.Key, fields{"status": desk.Hold})
+
+		// The team's status arrives only as a note.
+		team.edit(bug.Key, fields{"status": team.Start})
+		desk.await("Export fails", hasNote("globex has set its status to in progress."))
 		team.edit(bug.Key, fields{"status": team.Resolve})
-		desk.await("Export fails", hasStage(desk, day.Done), hasNote("globex has resolved this."))
+		desk.await("Export fails", hasNote("globex has resolved this."))
+		desk.await("No CSV file", hasNote("globex has resolved this."))
+		s.settle()
+		desk.await("Export fails", hasField("status", desk.Hold))
+		desk.await("No CSV file", hasField("status", follower.Fields["status"]))
+
+		// A customer's thanks reopen only that customer's ticket.
+		desk.edit(follower.Key, fields{"status": desk.Resolve})
+		desk.edit(ticket.Key, fields{"status": desk.Resolve})
+		s.settle()
+		desk.edit(ticket.Key, fields{"status": desk.Reopen})
+		desk.reply(ticket.Key, "Thanks!")
 		s.finish()
+		desk.await("No CSV file", hasStage(desk, day.Done))
+		team.await("Export fails", hasStage(team, day.Done), hasReply("Thanks!"))
 		desk.await("Export fails", hasField("title", "Export fails"))
 		team.await("Export fails", hasField("title", "Export fails behind bad proxies"), lacksComment("/escalate"), lacksComment("has resolved"))
 		desk.wantNone("Refactor the parser")

@@ -201,7 +201,7 @@ func pairControl(a, b *scopeForm, kind string) web.Field {
 	}
 	if kind == builtin.Ticket {
 		addBoth(syncs.Escalate, "Escalate from %s to %s",
-			"Staff write /escalate in an internal note in %s, or add the label escalate. The ticket is copied to %s, and the two stay in sync. Nothing else is copied.")
+			"Staff write /escalate in an internal note in %s, or add the label escalate. The ticket is copied to %s, whose comments and progress come back. Nothing else is copied.")
 	}
 	if name == syncs.Escalate { // a tracker does not escalate to a help desk
 		control.Options = slices.DeleteFunc(control.Options, func(o web.Option) bool { return o.Value != control.Value })
