@@ -41,7 +41,7 @@ type Command interface {
 type FeatureVersion uint8
 
 // The range of feature versions that this program supports. Increment CurrentFeatureVersion
-// whenever a command kind or a pact format is added or the meaning of a command changes.
+// whenever a command kind, a field of a stored message or a pact format is added, or the meaning of a command changes.
 const (
 	MinFeatureVersion     FeatureVersion = 1
 	CurrentFeatureVersion FeatureVersion = 1

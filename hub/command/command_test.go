@@ -160,6 +160,8 @@ func checkRejections(t *testing.T, e command.Entry) {
 		{"newer format", edited(func(b []byte) []byte { b[0] = command.Format + 1; return b }), command.ErrNewer},
 		{"format zero", edited(func(b []byte) []byte { b[0] = 0; return b }), command.ErrMalformed},
 		{"unknown command", entryWithCommand(15<<3|2, 0), command.ErrKind},
+		{"unknown field of a command", entryWithCommand(1<<3|2, 2, 15<<3, 1), command.ErrKind},
+		{"unknown field of the entry", edited(func(b []byte) []byte { return append(b, 15<<3, 1) }), command.ErrKind},
 		{"command cut off", edited(func(b []byte) []byte { return b[:len(b)-1] }), command.ErrMalformed},
 		{"command too long", entryWithCommand(8<<3|2, 5), command.ErrMalformed},
 		{"short hub id", entryWithCommand(1<<3|2, 3, 1<<3|2, 1, 7), command.ErrMalformed},

@@ -1,13 +1,13 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 )
@@ -15,7 +15,9 @@ import (
 // decodeMessage decodes a LogEntry message.
 func (d *Decoder) decodeMessage(b []byte) (Entry, error) {
 	var m storagev1.LogEntry
-	if err := proto.Unmarshal(b, &m); err != nil {
+	if err := codec.Unmarshal(b, &m); errors.Is(err, codec.ErrUnknownField) {
+		return Entry{}, fmt.Errorf("%w: %w", ErrKind, err)
+	} else if err != nil {
 		return Entry{}, fmt.Errorf("%w: %w", ErrMalformed, err)
 	}
 	if m.GetSiteStoredBytes() < 0 {

@@ -30,7 +30,7 @@ var (
 	ErrChecksum = errors.New("log entry is damaged: checksum mismatch")
 	// ErrNewer means that the entry has a newer format. The node must stop and be upgraded.
 	ErrNewer = errors.New("log entry has a newer format than this version of Entente supports")
-	// ErrKind means that the entry contains an unknown command. The node must stop and be upgraded.
+	// ErrKind means that the entry contains an unknown command or field. The node must stop and be upgraded.
 	ErrKind = errors.New("log entry has a command that this version of Entente does not support")
 	// ErrMalformed means that the entry has a valid checksum but cannot be parsed.
 	ErrMalformed = errors.New("malformed log entry")

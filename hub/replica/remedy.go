@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
@@ -29,6 +30,9 @@ func withRemedy(node string, err error) error {
 	}
 	if errors.Is(err, disk.ErrLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
 		return fmt.Errorf("%w\n  lost: nothing\n  next: free some space on the volume or enlarge it, then start %s again", err, node)
+	}
+	if errors.Is(err, state.ErrNewer) || errors.Is(err, command.ErrNewer) || errors.Is(err, command.ErrKind) {
+		return fmt.Errorf("%w\n  lost: nothing\n  next: upgrade %s to the version of the other nodes, and start it again", err, node)
 	}
 	for _, cause := range unrecoverableErrors {
 		if errors.Is(err, cause) {

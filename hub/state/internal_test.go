@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
@@ -37,5 +38,16 @@ func TestRefusedRangesAreBounded(t *testing.T) {
 func TestMaxFieldBytesLeavesSpaceForConflictName(t *testing.T) {
 	if n := len(crdt.ConflictField("", crdt.Digest{})); maxFieldBytes != crdt.FieldBytesMax-n {
 		t.Fatalf("maxFieldBytes = %d, but a conflict record's name adds %d bytes", maxFieldBytes, n)
+	}
+}
+
+// A node that loaded such a row from a newer node's snapshot would write it back without the field.
+func TestRowWithUnknownFieldIsNewer(t *testing.T) {
+	const nodes, unknown = 1<<3 | 2, 15 << 3
+	if _, err := decodeMembership([]byte{nodes, 2, unknown, 1}); !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want ErrNewer", err)
+	}
+	if _, err := decodeMembership([]byte{nodes, 0x80, 0}); err != nil {
+		t.Errorf("a length that is longer than necessary: %v", err)
 	}
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -12,10 +13,20 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/internal/codec"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
 // This file converts the parts of the state that are in memory to and from the messages of storage.proto.
+
+// unmarshalRow decodes the content of a row, whose checksum has been verified.
+func unmarshalRow(content []byte, m proto.Message) error {
+	err := codec.Unmarshal(content, m)
+	if errors.Is(err, codec.ErrUnknownField) {
+		return fmt.Errorf("%w: %w", ErrNewer, err)
+	}
+	return asDamage(err)
+}
 
 func messageRow(key []byte, m proto.Message) Row {
 	content, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
@@ -48,8 +59,8 @@ func decodeMeta(key, value []byte) (Meta, error) {
 		return Meta{}, errNoMeta
 	}
 	var in storagev1.StateMeta
-	if err := proto.Unmarshal(content, &in); err != nil {
-		return Meta{}, asDamage(err)
+	if err := unmarshalRow(content, &in); err != nil {
+		return Meta{}, err
 	}
 	m := Meta{
 		Index: in.GetIndex(), Epoch: crdt.Epoch(in.GetEpoch()), AuditIndex: in.GetAuditIndex(),
@@ -121,8 +132,8 @@ func pactRow(p *pactState) Row {
 // registers.
 func decodePact(s *LedgerState, content []byte) (*pactState, error) {
 	var in storagev1.StoredPact
-	if err := proto.Unmarshal(content, &in); err != nil {
-		return nil, asDamage(err)
+	if err := unmarshalRow(content, &in); err != nil {
+		return nil, err
 	}
 	p := newPactState()
 	p.pact, p.ledger, p.required = s.Active().Pact, s.Ledger, requiredFields(s.Active().Pact)
@@ -166,8 +177,8 @@ func authorRow(name crdt.Pact, a *author) Row {
 // loadAuthor adds the author with the given number, which must be the next one.
 func (p *pactState) loadAuthor(number uint64, content []byte) error {
 	var in storagev1.AuthorState
-	if err := proto.Unmarshal(content, &in); err != nil {
-		return asDamage(err)
+	if err := unmarshalRow(content, &in); err != nil {
+		return err
 	}
 	name := crdt.Author{Site: crdt.Site(in.GetSite()), Agent: crdt.AgentName(in.GetAgent()), Incarnation: in.GetIncarnation()}
 	if number != uint64(len(p.authorList)) || p.authors[name] != nil {
@@ -212,8 +223,8 @@ func membershipRow(ms *Membership) Row {
 
 func decodeMembership(content []byte) (*Membership, error) {
 	var in storagev1.Membership
-	if err := proto.Unmarshal(content, &in); err != nil {
-		return nil, asDamage(err)
+	if err := unmarshalRow(content, &in); err != nil {
+		return nil, err
 	}
 	ms := &Membership{}
 	for _, n := range in.GetNodes() {

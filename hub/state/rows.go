@@ -13,6 +13,9 @@ import (
 // rows are missing, duplicated or stale.
 var ErrDamaged = errors.New("hub state is damaged")
 
+// ErrNewer means that stored state has a newer format. The node must stop and be upgraded.
+var ErrNewer = errors.New("hub store was written by a newer version of Entente")
+
 // Store holds the rows of a Machine, ordered by key. It need not make a Write atomic or durable,
 // because only the rows at a [Machine.Save] can be loaded.
 type Store interface {

@@ -28,7 +28,7 @@ var (
 	// ErrDamaged reports lost or corrupted data. The node must stop and be replaced.
 	ErrDamaged = state.ErrDamaged
 	// ErrNewer reports data in a newer format. The node must stop and be upgraded.
-	ErrNewer = errors.New("hub store is newer than this program")
+	ErrNewer = state.ErrNewer
 	// ErrLocked reports that the store is already open, usually in another process.
 	ErrLocked = badgerdir.ErrLocked
 	// ErrClosed is returned after Close, and by a scrub whose database was replaced.
