@@ -24,7 +24,11 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-const stateFile = "failover.json"
+const (
+	stateFile = "failover.json"
+	// stateFormat must be raised by a change of State that an older copy of the agent must not ignore.
+	stateFormat = 1
+)
 
 // State is what the next active copy needs and cannot rebuild from the feed. The hub only keeps it in
 // memory, so each copy stores the newest that it has seen.
@@ -45,6 +49,7 @@ type State struct {
 
 // versioned is an encoded State. A later one has a greater version.
 type versioned struct {
+	Format  int             `json:"format"`
 	Version int64           `json:"version"`
 	State   json.RawMessage `json:"state,omitempty"`
 	// Received means that the state is another copy's, and the store does not reflect it yet.
@@ -116,6 +121,9 @@ func (f *StateFile) Received() (*State, error) {
 	if !f.newest.Received {
 		return nil, nil
 	}
+	if f.newest.Format > stateFormat {
+		return nil, fmt.Errorf("the state of the other copy: %w: format %d, but this version supports %d; upgrade this copy", crdt.ErrNewer, f.newest.Format, stateFormat)
+	}
 	var s State
 	if err := json.Unmarshal(f.newest.State, &s); err != nil {
 		return nil, fmt.Errorf("the state of the other copy: %w", err)
@@ -137,7 +145,7 @@ func (f *StateFile) Update(s *State, now time.Time) error {
 	defer f.mu.Unlock()
 	if f.newest.Received || !bytes.Equal(encoded, f.newest.State) {
 		// The clock orders the states of copies that have missed each other's.
-		f.newest, f.saved = versioned{Version: max(f.newest.Version+1, now.UnixMilli()), State: encoded}, false
+		f.newest, f.saved = versioned{Format: stateFormat, Version: max(f.newest.Version+1, now.UnixMilli()), State: encoded}, false
 	}
 	return f.save()
 }

@@ -2,11 +2,13 @@ package failover
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/internal/core/pauses"
+	"github.com/entente-sync/entente/crdt"
 )
 
 func TestStateFileKeepsTheNewestAuthenticState(t *testing.T) {
@@ -41,5 +43,19 @@ func TestStateFileKeepsTheNewestAuthenticState(t *testing.T) {
 	must(standby.Receive(seal(standby, "month end", 1)))
 	if s, err := standby.Received(); err != nil || s != nil {
 		t.Errorf("a copy has received its own state: %v, %v", s, err)
+	}
+}
+
+// A takeover that ignored a part of the state could resume a system that an operator has stopped.
+func TestStateInNewerFormatIsRefused(t *testing.T) {
+	f, err := OpenStateFile(t.TempDir(), credentials.NewRecovery(), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := f.Receive(f.aead.Seal(nil, nil, []byte(`{"format": 2, "version": 1, "state": {}}`), nil)); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := f.Received(); !errors.Is(err, crdt.ErrNewer) {
+		t.Errorf("got %v, %v; want ErrNewer", s, err)
 	}
 }
