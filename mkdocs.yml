@@ -189,6 +189,7 @@ nav:
           - Troubleshooting: operate/troubleshooting.md
           - Report a problem: operate/report-a-problem.md
   - Security: security.md
+  - Compatibility: compatibility.md
   - Reference:
       - Commands: reference/cli.md
       - Command-line conventions: reference/command-line.md

@@ -176,7 +176,7 @@ func (r *reader) activePacts(in *agentFile) []*pact.Pact {
 	}
 	active, err := pacts.ReadActive(r.Path(in.Dir), creds.Identity(), r.key())
 	if errors.Is(err, crdt.ErrNewer) {
-		r.Doc.Fail(codeNewer, "/dir", adviceNewer, "%v", err)
+		r.Doc.Fail("data.newer", "/dir", "run the newer version", "%v", err)
 	} else if err != nil {
 		r.Doc.Fail("pact.file_damaged", "/dir", "", "%v", err)
 	}
@@ -191,6 +191,9 @@ func (r *reader) agent(path string, in *agentFile, pacts []*pact.Pact, rt Runtim
 	}
 	if r.key(); r.keyErr != nil {
 		return nil, r.Err()
+	}
+	if err := r.checkFormat(); err != nil {
+		return nil, err
 	}
 	dialer := r.hubDialer("/hub", in.Hub.Addresses, in.Hub.Proxy, in.Hub.WebSocketCA)
 	r.CheckAddress("/metrics", in.Metrics)

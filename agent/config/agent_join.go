@@ -39,6 +39,9 @@ func ParseJoinSettings(path string, src []byte, specs map[string]connectors.Spec
 	if findings := r.Doc.Decode(configfile.KindAgent, &in); len(findings) > 0 {
 		return nil, configfile.Invalid(findings)
 	}
+	if err := r.checkFormat(); err != nil {
+		return nil, err
+	}
 	for _, name := range sortedKeys(in.Connections) {
 		if spec, ok := specs[in.Connections[name].Connector]; ok {
 			r.checkWithoutSecret(name, in.Connections[name], spec)

@@ -126,6 +126,9 @@ func SetKeySource(file string, src []byte, source string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkFormat(); err != nil {
+		return nil, err
+	}
 	if keyFile, ok := strings.CutPrefix(source, "file:"); ok {
 		if keyFile, err = filepath.Abs(keyFile); err != nil {
 			return nil, err

@@ -4,26 +4,29 @@ import (
 	"errors"
 	"path/filepath"
 
+	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/configfile"
 )
 
-const (
-	codeNewer   = "data.newer"
-	adviceNewer = "nothing was changed; run the newer version, or restore a backup from before the upgrade"
-)
-
-// CheckFormat returns a finding if a newer version has written the agent's data. It changes nothing.
-func (a *Agent) CheckFormat() []yamlfile.Finding {
-	dir := a.Config.Dir
-	// The agent recovers from the other errors of these two calls.
-	if _, err := store.FormatOf(filepath.Join(dir, "store")); errors.Is(err, store.ErrNewer) {
-		return []yamlfile.Finding{a.Document.Finding(codeNewer, "/dir", adviceNewer, "%s: %v", dir, err)}
-	}
-	if _, err := pacts.ReadActive(dir, a.Credentials.Identity(), a.Config.AtRest); errors.Is(err, crdt.ErrNewer) {
-		return []yamlfile.Finding{a.Document.Finding(codeNewer, "/dir", adviceNewer, "%v", err)}
+// checkFormat returns an error if a newer version has written the agent's data directory. Every way to load an
+// agent's file for a command that writes there calls it first. It changes nothing, and leaves other problems of the
+// data to the code that opens it.
+func (r *reader) checkFormat() error {
+	if err := newerFormat(r.Path(r.text("/dir")), r.key()); err != nil {
+		return configfile.Newer(r.Doc, err)
 	}
 	return nil
+}
+
+func newerFormat(dir string, atRest *atrest.Key) error {
+	if _, err := store.FormatOf(filepath.Join(dir, "store")); errors.Is(err, store.ErrNewer) {
+		return err
+	}
+	if err := pacts.CheckFormat(dir, atRest); err != nil {
+		return err
+	}
+	return credentials.CheckFormat(dir, atRest)
 }

@@ -18,6 +18,9 @@ func LoadConnection(path, name string, rt Runtime) (connectors.Spec, connectors.
 	if err != nil {
 		return connectors.Spec{}, connectors.Env{}, err
 	}
+	if err := r.checkFormat(); err != nil {
+		return connectors.Spec{}, connectors.Env{}, err
+	}
 	file, ok := in.Connections[name]
 	if !ok {
 		r.Doc.Fail("config.invalid", "/connections", yamlfile.DidYouMean(name, sortedKeys(in.Connections)), "there is no connection %q", name)

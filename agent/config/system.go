@@ -49,6 +49,9 @@ func OpenConnection(path, name string, rt Runtime) (*Connection, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkFormat(); err != nil { // the connection may replace its stored login
+		return nil, err
+	}
 	c := r.openNamedConnection(name, rt)
 	if c == nil {
 		return nil, r.Err()

@@ -107,6 +107,17 @@ func Load(dataDir string, atRest *atrest.Key) (*Credentials, error) {
 	return c, nil
 }
 
+// CheckFormat returns an error that wraps crdt.ErrNewer if the keys in a data directory have a newer format. It changes
+// nothing. Load reports all other problems.
+func CheckFormat(dataDir string, atRest *atrest.Key) error {
+	path := filepath.Join(Dir(dataDir), identityFile)
+	text, _ := atRest.ReadFile(path)
+	if _, err := ParseRecovery(string(text)); errors.Is(err, crdt.ErrNewer) {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	return nil
+}
+
 // CheckKey returns atrest.ErrNoKey or atrest.ErrWrongKey if the credentials in dir, which is the result
 // of Dir or a provided directory, need another key. Load reports all other problems.
 func CheckKey(dir string, atRest *atrest.Key) error {

@@ -105,8 +105,8 @@ func ParseRecovery(text string) (Recovery, error) {
 	text = strings.Join(strings.Fields(text), "")
 	prefix, fields := r.layout(strings.HasPrefix(text, recoveryPrefix))
 	rest, ok := strings.CutPrefix(text, prefix)
-	if !ok && laterRecovery.MatchString(rest) {
-		return Recovery{}, fmt.Errorf("%w: %w", ErrRecovery, crdt.ErrNewer)
+	if later := laterRecovery.FindStringSubmatch(text); later != nil {
+		return Recovery{}, fmt.Errorf("%w: %w: format %.9s, but this version supports 1", ErrRecovery, crdt.ErrNewer, later[2])
 	}
 	if !ok {
 		return Recovery{}, fmt.Errorf("%w: a recovery key starts with %q", ErrRecovery, recoveryPrefix)

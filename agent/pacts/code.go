@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,9 @@ const openedFile = "invitation.key"
 // tokenSeparator joins the two parts of a [Code].
 const tokenSeparator = "."
 
+// laterCode matches a code of which one part has a format after the first. The first invitation format has no number.
+var laterCode = regexp.MustCompile(`entente-(?:invite|agent)-([2-9]|[1-9]\d)\.`)
+
 // Code is the text that an inviter gives to its partner.
 type Code struct {
 	Invitation ledger.Code
@@ -40,6 +44,10 @@ func ParseCode(text string) (Code, error) {
 	if _, err := agenttoken.Parse(text); err == nil {
 		return Code{}, adminrpc.Errorf(adminrpc.Refused, ledger.ErrCode.Error(),
 			"this is a token from a hub's operator, and not an invitation code; pass it to entente agent init, or for a further hub to entente agent join")
+	}
+	if later := laterCode.FindStringSubmatch(text); later != nil {
+		return Code{}, adminrpc.Errorf(adminrpc.Refused, ledger.ErrCode.Error(),
+			"the invitation code has format %s, but this version of Entente supports 1", later[1]).WithHint("upgrade Entente, and use the code again")
 	}
 	first, second, hasToken := strings.Cut(text, tokenSeparator)
 	invitation, err := ledger.ParseCode(first)

@@ -86,6 +86,31 @@ func (r *replica) encode() ([]byte, error) {
 	return json.Marshal(file{Format: fileFormat, SHA256: checksum(body), Pact: body})
 }
 
+func (f *file) checkFormat() error {
+	if f.Format > fileFormat {
+		return fmt.Errorf("%w: format %d, but this version supports %d", crdt.ErrNewer, f.Format, fileFormat)
+	}
+	return nil
+}
+
+// CheckFormat returns an error that wraps crdt.ErrNewer if the file of a pact in a data directory has a newer format.
+// It changes nothing. Open reports all other problems.
+func CheckFormat(dataDir string, atRest *atrest.Key) error {
+	entries, _ := os.ReadDir(filepath.Join(dataDir, dirName))
+	for _, e := range entries {
+		path := filepath.Join(dataDir, dirName, e.Name())
+		content, err := atRest.ReadFile(path)
+		var f file
+		if err != nil || !strings.HasSuffix(path, fileSuffix) || json.Unmarshal(content, &f) != nil {
+			continue
+		}
+		if err := f.checkFormat(); err != nil {
+			return fmt.Errorf("%s: %w", path, err)
+		}
+	}
+	return nil
+}
+
 // decode fills an empty replica from its file. The error wraps crdt.ErrNewer for a newer format.
 func (r *replica) decode(content []byte, atRest *atrest.Key) error {
 	content, err := atRest.Decrypt(content)
@@ -96,8 +121,8 @@ func (r *replica) decode(content []byte, atRest *atrest.Key) error {
 	if err := json.Unmarshal(content, &f); err != nil {
 		return errors.New("it is not valid JSON") // err could quote a secret
 	}
-	if f.Format > fileFormat {
-		return fmt.Errorf("%w: format %d", crdt.ErrNewer, f.Format)
+	if err := f.checkFormat(); err != nil {
+		return err
 	}
 	var body fileBody
 	if f.Format != fileFormat || f.SHA256 != checksum(f.Pact) || json.Unmarshal(f.Pact, &body) != nil {

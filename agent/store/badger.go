@@ -22,8 +22,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// Format is the version of the directory layout and row encodings. Open refuses a store with a
-// higher version without modifying it.
+// Format is the version of the directory layout and row encodings, and of those files in an agent's data
+// directory that have no version of their own. Open refuses a store with a higher version without modifying it.
 const Format = 1
 
 // ErrNewer means that the directory was written by a newer program.
@@ -343,7 +343,7 @@ func FormatOf(dir string) (int, error) {
 	case err != nil || n < 1:
 		return 0, fmt.Errorf("%w: %s does not contain a positive integer", ErrDamaged, formatFile)
 	case n > Format:
-		return n, fmt.Errorf("%w: format %d, known up to %d", ErrNewer, n, Format)
+		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, ErrNewer, n, Format)
 	}
 	return n, nil
 }

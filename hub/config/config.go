@@ -12,6 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -71,8 +72,8 @@ type Hub struct {
 	issue func() (*tls.Config, error)
 }
 
-// LoadHub reads a hub node's config file and the files that it names. It writes nothing. To
-// run the node, open its listeners and call IssueCertificate.
+// LoadHub reads a hub node's config file and the files that it names. It writes nothing, and refuses data
+// in a newer format. To run the node, open its listeners and call IssueCertificate.
 func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub, error) {
 	var in hubFile
 	r, err := configfile.Open(path, configfile.KindHub, &in)
@@ -98,6 +99,9 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	issuer := in.Cluster.load(r, in.Listen.Nodes != "", &out.Config)
 	if err := r.Err(); err != nil {
 		return nil, err
+	}
+	if err := recovery.CheckFormat(out.Config.Dir); err != nil {
+		return nil, configfile.Newer(r.Doc, err)
 	}
 	out.issue = func() (*tls.Config, error) { return selfIssue(r, issuer, log) }
 	return out, nil

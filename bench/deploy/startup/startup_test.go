@@ -5,7 +5,6 @@ package startup_test
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"io/fs"
 	"net"
@@ -34,7 +33,7 @@ type badStart struct {
 const (
 	inUse      = `: cannot listen on 127.0.0.1:\d+: .*in use \(stop the process`
 	unwritable = `: cannot write to .*(not a directory|permission denied).*give the process's user write access`
-	newer      = `data.newer: .*newer.*nothing was changed; run the newer version`
+	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format 2, but this version supports 1.*nothing was changed; run the newer version`
 	unreadable = `: cannot be read: open \S+: no such file.*create the file`
 	addresses  = " --nodes 127.0.0.1:1 --agents 127.0.0.1:2"
 )
@@ -60,9 +59,9 @@ var badHubStarts = []badStart{
 		exit: 2, want: "/backup/s3/secret_key/file" + unreadable,
 	},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "hub.yaml:1:.*/apiVersion"},
-	{name: "newer store", file: "data/data/state/CURRENT", pattern: "^1", text: "2", exit: 3, want: newer},
-	{name: "newer log", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 3, want: newer},
-	{name: "recover a newer log", command: "hub recover --dry-run", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 1, want: newer},
+	{name: "newer store", file: "data/data/state/CURRENT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "newer log", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "recover a newer log", command: "hub recover --dry-run", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
 	{name: "newer backup", command: "hub backup restore saved", remove: "data/data", file: "saved", pattern: "backup\n\x01", text: "backup\n\x02", exit: 2, want: "newer"},
 	{name: "init", command: "hub init n2 --dir ca/ca.crt/n2" + addresses, exit: 3, want: "start.directory: --dir" + unwritable},
 }
@@ -78,9 +77,14 @@ var badAgentStarts = []badStart{
 	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.file: /connections/tracker/auth/secret_file: .*put the credential into"},
 	{name: "key", remove: "data/credentials/agent.key", exit: 2, want: "agent.credentials: /dir: .*agent.key.*restore the directory"},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "agent.yaml:1:.*/apiVersion"},
-	{name: "newer store", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 3, want: newer},
-	{name: "newer pact", file: "data/pacts/tickets.json", pattern: `"format":1`, text: `"format":2`, exit: 3, want: newer},
+	{name: "newer store", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "newer pact", file: "data/pacts/tickets.json", pattern: `"format":1`, text: `"format":2`, exit: 2, want: newer},
 	{name: "newer credentials", file: "data/credentials/identity.key", pattern: "identity-1", text: "identity-2", exit: 2, want: newer},
+	{name: "rejoin with a newer store", command: "agent init TOKEN --rejoin", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "encrypt a newer store", command: "agent encrypt --key-from file:key", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "log in with a newer store", command: "agent login tracker", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "newer token", command: "agent init entente-agent-2.AAAA --dir new", exit: 2, want: "format 2, but .* supports 1; upgrade"},
+	{name: "newer invitation", command: "up entente-invite-2.aaaa --dir new", exit: 2, want: "format 2, but .* supports 1.*upgrade"},
 	{name: "init", command: "agent init TOKEN --dir secret/new", exit: 3, want: "start.directory: --dir" + unwritable},
 	{name: "rejoin", command: "agent init TOKEN --rejoin", readOnly: "data", exit: 3, want: "agent.yaml: /dir" + unwritable},
 	{name: "init token", command: "agent init --token-file t", exit: 2, want: "--token-file: .*no such file.*give the name"},
@@ -170,19 +174,12 @@ func (c badStart) run(t *testing.T, binary, original, role string, values *strin
 	if cmd.Dir = dir; c.readOnly != "" {
 		makeReadOnly(t, cmd, filepath.Join(dir, c.readOnly))
 	}
-	before := hashFiles(t, dir)
+	checkUnchanged := deploytest.WatchFiles(t, dir)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != c.exit || !regexp.MustCompile(c.want).Match(out) || strings.Contains(string(out), "level=") {
 		t.Errorf("got %v: %s\nwant exit code %d, no log line, and %s", err, out, c.exit, c.want)
 	}
-	after := hashFiles(t, dir)
-	for _, files := range []map[string][32]byte{before, after} {
-		for path := range files {
-			if before[path] != after[path] {
-				t.Errorf("%s has changed", path)
-			}
-		}
-	}
+	checkUnchanged()
 }
 
 func edit(t *testing.T, path, pattern, text string) {
@@ -209,21 +206,6 @@ func makeReadOnly(t *testing.T, cmd *exec.Cmd, dir string) {
 	must(t, filepath.WalkDir(cmd.Dir, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Chown(path, nobody, nobody))
 	}))
-}
-
-// hashFiles returns the hash of each file and directory below dir.
-func hashFiles(t *testing.T, dir string) map[string][32]byte {
-	t.Helper()
-	hashes := map[string][32]byte{}
-	must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		var content []byte
-		if err == nil && entry.Type().IsRegular() {
-			content, err = os.ReadFile(path)
-		}
-		hashes[path] = sha256.Sum256(content)
-		return err
-	}))
-	return hashes
 }
 
 func must(t *testing.T, err error) {

@@ -10,23 +10,19 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	hubconfig "github.com/entente-sync/entente/hub/config"
 	"github.com/entente-sync/entente/hub/replica/disk"
-	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// ListenHub checks that the node knows the format of its data, can write to its directories and can create
-// its admin socket, and opens its ports. It changes no data.
+// ListenHub checks that the node can write to its directories and can create its admin socket, and opens its
+// ports. It changes no data.
 //
 // The hub closes the listeners in h.Config, the console its own, and the caller
 // h.MetricsListener. After an error, which lists every problem with its setting, none is open.
 func ListenHub(h *hubconfig.Hub) error {
 	s := startup{doc: h.Document}
 	c := &h.Config
-	if err := recovery.CheckFormat(c.Dir); err != nil {
-		return err
-	}
 	if s.checkDir("/dir", filepath.Dir(c.KeyFile)) && s.checkDir("/dir", c.Dir, disk.LogDir, disk.StateDir, disk.SnapshotsDir) {
 		s.checkSocket(c.AdminSocket, "hub node")
 	}
@@ -48,7 +44,7 @@ func ListenHub(h *hubconfig.Hub) error {
 func ListenAgent(a *config.Agent) error {
 	s := startup{doc: a.Document}
 	c := &a.Config
-	if s.findings = a.CheckFormat(); len(s.findings) == 0 && s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
+	if s.checkDir("/dir", c.Dir, "store", "pacts", "spool") {
 		s.checkSocket(c.AdminSocket, "agent")
 	}
 	a.Console.Listener = s.listen("/console/listen", a.Console.Address)

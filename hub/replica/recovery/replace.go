@@ -118,7 +118,7 @@ func checkNotReplacing(dir string) error {
 // before opening either, because opening repairs and rewrites files.
 func CheckFormat(dir string) error {
 	if err := cmp.Or(raftlog.CheckFormat(filepath.Join(dir, disk.LogDir)), store.CheckFormat(filepath.Join(dir, disk.StateDir))); err != nil {
-		return fmt.Errorf("data.newer: %s: %w; nothing was changed; run the newer version, or restore a backup from before the upgrade", dir, err)
+		return fmt.Errorf("%s: %w", dir, err)
 	}
 	return nil
 }

@@ -30,6 +30,9 @@ const (
 	maxTextBytes  = 32 << 10
 )
 
+// laterPrefix matches the start of a token in a format after the first.
+var laterPrefix = regexp.MustCompile(`^entente-agent-([2-9]|[1-9]\d)\.`)
+
 // ErrMalformed is wrapped by the errors of Parse and Validate. Its text is an error code.
 var ErrMalformed = errors.New("token.malformed")
 
@@ -87,7 +90,11 @@ func (t Token) Encode() string {
 
 // Parse parses the result of Encode, ignoring white space. Its errors never quote the secret.
 func Parse(text string) (Token, error) {
-	rest, ok := strings.CutPrefix(strings.Join(strings.Fields(text), ""), prefix)
+	text = strings.Join(strings.Fields(text), "")
+	if later := laterPrefix.FindStringSubmatch(text); later != nil {
+		return Token{}, fmt.Errorf("%w: the token has format %s, but this version of Entente supports 1; upgrade Entente", ErrMalformed, later[1])
+	}
+	rest, ok := strings.CutPrefix(text, prefix)
 	if !ok || len(rest) > maxTextBytes {
 		return Token{}, fmt.Errorf("%w: an agent's token starts with %q; the hub's operator creates one with: entente hub token create --site SITE", ErrMalformed, prefix)
 	}

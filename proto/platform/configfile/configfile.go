@@ -84,6 +84,13 @@ func (f *File) Err() error {
 	return Invalid(findings)
 }
 
+// Newer returns the error for a file whose data directory has a newer format. It wraps ErrInvalid, because a service
+// manager must not start the process again.
+func Newer(doc *yamlfile.Document, cause error) error {
+	const advice = "nothing was changed; run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
+	return Invalid([]yamlfile.Finding{doc.Finding("data.newer", "/dir", advice, "%v", cause)})
+}
+
 // Invalid returns an error that wraps ErrInvalid and lists the findings, of which there must be some.
 func Invalid(findings []yamlfile.Finding) error {
 	return fmt.Errorf("%w: %w", ErrInvalid, yamlfile.Err(findings))

@@ -16,6 +16,8 @@ import (
 // APIVersion is the required apiVersion of every file.
 const APIVersion = "entente/v1"
 
+var laterAPIVersion = regexp.MustCompile(`^entente/v([2-9]|[1-9]\d+)$`)
+
 // Limits of a file.
 const (
 	MaxBytes    = 4 << 20
@@ -99,6 +101,8 @@ func (d *Document) checkHeader(key, want string) {
 	switch {
 	case !ok:
 		d.Fail("yaml.missing_key", "", fmt.Sprintf("add %s: %s", key, want), "%s is missing", key)
+	case want == APIVersion && laterAPIVersion.MatchString(n.yaml.Value):
+		n.Fail("yaml.value", "the file is for a newer version of Entente; run that version", "%s is %q, but this version supports %s", key, clip(n.yaml.Value), want)
 	case n.yaml.Value != want || n.yaml.Kind != yaml.ScalarNode:
 		n.Fail("yaml.value", fmt.Sprintf("write %s: %s", key, want), "%s is %q", key, clip(n.yaml.Value))
 	}

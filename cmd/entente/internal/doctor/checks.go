@@ -213,8 +213,6 @@ func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		d.add("store", dir, OK, "", "", "does not exist yet; the agent creates it when it starts")
-	case errors.Is(err, store.ErrNewer):
-		d.add("store", dir, Failed, whoUser, "run the newer version of entente", "%v", err)
 	case err != nil:
 		d.add("store", dir, Failed, whoUser, "check its permissions; if it is damaged, start the agent, which rebuilds it", "%v", err)
 	default:
