@@ -5,8 +5,14 @@ body:
   - type: markdown
     attributes:
       value: |
-        The page "Report a problem" (`docs/operate/report-a-problem.md`) shows how to collect what this form asks for.
-        Issues are public. Report a vulnerability privately, as `SECURITY.md` describes.
+        **Issues are public.** Do not paste or attach passwords, tokens, invitation codes, a recovery file, a backup, a data
+        directory or your customers' data. If you have, replace the secret: deleting the issue is not enough.
+
+        Report a vulnerability privately, as [SECURITY.md](https://github.com/entente-sync/entente/blob/main/SECURITY.md) describes.
+
+        Only the first two answers are required. Most connectors were tested against simulators, so with the others we can repair one
+        without access to your system. [Report a problem](https://github.com/entente-sync/entente/blob/main/docs/operate/report-a-problem.md)
+        explains each step. Run the commands in Entente's directory.
   - type: textarea
     id: what-happened
     attributes:
@@ -14,12 +20,6 @@ body:
       description: What did you do, what did you expect, and what did you see instead?
     validations:
       required: true
-  - type: textarea
-    id: error
-    attributes:
-      label: Error
-      description: The whole message from `entente status`, `entente holds show` or the log.
-      render: text
   - type: input
     id: version
     attributes:
@@ -27,30 +27,42 @@ body:
       description: The output of `entente version`.
     validations:
       required: true
+  - type: textarea
+    id: error
+    attributes:
+      label: Error
+      description: >-
+        The whole message from the console, `entente status` or `entente holds ls`. It may quote a record, so read it first.
+      render: text
   - type: input
     id: system
     attributes:
-      label: System
-      description: The product, its edition and version, and any plugin or proxy in between.
-      placeholder: Jira Data Center 10.3
+      label: Systems
+      description: The products, their editions and versions, and any plugin or proxy in between.
+      placeholder: Jira Data Center 10.3, Zendesk
   - type: textarea
     id: certify
     attributes:
       label: Output of certify
       description: >-
-        If a connector is involved, run `entente connector certify` against a test project of that system, and paste its
-        output. It writes test records there.
+        If a connector is involved, create an empty project, queue or table named `entente-certify` (or with the key `ENTCERT`), and run
+        `entente connector certify CONNECTION:SCOPE --record-http recording`, for example with `jira:ENTCERT`. It creates, edits and
+        deletes about 100 records there; `--dry-run` shows the plan. The output may name your host and account, which you can replace.
       render: text
   - type: textarea
     id: files
     attributes:
-      label: Debug bundle and recording
+      label: Scrubbed recording and debug bundle
       description: >-
-        Attach the archive from `entente debug bundle`. If a system's response is involved, repeat the problem with
-        `--record-http DIR`, and attach that directory as a ZIP file. Read both before you attach them.
+        If a system's response is involved, repeat the problem under `entente up --record-http recording` or
+        `entente agent run --record-http recording`. Entente replaces secrets, hosts, names and text before it writes the directory
+        `recording`. Search its files for your company's name, and drop them here as a ZIP file, with the archive from
+        `entente debug bundle`. Databases and CSV files cannot be recorded; give the table's definition instead.
   - type: checkboxes
     id: consent
     attributes:
-      label: Recording
+      label: Before you submit
       options:
+        - label: I have read what I pasted and attached, and it has no secrets or personal data.
+          required: true
         - label: The recording may be added to the repository as a test, under the repository's license.

@@ -67,8 +67,17 @@ func TestHelp(t *testing.T) {
 	}
 }
 
+// The commands in the help texts and in the form for bug reports have valid flags and arguments.
 func TestExamplesParse(t *testing.T) {
-	for line := range strings.Lines(exampleLines) {
+	form, err := os.ReadFile("../../../.github/ISSUE_TEMPLATE/bug_report.yml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := exampleLines
+	for _, m := range regexp.MustCompile("`(entente [^`]+)`").FindAllSubmatch(form, -1) {
+		lines += string(m[1]) + "\n"
+	}
+	for line := range strings.Lines(lines) {
 		root := newRoot(Streams{In: strings.NewReader(""), Out: io.Discard, Err: io.Discard})
 		c, args, err := root.Find(splitArgs(line)[1:])
 		if err == nil {

@@ -62,8 +62,9 @@ type up struct {
 	codeText string
 	code     pacts.Code
 
-	out io.Writer
-	log *slog.Logger
+	out    io.Writer
+	log    *slog.Logger
+	record cmdutil.RecordFlag
 }
 
 // New returns "entente up".
@@ -108,6 +109,8 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 	c.MarkFlagsMutuallyExclusive("restore", "site")
 	c.MarkFlagsMutuallyExclusive("restore", "install-service") // the service would not start paused
 	logs.Add(c, "warn")
+	u.record.Add(c)
+	c.MarkFlagsMutuallyExclusive("record-http", "install-service")
 	return agentcmd.WithServiceFlag(c)
 }
 
@@ -192,12 +195,17 @@ func (u *up) runAgent(ctx context.Context, hub agentproc.OwnHub) error {
 	if err != nil {
 		return err
 	}
+	recorder, err := u.record.Start(u.log)
+	if err != nil {
+		return render.EnvironmentError(err)
+	}
+	defer u.record.Report(u.out)
 	tasks := []func(context.Context) error{u.backUpSettings}
 	if !u.isService { // its output is a log, where a login link does not belong
 		tasks = append(tasks, u.announce)
 	}
 	return agentcmd.RunAgent(ctx, agentproc.Options{
 		File: u.path(cmdutil.AgentFile), Paused: u.restoreFrom != "", OwnHub: hub, Tasks: tasks,
-		Runtime: config.Runtime{Specs: specs, Log: u.log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software()},
+		Runtime: config.Runtime{Specs: specs, Log: u.log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software(), Recorder: recorder},
 	})
 }
