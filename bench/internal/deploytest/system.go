@@ -33,6 +33,8 @@ type System struct {
 	delay  atomic.Int64
 
 	failReads, failWrites atomic.Int64
+
+	journal journal
 }
 
 // Ticket is a ticket of a System.
@@ -45,9 +47,11 @@ type Ticket struct {
 // StartSystem starts an empty system.
 func StartSystem(tb testing.TB) *System {
 	tb.Helper()
-	s := &System{tb: tb, Address: FreeAddress(tb), Sandbox: sandbox.New(sandbox.Config{
+	s := &System{tb: tb, Address: FreeAddress(tb)}
+	s.Sandbox = sandbox.New(sandbox.Config{
 		Vocabulary: sandbox.Tracker(), Token: connectors.NewSecret(SystemToken), UserTokens: map[string]string{userToken: "ana"},
-	})}
+		Now: s.journal.now,
+	})
 	s.Start()
 	tb.Cleanup(s.Stop)
 	return s
@@ -93,7 +97,7 @@ func (s *System) serve(w http.ResponseWriter, r *http.Request) {
 		time.Sleep(delay)
 		defer time.Sleep(delay) // a small response is sent when the handler returns
 	}
-	s.Sandbox.ServeHTTP(w, r)
+	s.handle(w, r)
 }
 
 // Stop closes the system's port and connections. The tickets stay.
@@ -142,7 +146,7 @@ func (s *System) call(method, path string, in, out any) {
 	}
 	request, response := httptest.NewRequest(method, "/api/v1/"+path, bytes.NewReader(body)), httptest.NewRecorder()
 	request.Header.Set("Authorization", "Bearer "+userToken)
-	s.Sandbox.ServeHTTP(response, request)
+	s.handle(response, request)
 	if err := json.Unmarshal(response.Body.Bytes(), out); err != nil || response.Code >= 300 {
 		s.tb.Errorf("%s %s: HTTP %d %s (%v)", method, path, response.Code, response.Body, err)
 	}

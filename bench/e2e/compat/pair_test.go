@@ -1,0 +1,269 @@
+//go:build integration
+
+package compat_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/proto/identity/agenttoken"
+)
+
+// Files in the hub's directory.
+const (
+	plainBackup     = "plain.backup"
+	encryptedBackup = "encrypted.backup"
+	backupKeyFile   = "test-only-backup.key"
+	tokenFile       = "test-only-token.txt"
+	invitationFile  = "test-only-invitation.txt"
+)
+
+// systemFile is in each agent's directory, and has the writes that rebuild its simulated ticket system.
+const systemFile = "system.json"
+
+// The tickets, as "TITLE/DESCRIPTION/PRIORITY/COMMENTS". The data of a release has reached syncedTickets at Globex,
+// while the rest of finalTickets waits in Acme's outbox. The priority of "held" has no mapping, and stays at Acme.
+var (
+	syncedTickets = []string{"conflict/by globex/Normal/", "from globex//Normal/", "held//Normal/", "talk//Normal/question,answer"}
+	finalTickets  = []string{"conflict/by globex/Normal/", "from globex//Normal/", "held//Normal/", "offline//Normal/", "talk/edited offline/Normal/question,answer,offline"}
+)
+
+type pair struct {
+	hub          *deploytest.Server
+	acme, globex deploytest.Site
+}
+
+// writePair plays a short history on a hub and two agents, and archives their directories. Globex has stopped cleanly,
+// and encrypts its secrets. The hub and Acme were killed, so their next start replays a log.
+func writePair(t *testing.T, r release) {
+	hub := deploytest.NewServer(t, r.binary, "hub")
+	rootKey := hub.Entente("hub", "init", "n1", "--agents", deploytest.FreeAddress(t), "--nodes", deploytest.FreeAddress(t))
+	extendCA(t, []byte(rootKey), filepath.Join(hub.Dir, "ca", "ca.crt"), filepath.Join(hub.Dir, "ca", "issuer.pem"))
+	hub.AppendConfig("storage: {ballast_bytes: 0, segment_bytes: 1048576}\nmetrics: " + hub.Metrics)
+	hub.Start()
+	hub.Await("/readyz")
+	sites := deploytest.NewPair(t, r.binary, hub.Token)
+	acme, globex := sites.Acme, sites.Globex
+	acme.System.KeepWrites()
+	globex.System.KeepWrites()
+	keys := deploytest.Dir(t)
+	globex.Agent.Entente("agent", "encrypt", "--key-from", "file:"+filepath.Join(keys, "globex.key"))
+	sites.Start()
+
+	talk, held, conflict := acme.System.Create("talk"), acme.System.Create("held"), acme.System.Create("conflict")
+	acme.System.Comment(talk, "question")
+	globex.System.Create("from globex")
+	awaitTickets(t, globex.System, "conflict//Normal/", "from globex//Normal/", "held//Normal/", "talk//Normal/question")
+	hub.Entente("hub", "backup", "save", plainBackup, "--plain")
+
+	globex.System.Comment(keyOf(globex, "talk"), "answer")
+	acme.System.Edit(held, "priority", "Urgent")
+	awaitOutput(t, acme.Agent, "value.unmapped", "holds", "ls")
+	must(t, hub.Stop(deploytest.Timeout))
+	acme.System.Edit(conflict, "description", "by acme")
+	awaitOutput(t, acme.Agent, "by acme", "record", "trace", conflict)
+	globex.System.Edit(keyOf(globex, "conflict"), "description", "by globex")
+	awaitOutput(t, globex.Agent, "by globex", "record", "trace", keyOf(globex, "conflict"))
+	hub.Start()
+	awaitTickets(t, globex.System, syncedTickets...)
+	awaitTickets(t, acme.System, atAcme(syncedTickets)...)
+	awaitOutput(t, acme.Agent, "by acme", "conflicts", "ls", "--json")
+	writeBackupAndTokens(t, hub, acme.Agent)
+
+	must(t, globex.Agent.Stop(deploytest.Timeout))
+	must(t, hub.Kill())
+	acme.System.Create("offline")
+	acme.System.Comment(talk, "offline")
+	acme.System.Edit(talk, "description", "edited offline")
+	awaitOutput(t, acme.Agent, "edited offline", "record", "trace", talk)
+	must(t, acme.Agent.Kill())
+	for _, site := range []deploytest.Site{acme, globex} {
+		writes, err := json.MarshalIndent(site.System.Writes(), "", " ")
+		must(t, err)
+		deploytest.WriteFile(t, filepath.Join(site.Agent.Dir, systemFile), string(writes))
+	}
+	replaceText(t, filepath.Join(globex.Agent.Dir, "agent.yaml"), regexp.QuoteMeta(keys), "../test-only-keys")
+	r.pack(t, "pair", map[string]string{"test-only-keys": keys, "hub": hub.Dir, "acme": acme.Agent.Dir, "globex": globex.Agent.Dir})
+}
+
+func writeBackupAndTokens(t *testing.T, hub, agent *deploytest.Server) {
+	key, err := age.GenerateX25519Identity()
+	must(t, err)
+	deploytest.WriteFile(t, filepath.Join(hub.Dir, backupKeyFile), key.String()+"\n")
+	deploytest.WriteFile(t, filepath.Join(hub.Dir, "recipients.txt"), key.Recipient().String()+"\n")
+	hub.Entente("hub", "backup", "save", encryptedBackup, "--recipients", "recipients.txt")
+	deploytest.WriteFile(t, filepath.Join(hub.Dir, tokenFile), hub.Token("initech"))
+	deploytest.WriteFile(t, filepath.Join(agent.Dir, "offer.yaml"), strings.NewReplacer("name: tickets", "name: offer", "globex", "initech").Replace(deploytest.Pact))
+	agent.Entente("pact", "invite", "initech", "--pact", "offer.yaml", "--save", filepath.Join(hub.Dir, invitationFile))
+}
+
+// openPair unpacks the hub and the agents, and moves them to free ports. It starts only the ticket systems.
+func openPair(t *testing.T, r release) pair {
+	dir, agents := r.unpack(t, "pair"), deploytest.FreeAddress(t)
+	server := func(role, name string) (*deploytest.Server, string) {
+		s := deploytest.NewServer(t, r.binary, role)
+		s.Dir = filepath.Join(dir, name)
+		file := filepath.Join(s.Dir, role+".yaml")
+		replaceText(t, file, `(?m)^metrics: .*`, "metrics: "+s.Metrics)
+		return s, file
+	}
+	site := func(name string) deploytest.Site {
+		agent, file := server("agent", name)
+		system := deploytest.StartSystem(t)
+		var writes []deploytest.Write
+		must(t, json.Unmarshal(read(t, agent.Dir, systemFile), &writes))
+		system.Replay(writes)
+		system.Sandbox.System().ResetCounts()
+		replaceText(t, file, `"127.0.0.1:\d+"`, `"`+agents+`"`)
+		replaceText(t, file, `http://127.0.0.1:\d+`, "http://"+system.Address)
+		return deploytest.Site{System: system, Agent: agent}
+	}
+	hub, file := server("hub", "hub")
+	replaceText(t, file, `agents: "[^"]+"`, `agents: "`+agents+`"`)
+	replaceText(t, file, `nodes: "[^"]+"`, `nodes: "`+deploytest.FreeAddress(t)+`"`)
+	return pair{hub, site("acme"), site("globex")}
+}
+
+func testPairContinues(t *testing.T, r release) {
+	p := openPair(t, r)
+	_, err := agenttoken.Parse(string(read(t, p.hub.Dir, tokenFile)))
+	must(t, err)
+	_, err = pacts.ParseCode(string(read(t, p.hub.Dir, invitationFile)))
+	must(t, err)
+
+	// Acme's agent cannot read its system yet, so only its outbox has these edits.
+	p.acme.System.Stop()
+	p.start()
+	awaitTickets(t, p.globex.System, finalTickets...)
+	p.acme.System.Start()
+	wantText(t, p.acme.Agent.Entente("holds", "ls"), "value.unmapped")
+	wantText(t, p.acme.Agent.Entente("audit"), "join")
+	p.checkSyncs(t)
+	wantText(t, p.acme.Agent.Entente("pact", "list"), "tickets")
+}
+
+// The plain backup lacks later edits, which the agents must upload again.
+func testBackupRestores(t *testing.T, r release, backup string, flags ...string) {
+	p := openPair(t, r)
+	must(t, os.RemoveAll(filepath.Join(p.hub.Dir, "data", "data")))
+	p.hub.Entente(append([]string{"hub", "backup", "verify", backup}, flags...)...)
+	p.hub.Entente(append([]string{"hub", "backup", "restore", backup}, flags...)...)
+	p.start()
+	awaitTickets(t, p.globex.System, finalTickets...)
+	p.checkSyncs(t)
+}
+
+func (p pair) start() {
+	p.hub.Start()
+	p.hub.Await("/readyz")
+	p.acme.Agent.Start()
+	p.globex.Agent.Start()
+}
+
+// checkSyncs makes new edits on both sides, and checks that the agents have written nothing else.
+func (p pair) checkSyncs(t *testing.T) {
+	awaitOutput(t, p.acme.Agent, "by acme", "conflicts", "ls", "--json")
+	p.acme.System.Edit(keyOf(p.acme, "held"), "priority", "High")
+	p.globex.System.Comment(keyOf(p.globex, "from globex"), "new")
+	want := slices.Clone(finalTickets)
+	want[1], want[2] = "from globex//Normal/new", "held//High/"
+	for _, site := range []deploytest.Site{p.acme, p.globex} {
+		awaitTickets(t, site.System, want...)
+		awaitInSync(t, site.Agent)
+	}
+	// Globex got a ticket, a comment and an edit from the outbox, and the priority. Acme got the comment.
+	for site, want := range map[deploytest.Site]int{p.acme: 1, p.globex: 4} {
+		if counts := site.System.Sandbox.System().Counts(); counts.Writes() != want {
+			t.Errorf("%s: the agent wrote %v, want %d writes", filepath.Base(site.Agent.Dir), counts.Records, want)
+		}
+		checkStoreKept(t, filepath.Join(site.Agent.Dir, "data"))
+	}
+}
+
+// checkStoreKept fails if an agent has put its store or a pact aside as damaged. It would then have rebuilt it from the
+// hub, and passed the other checks.
+func checkStoreKept(t *testing.T, dataDir string) {
+	for _, pattern := range []string{"store?*", "pacts/*.damaged"} {
+		if paths, _ := filepath.Glob(filepath.Join(dataDir, pattern)); len(paths) > 0 {
+			t.Errorf("the agent could not read %v", paths)
+		}
+	}
+}
+
+// awaitInSync waits until entente verify finds no change under way, and checks its result.
+func awaitInSync(t *testing.T, agent *deploytest.Server) {
+	t.Helper()
+	const underWay = 4
+	deploytest.Eventually(t, "entente verify", func() error {
+		v := agent.Verify()
+		if v.ExitCode == underWay {
+			return fmt.Errorf("%s", v.Summary)
+		}
+		if v.ExitCode != 0 || v.Checked == 0 || len(v.Differences) > 0 {
+			t.Errorf("entente verify compared %d records, and exited with %d: %v", v.Checked, v.ExitCode, v.Differences)
+		}
+		return nil
+	})
+}
+
+func atAcme(tickets []string) []string {
+	return strings.Split(strings.Replace(strings.Join(tickets, "\n"), "held//Normal", "held//Urgent", 1), "\n")
+}
+
+func keyOf(site deploytest.Site, title string) string { return site.System.Tickets()[title][0].Key }
+
+// byline is the text that an agent puts in front of a partner's comment.
+var byline = regexp.MustCompile(`(?s)^.*\n`)
+
+// awaitTickets waits until a system has exactly the given tickets, which are sorted.
+func awaitTickets(t *testing.T, system *deploytest.System, want ...string) {
+	t.Helper()
+	deploytest.Eventually(t, "the tickets", func() error {
+		var got []string
+		for _, tickets := range system.Tickets() {
+			for _, ticket := range tickets {
+				var comments []string
+				for _, c := range ticket.Comments {
+					comments = append(comments, byline.ReplaceAllString(strings.TrimSpace(c.Body), ""))
+				}
+				f := ticket.Fields
+				got = append(got, strings.Join([]string{f.Title, f.Description, f.Priority, strings.Join(comments, ",")}, "/"))
+			}
+		}
+		if slices.Sort(got); !slices.Equal(got, want) {
+			return fmt.Errorf("got %q, want %q", got, want)
+		}
+		return nil
+	})
+}
+
+// awaitOutput runs a command until it succeeds and prints want.
+func awaitOutput(t *testing.T, s *deploytest.Server, want string, args ...string) {
+	t.Helper()
+	deploytest.Eventually(t, "entente "+strings.Join(args, " "), func() error {
+		if out, err := deploytest.Try(t, s.Dir, s.Command[0], args...); err != nil || !strings.Contains(out, want) {
+			return fmt.Errorf("error %v, want %q in:\n%s", err, want, out)
+		}
+		return nil
+	})
+}
+
+// replaceText replaces all matches of a pattern in a file, which must have one.
+func replaceText(t *testing.T, path, pattern, text string) {
+	t.Helper()
+	content, re := read(t, path), regexp.MustCompile(pattern)
+	if !re.Match(content) {
+		t.Fatalf("%s does not match %q", path, pattern)
+	}
+	must(t, os.WriteFile(path, re.ReplaceAllLiteral(content, []byte(text)), 0o600))
+}

@@ -1,0 +1,5 @@
+apiVersion: entente/v1
+kind: Contexts
+selected: demo
+contexts:
+  demo: {agents: [demo.sock]}

@@ -1,0 +1,160 @@
+//go:build integration
+
+package compat_test
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	_ "modernc.org/sqlite" // the application's driver
+
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/process"
+)
+
+const recoveryFile = "test-only-recovery.txt"
+
+// writeUp archives a directory in which entente up has synced two SQLite files. One of them has an edit that the agent
+// has not seen.
+func writeUp(t *testing.T, r release) {
+	dir := deploytest.Dir(t)
+	execSQL(t, dir, "shop", `CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT NOT NULL);
+		CREATE TABLE orders (id INTEGER PRIMARY KEY, customer_id INTEGER NOT NULL REFERENCES customers, note TEXT);
+		INSERT INTO customers VALUES (1, 'Ana'), (7, 'Zoë');
+		INSERT INTO orders VALUES (1, 7, NULL), (2, 1, 'gift'), (3, 1, 'late')`)
+	up := startUp(t, r, dir, nil)
+	up.Entente("sync", "create", "shop.db", "copy.db", "--yes")
+	awaitOrders(t, dir, "copy", "1:Zoë:- 2:Ana:gift 3:Ana:late")
+	execSQL(t, dir, "copy", "DELETE FROM orders WHERE id = 3")
+	awaitOrders(t, dir, "shop", "1:Zoë:- 2:Ana:gift")
+	awaitInSync(t, up)
+	must(t, up.Stop(deploytest.Timeout))
+
+	written, _ := filepath.Glob(filepath.Join(dir, "entente-recovery-*.txt"))
+	must(t, os.Rename(written[0], filepath.Join(dir, recoveryFile)))
+	extendCA(t, read(t, dir, recoveryFile), dir+"/hub/ca/ca.crt", dir+"/hub/ca/issuer.pem", dir+"/hub/data/node.crt", dir+"/data/credentials/*.crt")
+	// The next run makes backups that have the records and the new certificates.
+	must(t, os.RemoveAll(filepath.Join(dir, "backups")))
+	up = startUp(t, r, dir, nil)
+	deploytest.Eventually(t, "the backup", func() error {
+		if receipts, _ := filepath.Glob(filepath.Join(dir, "backups", "*.verified")); len(receipts) == 0 {
+			return errors.New("none yet")
+		}
+		return nil
+	})
+	must(t, up.Stop(deploytest.Timeout))
+	execSQL(t, dir, "shop", "UPDATE orders SET note = 'offline' WHERE id = 1")
+	r.pack(t, "up", map[string]string{"up": dir})
+}
+
+// startUp runs entente up on a free port until the test ends, and waits until its agent responds.
+func startUp(t *testing.T, r release, dir string, env []string, flags ...string) *deploytest.Server {
+	_, port, _ := strings.Cut(deploytest.FreeAddress(t), ":")
+	p, err := process.Start(dir, "up", "env", append(append(env, r.binary, "up", "--hub-port", port), flags...)...)
+	must(t, err)
+	t.Cleanup(func() { must(t, p.Kill()) })
+	s := deploytest.NewServer(t, r.binary, "agent")
+	s.Dir, s.Process = dir, p
+	deploytest.Eventually(t, "the agent", func() error {
+		if p.ExitCode() >= 0 {
+			t.Fatalf("entente up has exited:\n%s", read(t, dir, "up.log"))
+		}
+		_, err := deploytest.Try(t, dir, r.binary, "sync", "ls")
+		return err
+	})
+	return s
+}
+
+// databasesIn returns the variables that point the agent to the SQLite files in dir.
+func databasesIn(dir string) []string {
+	return []string{"ENTENTE_CONNECTIONS_SHOP_URL=file://" + dir + "/shop.db", "ENTENTE_CONNECTIONS_COPY_URL=file://" + dir + "/copy.db"}
+}
+
+func testUpContinues(t *testing.T, r release) {
+	dir := filepath.Join(r.unpack(t, "up"), "up")
+	checkDatabasesSync(t, startUp(t, r, dir, databasesIn(dir)), dir)
+}
+
+func testUpRestores(t *testing.T, r release) {
+	old := filepath.Join(r.unpack(t, "up"), "up")
+	up := startUp(t, r, deploytest.Dir(t), databasesIn(old), "--restore", filepath.Join(old, "backups"), "--recovery-key-file", filepath.Join(old, recoveryFile))
+	awaitOutput(t, up, "resumed", "agent", "resume", "shop-copy")
+	checkDatabasesSync(t, up, old)
+}
+
+func checkDatabasesSync(t *testing.T, up *deploytest.Server, dir string) {
+	awaitOrders(t, dir, "copy", "1:Zoë:offline 2:Ana:gift")
+	execSQL(t, dir, "copy", "UPDATE customers SET name = 'Anna' WHERE id = 1; INSERT INTO orders VALUES (9, 7, 'new')")
+	awaitOrders(t, dir, "shop", "1:Zoë:offline 2:Anna:gift 9:Zoë:new")
+	awaitInSync(t, up)
+	checkStoreKept(t, filepath.Join(up.Dir, "data"))
+}
+
+// The directory has several stores. None may change when another is refused, and nor may the port in the settings.
+func testUpRefusesNewerData(t *testing.T, r release) {
+	const newerData = `data.newer: .*format 99, but this version supports \d+.*nothing was changed; run the newer version`
+	const newerFile = `apiVersion is "entente/v99".*newer version`
+	dir := filepath.Join(r.unpack(t, "up"), "up")
+	for _, c := range []struct{ file, pattern, text, want string }{
+		{"data/store/FORMAT", `^\d+`, "99", newerData},
+		{"data/pacts/shop-copy.json", `"format":\d+`, `"format":99`, newerData},
+		{"data/credentials/identity.key", `identity-\d+`, "identity-99", newerData},
+		{"hub/data/data/log/FORMAT", `^\d+`, "99", newerData},
+		{"hub/data/data/state/CURRENT", `^\d+`, "99", newerData},
+		{"agent.yaml", `entente/v\d+`, "entente/v99", newerFile},
+		{"hub/hub.yaml", `entente/v\d+`, "entente/v99", newerFile},
+	} {
+		path := filepath.Join(dir, c.file)
+		original := read(t, path)
+		replaceText(t, path, c.pattern, c.text)
+		checkUnchanged := deploytest.WatchFiles(t, dir)
+		_, port, _ := strings.Cut(deploytest.FreeAddress(t), ":")
+		ctx, cancel := context.WithTimeout(t.Context(), deploytest.Timeout)
+		cmd := exec.CommandContext(ctx, r.binary, "up", "--dir", dir, "--hub-port", port)
+		out, err := cmd.CombinedOutput()
+		cancel()
+		// The systemd units do not restart after exit code 2.
+		if cmd.ProcessState.ExitCode() != 2 || !regexp.MustCompile(c.want).Match(out) {
+			t.Errorf("%s: got %v: %s\nwant exit code 2, and %s", c.file, err, out, c.want)
+		}
+		checkUnchanged()
+		must(t, os.WriteFile(path, original, 0o600))
+	}
+}
+
+func openDatabase(t *testing.T, dir, name string) *sql.DB {
+	db, err := sql.Open("sqlite", filepath.Join(dir, name+".db")+"?_pragma=busy_timeout(30000)")
+	must(t, err)
+	return db
+}
+
+func execSQL(t *testing.T, dir, name, statements string) {
+	t.Helper()
+	db := openDatabase(t, dir, name)
+	_, err := db.ExecContext(t.Context(), statements)
+	must(t, errors.Join(err, db.Close()))
+}
+
+// awaitOrders waits until the orders are as listed, each as ID:CUSTOMER:NOTE.
+func awaitOrders(t *testing.T, dir, name, want string) {
+	t.Helper()
+	db := openDatabase(t, dir, name)
+	defer db.Close()
+	deploytest.Eventually(t, "the orders in "+name, func() error {
+		var got sql.NullString
+		err := db.QueryRowContext(t.Context(), `SELECT string_agg(o.id || ':' || name || ':' || coalesce(note, '-'), ' ' ORDER BY o.id)
+			FROM orders o JOIN customers c ON c.id = customer_id`).Scan(&got)
+		if err == nil && got.String != want {
+			return fmt.Errorf("%q, want %q", got.String, want)
+		}
+		return err
+	})
+}
