@@ -9,9 +9,11 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
+var schemaKinds = []string{"agent", "hub", "pact", "binding", "people", "test", "contexts"}
+
 // TestSchemas compares the JSON Schemas with their golden files.
 func TestSchemas(t *testing.T) {
-	for _, kind := range []string{"agent", "hub", "pact", "binding", "people", "test", "contexts"} {
+	for _, kind := range schemaKinds {
 		golden(t, "testdata/schema/"+kind+".json", "config", "schema", kind, "--json")
 	}
 }

@@ -9,10 +9,13 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden parts of the scripts")
@@ -23,6 +26,9 @@ func TestMain(m *testing.M) {
 		"entente": func() {
 			ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 			defer stop()
+			if os.Getenv(shapesEnv) != "" {
+				ctx = render.WithObserver(ctx, noteShape)
+			}
 			os.Exit(Run(ctx, os.Args[1:], Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
 		},
 	})
@@ -49,11 +55,21 @@ func runScripts(t *testing.T, background bool) {
 		}
 		return backgroundCommand.Match(script) != background
 	})
+	shapes := t.TempDir()
+	t.Cleanup(func() { // after the scripts, which run in parallel
+		if !t.Failed() {
+			checkShapes(t, shapes, "json-"+t.Name()+".txt")
+		}
+	})
 	testscript.Run(t, testscript.Params{
 		Files:               files,
 		UpdateScripts:       *update,
 		RequireExplicitExec: true,
 		Setup: func(env *testscript.Env) error {
+			env.Setenv(shapesEnv, filepath.Join(shapes, strings.TrimPrefix(filepath.Base(env.WorkDir), "script-")))
+			if err := os.WriteFile(env.Getenv(shapesEnv), nil, 0o600); err != nil {
+				return err
+			}
 			// Socket paths must be short, and scripts must not see the user's "entente dev".
 			sockets, err := os.MkdirTemp("", "e-*")
 			if err != nil {
@@ -66,7 +82,7 @@ func runScripts(t *testing.T, background bool) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "await": await, "capture": capture, "poll_now": pollNow, "edit_ticket": editTicket, "create_tickets": createTickets, "find_ticket": findTicket, "page_contains": pageContains,
-			"wait_idle": waitIdle, "paste": paste, "expand": expand, "issue_credentials": issueCredentials, "provision_pact": provisionPact,
+			"wait_idle": waitIdle, "paste": paste, "expand": expand, "issue_credentials": issueCredentials, "provision_pact": provisionPact, "sqlite": runSQLite,
 		},
 	})
 }

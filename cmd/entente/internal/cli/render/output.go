@@ -8,6 +8,7 @@ package render
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -118,11 +119,28 @@ type Result struct {
 	Error   any    `json:"error"` // Print sets a default unless OK
 }
 
+type observerKey struct{}
+
+// WithObserver returns a context in which commands pass their results to f, also if they print them as text. Tests
+// use it to learn the shape of each command's JSON.
+func WithObserver(ctx context.Context, f func(c *cobra.Command, result any)) context.Context {
+	return context.WithValue(ctx, observerKey{}, f)
+}
+
+func observe(c *cobra.Command, result any) {
+	if ctx := c.Context(); ctx != nil {
+		if f, ok := ctx.Value(observerKey{}).(func(*cobra.Command, any)); ok {
+			f(c, result)
+		}
+	}
+}
+
 // Show prints v in a structured format, or calls text if the user asked for none.
 func Show(c *cobra.Command, v any, text func(io.Writer) error) error {
 	if Structured(c) {
 		return Print(c, v)
 	}
+	observe(c, v)
 	return text(c.OutOrStdout())
 }
 
@@ -157,6 +175,7 @@ func Done(c *cobra.Command, summary, next string, result any) error {
 
 // Print prints v in the requested structured format. The default is JSON.
 func Print(c *cobra.Command, v any) error {
+	observe(c, v)
 	if r, ok := v.(Result); ok {
 		r.Command = c.CommandPath()
 		if !r.OK && r.Error == nil {
