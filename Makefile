@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-verify test-hostile test-move test-requests test-long check-deploy lint proto-baseline generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql bench-verify fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-verify test-hostile test-move test-requests test-long check-deploy lint freeze generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql bench-verify fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -114,7 +114,10 @@ lint: ## run the linters and check the protobuf schemas
 	.ci/tool buf lint
 	.ci/proto-breaking
 
-proto-baseline: ## at a release: record the protobuf schemas that later changes must stay compatible with
+freeze: ## at a release: record the data and interfaces that later versions must stay compatible with; VERSION=1.2.3
+	@test -n '$(VERSION)' || { echo 'usage: make freeze VERSION=1.2.3' >&2; exit 2; }
+	.ci/proto-breaking
+	go test -count=1 -tags integration -run '^Test(Releases|ReleasedInterface|Scripts|ServerScripts)$$' ./bench/e2e/compat ./cmd/entente/cli -freeze '$(VERSION:v%=%)'
 	.ci/tool buf build --exclude-source-info -o proto/baseline.binpb
 
 generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs

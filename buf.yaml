@@ -8,4 +8,5 @@ lint:
     - STANDARD
 breaking:
   use:
-    - WIRE_JSON
+    # Stricter than WIRE_JSON: scripts read the admin messages as JSON, so no field or call may be removed.
+    - PACKAGE
