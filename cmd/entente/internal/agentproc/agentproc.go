@@ -98,7 +98,7 @@ func Open(opts Options) (*Process, error) {
 		return nil, err
 	}
 	p.File, p.Initial, p.Audit = loaded.Config.File, loaded, audit.New(dir, log, time.Now)
-	consoleConfig := access.ConfigFrom(loaded.Console)
+	consoleConfig := access.ConfigFrom(loaded.Console, dir)
 	consoleConfig.Command = "entente agent console"
 	p.console = access.New(consoleConfig, p.Audit.Record, log)
 	p.Pacts, err = pacts.Open(pacts.Config{

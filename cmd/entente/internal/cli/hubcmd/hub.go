@@ -88,7 +88,7 @@ func OpenNode(ctx context.Context, file string, log *slog.Logger) (*Node, error)
 	if err := loaded.IssueCertificate(); err != nil {
 		return nil, err
 	}
-	n := &Node{loaded: loaded, console: newConsoleServer(access.ConfigFrom(loaded.Console), log), fatal: make(chan error, 1), log: log}
+	n := &Node{loaded: loaded, console: newConsoleServer(access.ConfigFrom(loaded.Console, loaded.Config.Dir), log), fatal: make(chan error, 1), log: log}
 	n.agents, n.client = &movableListener{current: loaded.Config.AgentListener}, admin.NewClient(loaded.Config.AdminSocket)
 	loaded.Config.AgentListener = n.agents
 	loaded.Config.SoftwareVersion = cmdutil.Software()

@@ -13,10 +13,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -47,6 +50,9 @@ const (
 	// maxConnections leaves the process's other file descriptors to syncing.
 	maxConnections = 512
 	shutdownGrace  = 2 * time.Second
+
+	// The default ports lie below those that systems give to outgoing connections.
+	firstPort, portCount, portAttempts = 20_000, 10_000, 20
 )
 
 // The values of adminrpc.Caller.Via for console sessions.
@@ -60,6 +66,9 @@ const (
 type Config struct {
 	// Listener is the console's port. Run closes it.
 	Listener net.Listener
+	// DataDir is the data directory of the process. Without a Listener it determines the port, so that bookmarks and
+	// registered redirect URLs outlast a restart.
+	DataDir string
 	// URL is the scheme, host and port at which browsers reach the console. The default is the
 	// listener's address. Requests for other hosts than this one and loopback are refused.
 	URL string
@@ -74,8 +83,8 @@ type Config struct {
 }
 
 // ConfigFrom returns the Config for the console of a configuration file.
-func ConfigFrom(c configfile.Console) Config {
-	return Config{Listener: c.Listener, URL: c.URL, TLS: c.TLS, OIDC: c.OIDC}
+func ConfigFrom(c configfile.Console, dataDir string) Config {
+	return Config{Listener: c.Listener, DataDir: dataDir, URL: c.URL, TLS: c.TLS, OIDC: c.OIDC}
 }
 
 // AuditFunc records an event, like the method Record of an agent's audit log.
@@ -156,7 +165,7 @@ func (s *Server) open() (_ string, err error) {
 		}
 	}
 	if s.listener = s.config.Listener; s.listener == nil {
-		if s.listener, err = net.Listen("tcp", "127.0.0.1:0"); err != nil {
+		if s.listener, err = s.listenOnLoopback(); err != nil {
 			return "", adminrpc.Errorf(adminrpc.Unavailable, "start.listen", "cannot start the console: %v", err).WithHint("set console.listen")
 		}
 	}
@@ -171,6 +180,30 @@ func (s *Server) open() (_ string, err error) {
 	}
 	close(s.opened)
 	return s.url.String(), nil
+}
+
+// listenOnLoopback listens on the port of the data directory, or else on the next free one.
+func (s *Server) listenOnLoopback() (net.Listener, error) {
+	if s.config.DataDir == "" {
+		return net.Listen("tcp", "127.0.0.1:0")
+	}
+	dir, err := filepath.Abs(s.config.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	if target, err := filepath.EvalSymlinks(dir); err == nil {
+		dir = target
+	}
+	usual := firstPort + int(crc32.ChecksumIEEE([]byte(dir))%portCount)
+	for port := usual; ; port++ {
+		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
+		if err == nil && port != usual {
+			s.log.Warn("another program uses the console's port, so bookmarks and OAuth redirect URLs need the new one", "usual", usual, "port", port)
+		}
+		if err == nil || port == usual+portAttempts {
+			return l, err
+		}
+	}
 }
 
 // Run serves the console until ctx ends. Once the console is on, it calls newSite and adds the login

@@ -339,3 +339,17 @@ func TestTableIsBounded(t *testing.T) {
 		t.Errorf("%d entries; the oldest remains: %t", len(sessions.entries), ok)
 	}
 }
+
+func TestPortOutlastsARestart(t *testing.T) {
+	config := Config{DataDir: t.TempDir()}
+	var addresses []string
+	for range 2 {
+		t.Run("run", func(t *testing.T) { addresses = append(addresses, start(t, config).base, start(t, config).base) })
+	}
+	if addresses[0] != addresses[2] {
+		t.Errorf("the console has moved from %s to %s", addresses[0], addresses[2])
+	}
+	if addresses[1] != addresses[3] {
+		t.Errorf("while its port was taken, the console has moved from %s to %s", addresses[1], addresses[3])
+	}
+}
