@@ -1,9 +1,11 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
+	"crypto/subtle"
 	"crypto/tls"
 	"errors"
 	"maps"
@@ -197,6 +199,24 @@ func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnecti
 	return c, nil
 }
 
+// planRepeat returns an empty change if req asks to create a connection that exists with the same name, settings and secret.
+func (s *Service) planRepeat(files *config.AgentFiles, req *adminv1.SaveConnectionRequest) (c *connectionChange, ok bool) {
+	if connector, exists := lookup(files.Document, req.Name, "connector"); !exists || connector != req.Connector {
+		return nil, false
+	}
+	c, err := s.planChange(files, &adminv1.SaveConnectionRequest{Name: req.Name, Settings: req.Settings})
+	if err != nil || len(c.keys)+len(c.problems) > 0 {
+		return nil, false
+	}
+	var stored []byte
+	if name, has := lookup(files.Document, req.Name, keySecretFile); has {
+		if stored, err = files.AtRest.ReadFile(s.path(name)); err != nil {
+			return nil, false
+		}
+	}
+	return c, subtle.ConstantTimeCompare(bytes.TrimSpace(stored), []byte(strings.TrimFunc(req.Secret, isInvisible))) == 1
+}
+
 // isInvisible reports whether r is white space or a mark such as that of the byte order. Web pages and editors add
 // those to a copied secret.
 func isInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
@@ -244,9 +264,11 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	if req.Revision != revisionOf(files.Source) {
 		return nil, errChanged(s.config.File)
 	}
-	c, err := s.planChange(files, req)
-	if err != nil {
-		return nil, err
+	c, isRepeated := s.planRepeat(files, req)
+	if !isRepeated {
+		if c, err = s.planChange(files, req); err != nil {
+			return nil, err
+		}
 	}
 	if len(c.problems) > 0 {
 		return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil

@@ -446,3 +446,20 @@ func TestSecretsAreWrittenEncrypted(t *testing.T) {
 		}
 	}
 }
+
+func TestCreatingTheSameConnectionAgainChangesNothing(t *testing.T) {
+	f := newFixture(t)
+	_, req := f.simulate(jirasim.Cloud())
+	must(f.save(req))
+	before, secret := f.text(), req.Secret
+	if resp := must(f.save(req)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+		t.Errorf("the same request again: %v", resp)
+	}
+	req.Secret = "of another account"
+	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
+	req.Secret, req.Settings["auth.username"] = secret, "another"
+	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
+	if f.text() != before || len(f.secrets()) != 1 {
+		t.Errorf("the secrets are %v, and the file:\n%s", f.secrets(), f.text())
+	}
+}

@@ -164,13 +164,20 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 		return false
 	}
 	req := &adminv1.SaveConnectionRequest{
-		Name: cmp.Or(form.Get(prefix+"name"), freeName(list.Connections, k.Connector.Name)), Connector: k.Connector.Name, Revision: list.Revision,
+		Connector: k.Connector.Name, Revision: list.Revision,
 		Secret: form.Values.Get(prefix + "secret"), Settings: map[string]string{"auth.method": k.Auth.Method},
 	}
 	for _, s := range slices.Concat(k.Connector.Settings, k.Auth.Settings) {
 		req.Settings[s.Key] = form.Get(prefix + s.Key)
 	}
-	resp, err := p.api.SaveConnection(ctx, req)
+	// The agent accepts a name that is taken only if that connection has the same settings and secret.
+	var resp *adminv1.SaveConnectionResponse
+	for _, req.Name = range k.names(list.Connections, form) {
+		resp, err = p.api.SaveConnection(ctx, req)
+		if !slices.ContainsFunc(resp.GetProblems(), func(problem *adminv1.SettingProblem) bool { return problem.Key == "name" }) {
+			break
+		}
+	}
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
 		if k.Has(prefix+problem.Key) || problem.Key == "secret" && k.Auth.SecretLabel != "" {
@@ -187,8 +194,26 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 		return false
 	}
 	k.Connection = &adminv1.ConnectionInfo{Name: req.Name, Title: k.Connector.Title, Settings: req.Settings, UsesLogin: k.Auth.Login}
+	k.Connection.HasLogin = (&catalog{connections: list.Connections}).connection(req.Name).GetHasLogin()
 	k.Choice, k.Connector = prefixUse+req.Name, nil
+	form.Values.Set(k.Name, k.Choice)
 	return true
+}
+
+// names returns the names to try for a new connection. A free one comes last, because the browser's back button lets
+// the user submit a connection that has been saved.
+func (k *picker) names(all []*adminv1.ConnectionInfo, form *web.Form) (names []string) {
+	if name := form.Get(k.Name + ".name"); name != "" {
+		return []string{name}
+	}
+	for _, c := range all {
+		isChosen := slices.Contains([]string{form.Get("a"), form.Get("b")}, prefixUse+c.Name)
+		mayBeOtherAccount := c.UsesLogin && len(c.Systems) > 0 // one OAuth app serves several accounts
+		if c.Connector == k.Connector.Name && !isChosen && !mayBeOtherAccount {
+			names = append(names, c.Name)
+		}
+	}
+	return append(names, freeName(all, k.Connector.Name))
 }
 
 // freeName returns a name that none of the connections has.

@@ -102,7 +102,12 @@ func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (
 	}}, nil
 }
 
-func (f *fake) SaveConnection(context.Context, *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
+func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
+	for _, c := range f.list.Connections {
+		if c.Name == req.Name && req.Secret != "secret of "+c.Name {
+			return &adminv1.SaveConnectionResponse{Problems: []*adminv1.SettingProblem{{Key: "name", Message: "taken"}}}, nil
+		}
+	}
 	return f.saveResponse, nil
 }
 
@@ -174,6 +179,12 @@ func TestSystems(t *testing.T) {
 	if f.removed != "ops" {
 		t.Errorf("removed %q", f.removed)
 	}
+}
+
+func TestSubmittingASystemAgainAddsNoConnection(t *testing.T) {
+	c, _ := newClient(t)
+	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:zendesk", "b.secret", "secret of desk"), "/setup/records?a=jira&b=desk")
+	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:jira", "b.secret", "secret of jira"), "/setup/records?a=jira&b=jira-2")
 }
 
 func TestNoFormIfItCannotBeSaved(t *testing.T) {
