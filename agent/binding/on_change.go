@@ -41,12 +41,12 @@ func (n *ChangeNote) Fields() (names []crdt.Field) {
 }
 
 // Text returns the template with site in place of {$site}, and the element of values in place of each {FIELD}.
-func (n *ChangeNote) Text(site crdt.Site, values map[crdt.Field]string) string {
+func (n *ChangeNote) Text(site string, values map[crdt.Field]string) string {
 	return placeholder.ReplaceAllStringFunc(n.Template, func(p string) string {
 		if name := strings.Trim(p, "{}"); name != sharedSite {
 			return values[crdt.Field(name)]
 		}
-		return string(site)
+		return site
 	})
 }
 

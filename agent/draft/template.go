@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/scaffold"
 	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -31,6 +32,14 @@ type Template struct {
 // escalateLabel is the label that shares a ticket under the template escalate-from.
 const escalateLabel = "escalate"
 
+// PartnerLabel returns the label that shares a ticket with a partner under the templates provider and customer.
+func PartnerLabel(partner crdt.Site) string {
+	if partner == model.UnnamedSite {
+		return escalateLabel
+	}
+	return string(partner)
+}
+
 // Templates returns all templates. The first is the default.
 func Templates() []Template {
 	return []Template{
@@ -46,13 +55,13 @@ func Templates() []Template {
 		{
 			Name: "provider", Summary: "share the tickets labeled with this customer's name, and receive its requests", forTickets: true, perPartner: true,
 			apply: func(e *templateEditor) {
-				e.shareByLabel(string(e.partner))
+				e.shareByLabel(PartnerLabel(e.partner))
 				e.setInRule("comments", "receive_as", "public") // they are the customer's own words
 			},
 		},
 		{
 			Name: "customer", Summary: "share the tickets labeled with the provider's name, and receive those that it shares", forTickets: true, perPartner: true,
-			apply: func(e *templateEditor) { e.shareByLabel(string(e.partner)) },
+			apply: func(e *templateEditor) { e.shareByLabel(PartnerLabel(e.partner)) },
 		},
 		{
 			Name: "copy-from", Summary: "share all records, and receive nothing",
@@ -102,6 +111,8 @@ func (d *Source) applyTemplate(out *Result, p *pact.Pact) error {
 	e.otherSide, e.target = "{$site}", cmp.Or(string(e.partner), string(p.Name))
 	if e.partner == OtherSite(d.Site) { // the other side is a system of this site
 		e.otherSide, e.target = "The other team", string(p.Name)
+	} else if e.partner == model.UnnamedSite {
+		e.target = string(p.Name)
 	}
 	for _, h := range d.neighbors {
 		if h.Connection() == d.Name && h.Pact() != p.Name {

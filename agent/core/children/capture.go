@@ -284,7 +284,7 @@ func emitNewEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connector
 	if err != nil {
 		return err
 	}
-	val := entryValue(rc, field, c, content, created)
+	val := entryValue(rc, t.Config.Site, field, c, content, created)
 	invalid := pact.CheckValue(field, val)
 	if existing.IsZero() && problem == nil && invalid == nil {
 		if stopped, err := brakeNewEntry(t, rc, rule, c, child); err != nil || stopped {
@@ -333,12 +333,16 @@ func emitNewEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connector
 }
 
 // entryValue returns the pact value of a local entry.
-func entryValue(rc *record.Context, field *pact.Field, c *connectors.Entry, content model.Tuple, at time.Time) value.Value {
+func entryValue(rc *record.Context, site crdt.Site, field *pact.Field, c *connectors.Entry, content model.Tuple, at time.Time) value.Value {
 	author := map[string]value.Value{"name": value.Text(c.Author.Name)}
 	if c.Author.Email != "" && slices.Contains(field.Share, "email") {
 		author["email"] = value.Text(c.Author.Email)
 	}
-	if field.Type == pact.TypeComments && !rc.Sys.Capabilities.Collections[connectors.Comments].HelpDesk { // see entry.system
+	isHelpDesk := rc.Sys.Capabilities.Collections[connectors.Comments].HelpDesk
+	switch isUnnamed := site == model.UnnamedSite; { // see entry.system and entry.source
+	case isHelpDesk && isUnnamed:
+		author["system"] = value.Text(helpDeskPrefix + rc.System)
+	case !isHelpDesk && (isUnnamed || field.Type == pact.TypeComments):
 		author["system"] = value.Text(rc.System)
 	}
 	all := maps.Clone(content)

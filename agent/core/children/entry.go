@@ -16,6 +16,7 @@ import (
 	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
@@ -33,6 +34,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
+// helpDeskPrefix precedes the name of a help desk in the author of an entry. Only an unnamed site sends that name.
+const helpDeskPrefix = "desk:"
+
 // entry is the pact's view of one entry in a child collection.
 type entry struct {
 	child         crdt.RecordID
@@ -40,6 +44,7 @@ type entry struct {
 	authorEmail   string    // "" unless the pact shares it
 	site          crdt.Site // the site that wrote it
 	system        string    // the system that wrote it; "" for a help desk, whose comments no follower receives
+	source        crdt.Site // what its byline shows: the site, or the system of an unnamed one
 	atMillis      int64
 	content       map[string]value.Value // see entryContent
 	deleted       bool
@@ -90,7 +95,7 @@ func entryInputOf(rule model.CollectionRule, e *entry) connectors.EntryInput {
 	}
 	at := time.UnixMilli(e.atMillis).UTC()
 	input := connectors.EntryInput{
-		At: at, Body: rule.Body(e.author, e.site, at, e.text("body")), Internal: e.internal(), Seconds: e.content["seconds"].AsInt(),
+		At: at, Body: rule.Body(e.author, e.source, at, e.text("body")), Internal: e.internal(), Seconds: e.content["seconds"].AsInt(),
 	}
 	if r, ok := rule.(model.PeopleRule); ok {
 		var asAuthor bool
@@ -205,6 +210,13 @@ func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	e := entry{
 		child: child, author: name.AsText(), authorEmail: email.AsText(), site: r.Op.Author.Site, system: system.AsText(), atMillis: at.AsTime().UnixMilli(),
 		content: map[string]value.Value{}, version: r.Op.ID(),
+	}
+	writer, isHelpDesk := strings.CutPrefix(e.system, helpDeskPrefix)
+	if isHelpDesk {
+		e.system = ""
+	}
+	if e.source = e.site; e.site == model.UnnamedSite {
+		e.source = crdt.Site(cmp.Or(model.SystemTitle(writer), "another system"))
 	}
 	for _, part := range val.Keys() {
 		if !isImmutablePart(part) {

@@ -124,7 +124,7 @@ func commentOverflows(t *txn.Txn, rc *record.Context, written []crdt.RecordID) (
 		if !ok || e.deleted {
 			continue
 		}
-		if text, ok := long.Overflow(e.author, e.site, time.UnixMilli(e.atMillis).UTC(), e.text("body")); ok {
+		if text, ok := long.Overflow(e.author, e.source, time.UnixMilli(e.atMillis).UTC(), e.text("body")); ok {
 			out = append(out, overflowEntry(rc, source, text, e))
 		}
 	}

@@ -62,7 +62,7 @@ func removals(rc *record.Context, rule model.CollectionRule, e *entry, c *connec
 	w.Redact = caps.Redact && !e.deleted && !edit.Adds && w.Entry.Internal == c.Internal
 	canUpdate := w.Redact || caps.Update && (!w.Entry.Internal || c.Internal || caps.Internal)
 	if e.deleted {
-		w.Entry.Body = rule.Body(e.author, e.site, w.Entry.At, withdrawnNotice)
+		w.Entry.Body = rule.Body(e.author, e.source, w.Entry.At, withdrawnNotice)
 		canUpdate = canUpdate && w.Collection == connectors.Comments
 	}
 	if canUpdate && (w.Entry.Body != "" || e.text("body") == "") {

@@ -2,6 +2,7 @@ package model
 
 import (
 	"strings"
+	"unicode"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -37,6 +38,23 @@ const (
 
 // RouteSeparator is in the name of a route's system, between the name of the binding's own system and the scope.
 const RouteSeparator = "--"
+
+// UnnamedSite is the site of "entente up" without --site. The word means nothing to the users of a ticket, so they are
+// shown the name of its system instead.
+const UnnamedSite crdt.Site = "local"
+
+// SystemTitle returns the name of a system without a route's suffix. It returns "" if a partner has sent a name that
+// is not safe to show.
+func SystemTitle(system string) string {
+	isUnsafe := func(r rune) bool {
+		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789_.-", unicode.ToLower(r))
+	}
+	name, _, _ := strings.Cut(system, RouteSeparator)
+	if len(name) > crdt.NameBytesMax || strings.ContainsFunc(name, isUnsafe) {
+		return ""
+	}
+	return name
+}
 
 // SameBinding reports whether two names are those of systems that one binding covers or has covered.
 func SameBinding(a, b string) bool {

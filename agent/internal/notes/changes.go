@@ -136,7 +136,11 @@ func (p *planner) changeTask(view *txn.Txn, sh *shadow.Record, rule *binding.Cha
 		field, _ := p.config.Pact.Field(name)
 		values[name] = markup.Literal(clip(showInline(field, v), maxExcerptLength))
 	}
-	n := &note{notemark.New(notemark.Change, op.ID().String()), []block{paragraph("%s", rule.Text(op.Author.Site, values))}}
+	side, err := p.sideOf(view.Tx, sh.Shared(), op.Author.Site)
+	if err != nil {
+		return nil, err
+	}
+	n := &note{notemark.New(notemark.Change, op.ID().String()), []block{paragraph("%s", rule.Text(side, values))}}
 	return p.ifPending(view.Tx, &task{
 		record: sh.ID, key: sh.Key, subject: "change/" + string(rule.Field), digest: digestOf(op.ID().String()),
 		compose: func(*connectors.Record) (*note, error) { return n, nil },

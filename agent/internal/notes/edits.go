@@ -60,10 +60,16 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 		if edit == nil {
 			continue
 		}
+		partner, err := p.sideOf(tx, sh.ID, c.Current.Op.Author.Site)
+		if err != nil {
+			return nil, err
+		}
 		t, err := p.ifPending(tx, &task{
 			record: sh.ID, key: sh.Key, subject: "lost/" + string(f), digest: digestOf(c.Loser.ID().String()),
 			cause: "lost/" + string(f), perHour: conflictNotesPerHour,
-			compose: func(*connectors.Record) (*note, error) { return conflictNote(p.describeConflict(c, edit.By)), nil },
+			compose: func(*connectors.Record) (*note, error) {
+				return conflictNote(p.describeConflict(c, edit.By, partner)), nil
+			},
 		})
 		if err != nil {
 			return nil, err
@@ -108,10 +114,10 @@ func (p *planner) userEdit(tx store.Tx, op *crdt.Op) (*journal.Line, error) {
 	return &last, nil
 }
 
-func (p *planner) describeConflict(c *conflicts.Conflict, by string) conflictInfo {
+func (p *planner) describeConflict(c *conflicts.Conflict, by, partner string) conflictInfo {
 	f := c.Loser.Key.Field
 	return conflictInfo{
-		op: c.Loser.ID(), field: p.label(f), by: by, partner: c.Current.Op.Author.Site,
+		op: c.Loser.ID(), field: p.label(f), by: by, partner: partner,
 		ours: p.showOp(&c.Loser), theirs: p.showOp(&c.Current.Op),
 	}
 }
@@ -174,7 +180,13 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 			return nil, nil
 		}
 		t.perHour = conflictNotesPerHour
-		t.compose = func(*connectors.Record) (*note, error) { return disputeNote(p.describeConflict(&open[i], "")), nil }
+		partner, err := p.sideOf(tx, sh.ID, open[i].Current.Op.Author.Site)
+		if err != nil {
+			return nil, err
+		}
+		t.compose = func(*connectors.Record) (*note, error) {
+			return disputeNote(p.describeConflict(&open[i], "", partner)), nil
+		}
 	}
 	return p.ifPending(tx, t)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/internal/core/record"
 	"github.com/entente-sync/entente/agent/internal/notemark"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -59,14 +60,37 @@ func LinkOf(own crdt.Site, n published.Number) (link connectors.Link, ok bool) {
 	return link, true
 }
 
-// SystemLabel names a system for the users of the site own: "globex (jira)", or "jira" if it is theirs. The label of
-// their own system lacks a route's suffix.
+// SystemLabel names a system for the users of the site own: "globex (jira)", or "jira" if it is theirs or its site
+// has no name. That label lacks a route's suffix.
 func SystemLabel(own, site crdt.Site, system string) string {
-	if site != own {
+	if site != own && site != model.UnnamedSite {
 		return fmt.Sprintf("%s (%s)", site, system)
 	}
-	name, _, _ := strings.Cut(system, model.RouteSeparator)
-	return name
+	return model.SystemTitle(system)
+}
+
+// sideOf names the site that has changed a record. For the users' own site and an unnamed one, it names the system
+// that has the record there.
+func (p *planner) sideOf(tx store.Tx, id crdt.RecordID, site crdt.Site) (string, error) {
+	if site != p.config.Site && site != model.UnnamedSite {
+		return string(site), nil
+	}
+	fields, err := inbox.FieldsOf(tx, p.keyOf(id), isLinkOrAbsence)
+	if err != nil {
+		return "", err
+	}
+	names := map[string]bool{}
+	for _, f := range fields {
+		if at, system, ok := f.LinkOf(); ok && at == site && (site != p.config.Site || system != p.config.System) {
+			names[model.SystemTitle(system)] = true
+		}
+	}
+	for name := range names {
+		if len(names) == 1 && name != "" {
+			return name, nil
+		}
+	}
+	return "another system", nil
 }
 
 // partnerLinks returns the valid links to the other copies of a record. complete means

@@ -127,12 +127,12 @@ func byline(name string) string {
 type conflictInfo struct {
 	op           crdt.OpID // the edit that lost
 	field, by    string
-	partner      crdt.Site
+	partner      string
 	ours, theirs string
 }
 
 func conflictNote(c conflictInfo) *note {
-	partner := markup.Literal(string(c.partner))
+	partner := markup.Literal(c.partner)
 	return &note{notemark.New(notemark.Edit, c.op.String()), []block{
 		paragraph("**%s was replaced.** Someone at %s changed the same field before that change reached them, and their value was kept.",
 			markup.Literal("The change to "+c.field+byline(c.by)), partner),
@@ -143,7 +143,7 @@ func conflictNote(c conflictInfo) *note {
 }
 
 func disputeNote(c conflictInfo) *note {
-	partner := markup.Literal(string(c.partner))
+	partner := markup.Literal(c.partner)
 	return &note{notemark.New(notemark.Edit, c.op.String()), []block{
 		paragraph("**%s needs a decision.** Someone at %s changed it too, and the two tickets now differ.", markup.Literal(c.field), partner),
 		paragraph("Entered here:"), quote(c.ours),

@@ -40,11 +40,15 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 		if r.Op.ID() != h.Version || p.isOld(r.Op.Stamp.Time().UnixMilli()) {
 			continue
 		}
+		from, err := p.sideOf(tx, sh.ID, r.Op.Author.Site)
+		if err != nil {
+			return nil, err
+		}
 		t, err := p.ifPending(tx, &task{
 			record: sh.ID, key: sh.Key, subject: "unapplied/" + string(h.Field), digest: digestOf(h.Version.String()),
 			cause: "unapplied/" + h.Code + "/" + string(h.Field), perHour: holdNotesPerHour,
 			compose: func(*connectors.Record) (*note, error) {
-				return unappliedNote(h, p.label(h.Field), r.Op.Author.Site, p.showOp(&r.Op)), nil
+				return unappliedNote(h, p.label(h.Field), from, p.showOp(&r.Op)), nil
 			},
 		})
 		if err != nil {
@@ -107,9 +111,9 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 			plan = p.planRemoteEntry
 		}
 		// A partner chooses the names of its agents, so they must not multiply the notes.
-		partner := string(h.Site)
-		if h.Site == p.config.Site {
-			partner += "/" + string(h.Agent)
+		partner, err := p.sideOf(tx, sh.ID, h.Site)
+		if err != nil {
+			return nil, err
 		}
 		t, err := plan(tx, sh, h, partner)
 		if err != nil {
@@ -163,7 +167,7 @@ func (p *planner) planRemoteEntry(tx store.Tx, sh *shadow.Record, h *remoteHold,
 	})
 }
 
-func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *note {
+func unappliedNote(h *holds.Hold, field, from, text string) *note {
 	reason, action := misconfigured.reason, "enter the value here by hand, or ask your administrator to check the sync."
 	var message []block
 	switch {
@@ -179,7 +183,7 @@ func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *no
 		reason = "This system did not keep the value."
 	}
 	blocks := []block{
-		paragraph("**%s could not be applied here.** %s The two tickets now differ.", markup.Literal("A change to "+field+" from "+string(from)), reason),
+		paragraph("**%s could not be applied here.** %s The two tickets now differ.", markup.Literal("A change to "+field+" from "+from), reason),
 		paragraph("Not applied:"), quote(text),
 	}
 	blocks = append(blocks, message...)

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/draft"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -169,7 +170,7 @@ func (c *creation) freeName(ctx context.Context) crdt.Pact {
 		return crdt.Pact(c.req.Name)
 	}
 	words := []string{string(c.files.Site), c.sides[0].opts.Part.Connection, cmp.Or(c.req.Partner, c.sides[len(c.sides)-1].opts.Part.Connection)}
-	base := builtin.ValidName(fmt.Sprintf("%.56s", strings.TrimPrefix(strings.Join(words, "-"), "local-")))
+	base := builtin.ValidName(fmt.Sprintf("%.56s", strings.TrimPrefix(strings.Join(words, "-"), string(model.UnnamedSite)+"-")))
 	for n, name := 2, base; c.req.Name == "" && n < maxNameAttempts; n, name = n+1, fmt.Sprintf("%s-%d", base, n) {
 		if isFree(name) {
 			return crdt.Pact(name)

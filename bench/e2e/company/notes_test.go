@@ -55,6 +55,7 @@ fields:
 
 // site configures a member of the pact. Its binding is appended to notesBinding.
 type site struct {
+	name       string // replaces that of the last site
 	binding    string
 	system     memory.Config
 	noComments bool          // do not bind comments
@@ -66,6 +67,7 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 	t.Helper()
 	t.Parallel()
 	names := []string{"acme", "globex", "initech"}[:len(sites)]
+	names[len(sites)-1] = cmp.Or(sites[len(sites)-1].name, names[len(sites)-1])
 	text := fmt.Sprintf(notesPact, strings.Join(names, ", "))
 	shared, findings := pactfile.Load("pact.yaml", []byte(text))
 	if len(findings) > 0 {
@@ -197,6 +199,28 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 			t.Errorf("company %d wrote after a restart: %v", i, counts.Calls)
 		}
 	}
+}
+
+func TestUnnamedSiteIsShownAsItsSystem(t *testing.T) {
+	all := startSites(t, site{binding: "notes: {links: true, edits: true}\non_change: [{field: status, note: '{$site} has moved it'}]"}, site{name: "local"})
+	acme, unnamed := all[0], all[1]
+	share(t, "Printer", all...)
+	awaitNote(t, acme, "kept in sync with:\n\n- tracker")
+	if _, err := unnamed.System.AddComment("bo", "1", "Hello", false, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
+	awaitNote(t, acme, "bo (tracker, ", "Hello")
+	edit(t, unnamed, "1", "status", "waiting")
+	awaitNote(t, acme, "tracker has moved it")
+
+	acme.Stop()
+	sent := unnamed.Status().Systems[0].Sent
+	edit(t, acme, "1", "title", "Ana's title")
+	time.Sleep(editGap)
+	edit(t, unnamed, "1", "title", "Bo's title")
+	company.Eventually(t, "the edit is sent", func() bool { return unnamed.Status().Systems[0].Sent > sent })
+	acme.Run()
+	awaitNote(t, acme, "Someone at tracker", "Kept from tracker")
 }
 
 func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {

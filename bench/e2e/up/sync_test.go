@@ -128,9 +128,17 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	wantText(t, in.entente(args...), "started Zendesk ⇄ Jira OPS", "sync show zendesk-jira\n")
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": "private"})
 	must(t, err)
-	_, err = desk.System.Create(t.Context(), map[string]string{"title": "escalated", "labels": "escalate"})
+	key, err := desk.System.Create(t.Context(), map[string]string{"title": "escalated", "labels": "escalate"})
 	must(t, err)
+	must(t, desk.System.Comment(t.Context(), key, "It is urgent", false))
 	awaitTitles(t, team, "escalated")
+	deploytest.Eventually(t, "a byline with the system's name", func() error {
+		tickets, err := team.System.Tickets(t.Context())
+		if text := fmt.Sprint(tickets); err == nil && !strings.Contains(text, " (zendesk, ") {
+			return errors.New(text)
+		}
+		return err
+	})
 	wantText(t, strings.Join(strings.Fields(in.entente("sync", "show", "zendesk-jira")), " "), "title subject -> summary")
 }
 

@@ -142,7 +142,11 @@ func (s *Service) ticketsOf(ctx context.Context, system string, rec *connectors.
 // else the pact itself.
 func (s *Service) partnersOf(system *service.System) (names []string) {
 	for _, site := range system.Pact.Members {
-		if site != s.env.Site {
+		switch site {
+		case s.env.Site:
+		case model.UnnamedSite:
+			names = append(names, "the partner")
+		default:
 			names = append(names, string(site))
 		}
 	}

@@ -149,7 +149,7 @@ func parsePublicAddress(text, defaultPort string) (string, error) {
 	address := net.JoinHostPort(strings.ToLower(host), port)
 	number, portErr := strconv.ParseUint(port, 10, 16)
 	ip, ipErr := netip.ParseAddr(host)
-	token := agenttoken.Token{Agent: identity.Agent{Site: defaultSite, Name: agentName}, Addresses: []string{address}}
+	token := agenttoken.Token{Agent: identity.Agent{Site: crdt.Site(defaultSite), Name: agentName}, Addresses: []string{address}}
 	if portErr != nil || number == 0 || ip.IsUnspecified() || ipErr != nil && strings.ContainsAny(host, ":%") || token.Validate() != nil {
 		return "", adminrpc.Invalidf("give a host name or an IP address, with a port if that is not %s, as in sync.example.com:443", defaultPort)
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/internal/agentproc"
@@ -45,7 +46,7 @@ const (
 
 // The names of a new agent.
 const (
-	defaultSite = "local"
+	defaultSite = string(model.UnnamedSite)
 	agentName   = "main"
 )
 

@@ -10,9 +10,11 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/draft"
 	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
 	"github.com/entente-sync/entente/cmd/entente/internal/pactview"
 	"github.com/entente-sync/entente/cmd/entente/internal/syncs"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -228,9 +230,10 @@ func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Fi
 		{Value: "escalate-to", Label: "Work on the tickets of " + other, Help: "You get the tickets that it shares, and your edits and comments go back. Your other tickets stay private."},
 	}
 	if partner != "" {
+		label := draft.PartnerLabel(crdt.Site(partner))
 		first = append(first,
-			web.Option{Value: "provider", Label: "We are their provider", Help: "You get their requests, and share the tickets that get the label " + partner + " or an internal note with /escalate. Their comments arrive as public ones."},
-			web.Option{Value: "customer", Label: "We are their customer", Help: "You share the tickets that get the label " + partner + " or an internal note with /escalate, and get those that they share."})
+			web.Option{Value: "provider", Label: "We are their provider", Help: "You get their requests, and share the tickets that get the label " + label + " or an internal note with /escalate. Their comments arrive as public ones."},
+			web.Option{Value: "customer", Label: "We are their customer", Help: "You share the tickets that get the label " + label + " or an internal note with /escalate, and get those that they share."})
 	}
 	if control.Options, control.Value = append(first, control.Options...), "escalate-from"; joins {
 		control.Value = "escalate-to"
