@@ -3,6 +3,7 @@ package pacts
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -178,6 +179,20 @@ func TestHostileHubAddsAMember(t *testing.T) {
 		}
 	}
 	acme.expectAudit(map[string]int{"agent: pact alarm": 1})
+}
+
+// An agent must not sign terms of which it sees only a part.
+func TestProposalOfNewerVersionAsksForUpgrade(t *testing.T) {
+	w, agents := founded(t, "acme", "globex")
+	acme, globex := agents[0], agents[1]
+	proposal := w.ledger.Propose(globex.id, w.ledger.Draft(terms("acme", "globex")), 1)
+	const unknownField = 15 << 3
+	w.showOnly(append(w.ledger.Entries(), append(proposal, unknownField, 1))...)
+	w.settle()
+	acme.expect(active, 1, "ledger.malformed")
+	if info := acme.show(); len(info.Proposals) > 0 || !strings.Contains(info.Notices[0].Message, "upgrade this agent") {
+		t.Errorf("the proposal is offered, or the notice names another cause: %v", info)
+	}
 }
 
 func TestHostileHubRollsBack(t *testing.T) {

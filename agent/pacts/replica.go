@@ -2,12 +2,14 @@ package pacts
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/audit"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
@@ -152,8 +154,12 @@ func (r *replica) reconcile(revocations []wire.Revocation) {
 	r.Reports = slices.DeleteFunc(r.Reports, func(p report) bool { return r.now-p.AtMillis > reportLifetime.Milliseconds() })
 	if r.viewErr != nil && !r.isEmpty() {
 		e := wire.LedgerError(r.viewErr)
-		r.raise(string(e.Reason), "", "the hub shows an entry that is invalid or contradicts the stored versions, and it is ignored (%s); "+
-			"compare entente pact show with your partners, and tell the hub's operator", e.Message)
+		if errors.Is(r.viewErr, crdt.ErrNewer) || errors.Is(r.viewErr, pact.ErrNewer) {
+			r.raise(string(e.Reason), "", "the hub shows a proposal or key that a newer version of Entente has written, and it is ignored; upgrade this agent")
+		} else {
+			r.raise(string(e.Reason), "", "the hub shows an entry that is invalid or contradicts the stored versions, and it is ignored (%s); "+
+				"compare entente pact show with your partners, and tell the hub's operator", e.Message)
+		}
 	}
 	if r.takesPart() {
 		for _, key := range r.chain.Active().Agents {
