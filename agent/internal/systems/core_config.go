@@ -1,6 +1,7 @@
 package systems
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -48,10 +49,16 @@ func (set *Set) IsDraining() bool { return set.draining.Load() }
 // Keyring returns the current keyring.
 func (set *Set) Keyring() *keyring.Keyring { return set.keyring.Load() }
 
-// Reconfigure passes the current bindings and schemas to the core.
+// Reconfigure passes the current bindings and schemas to the core. Calls that wait together share one configuration,
+// because each table of a database calls it at the start.
 func (set *Set) Reconfigure() {
+	call := set.configureCalls.Add(1)
 	set.configureMu.Lock()
 	defer set.configureMu.Unlock()
+	if set.configuredCalls >= call {
+		return
+	}
+	set.configuredCalls = set.configureCalls.Load()
 	set.drivers.Engine.Configure(set.CoreConfig(nil))
 	set.drivers.Wake(set.config.Now().UnixMilli()) // work may have become possible in any system
 }
@@ -69,7 +76,11 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p
 	}
-	active := set.activeBindings()
+	active, byType := set.activeBindings(), set.configuredByType()
+	byObject := map[string][]*binding.Binding{}
+	for _, b := range active {
+		byObject[objectOf(b)] = append(byObject[objectOf(b)], b)
+	}
 	for name, s := range set.Running {
 		b := s.Binding()
 		if candidate != nil && candidate.System() == name {
@@ -90,7 +101,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 		if schema != nil { // otherwise the match would see markup
 			excludes = b.Excludes
 		}
-		peers := set.peersOf(b)
+		peers := set.peersOf(b, byType[b.Record()])
 		var intake model.Intake
 		if caps := s.Capabilities(); binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
 			intake = binding.NewIntake(b, len(peers) > 0)
@@ -100,7 +111,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 		out.Systems[name] = model.System{
 			IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
 			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
-			Record: b.Record(), Targets: targets, Siblings: b.Siblings(active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
+			Record: b.Record(), Targets: targets, Siblings: b.Siblings(byObject[objectOf(b)]), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
 			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
@@ -134,22 +145,37 @@ func (set *Set) neighborsOf(s *System) (all []binding.Neighbor) {
 	return all
 }
 
-// peersOf returns model.System.Peers for the binding b. A system whose setup is not finished has no records, and gets
-// none. Two connections with the same address count as one account.
-func (set *Set) peersOf(b *binding.Binding) (peers []string) {
-	addresses := map[string]string{}
-	for _, c := range set.config.Connections {
-		addresses[c.Name] = strings.TrimRight(c.Address, "/")
-	}
+// objectOf returns a text that is equal for bindings of the same local records.
+func objectOf(b *binding.Binding) string { return fmt.Sprint(b.Connection(), b.Object(), b.Scope()) }
+
+// configuredByType returns the current bindings of all systems, by record type. It omits a system whose setup is not
+// finished, because that has no records and gets none.
+func (set *Set) configuredByType() map[crdt.Type][]*binding.Header {
+	byType := map[crdt.Type][]*binding.Header{}
 	for _, c := range set.Configured {
 		h := c.BindingHeader()
 		if running := set.Running[c.Name]; running != nil {
 			h = &running.Binding().Header
 		}
+		if p := set.config.Pact(h.Pact()); p != nil && !c.AwaitStart {
+			byType[h.RecordIn(p)] = append(byType[h.RecordIn(p)], h)
+		}
+	}
+	return byType
+}
+
+// peersOf returns model.System.Peers for the binding b, from the bindings of its record type. Two connections with the
+// same address count as one account.
+func (set *Set) peersOf(b *binding.Binding, sameType []*binding.Header) (peers []string) {
+	addresses := map[string]string{}
+	for _, c := range set.config.Connections {
+		addresses[c.Name] = strings.TrimRight(c.Address, "/")
+	}
+	for _, h := range sameType {
 		address := addresses[b.Connection()]
 		sameAccount := h.Connection() == b.Connection() || address != "" && address == addresses[h.Connection()] && h.Connector() == b.Connector()
-		if sameAccount && !c.AwaitStart && b.IsPeer(h) && h.RecordIn(set.config.Pact(b.Pact())) == b.Record() {
-			peers = append(peers, c.Name)
+		if sameAccount && b.IsPeer(h) {
+			peers = append(peers, h.System())
 		}
 	}
 	slices.Sort(peers)

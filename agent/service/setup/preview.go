@@ -50,6 +50,8 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 	// Counting is slow with many tables, and a pact has no records before a partner or a started system shares some.
 	mayHaveRecords := len(p.Members) > 1 || len(pending.headers) < len(results)
 	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
+	open := openSystems{}
+	defer open.close()
 	for _, h := range pending.headers {
 		spec := s.config.Runtime.Specs[h.Connector()]
 		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings)...)
@@ -72,7 +74,7 @@ func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupReq
 		}
 		err := timeouts[h.Connection()]
 		if err == nil {
-			err = s.sample(ctx, resp, out, b)
+			err = s.sample(ctx, open, resp, out, b)
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
 			timeouts[h.Connection()] = err
@@ -131,21 +133,50 @@ func describeDirections(out *adminv1.SetupPreview, b *binding.Binding, p *pact.P
 	}
 }
 
+// openSystems has the systems that a request has opened. The tables of a database share one.
+type openSystems map[string]*config.System
+
+func (open openSystems) close() {
+	for _, system := range open {
+		_ = system.Close() // it has only been read
+	}
+}
+
+// openObject returns the loaded object of a binding, which is valid until open is closed.
+func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.Binding) (connectors.Object, error) {
+	key := b.System()
+	if isDatabase(s.config.Runtime.Specs[b.Connector()]) { // each has one type of object
+		key = "/" + b.Connection()
+	}
+	if system := open[key]; system != nil {
+		object, err := system.OpenScope(b.Scope())
+		if err != nil {
+			return nil, err
+		}
+		return connectors.Load(ctx, object)
+	}
+	system, err := draft.OpenSystem(ctx, s.config.File, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()}, s.runtime())
+	if err != nil {
+		return nil, err
+	}
+	open[key] = system
+	return system.Object, nil
+}
+
 // sample reads the first records of a binding's system, and adds them to out, a part of resp.
-func (s *Service) sample(ctx context.Context, resp *adminv1.PreviewSetupResponse, out *adminv1.SetupPreview, b *binding.Binding) error {
+func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.PreviewSetupResponse, out *adminv1.SetupPreview, b *binding.Binding) error {
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	system, err := draft.OpenSystem(ctx, s.config.File, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()}, s.runtime())
+	object, err := s.openObject(ctx, open, b)
 	if err != nil {
 		return err
 	}
-	defer system.Close()
-	source, ok := system.Object.(connectors.Source)
+	source, ok := object.(connectors.Source)
 	if !ok {
 		return nil
 	}
 	for _, rule := range b.CollectionRules() {
-		if notice := rule.InternalNotice(system.Object.Capabilities()); notice != "" && slices.Contains(out.Sends, string(rule.Name)) {
+		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && slices.Contains(out.Sends, string(rule.Name)) {
 			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
 		}
 	}
@@ -154,10 +185,10 @@ func (s *Service) sample(ctx context.Context, resp *adminv1.PreviewSetupResponse
 		if err != nil {
 			return err
 		}
-		for _, f := range yamlfile.Errors(slices.Concat(b.Checks().CheckSchema(schema), b.Checks().CheckWrites(system.Object.Capabilities()))) {
+		for _, f := range yamlfile.Errors(slices.Concat(b.Checks().CheckSchema(schema), b.Checks().CheckWrites(object.Capabilities()))) {
 			out.Warnings = append(out.Warnings, describeFinding(f))
 		}
-		b = b.ForSystem(schema, system.Object.Capabilities())
+		b = b.ForSystem(schema, object.Capabilities())
 	}
 	selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths}
 	var keys []connectors.Key

@@ -157,7 +157,8 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 	recent := s.recentPreview(ctx, req.Revision)
 	isTimed := recent != nil && !slices.ContainsFunc(recent.Previews, (*adminv1.SetupPreview).GetUntimed)
 	var changes []keyChange
-	results := compile(files, p)
+	results, open := compile(files, p), openSystems{}
+	defer open.close()
 	for _, h := range pending.headers {
 		b, findings := results[h].binding, results[h].findings
 		if b == nil {
@@ -165,7 +166,7 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 				WithHint("correct it, and start again")
 		}
 		if !req.Existing && !isTimed {
-			if err := s.checkTimed(ctx, files, b, p); err != nil {
+			if err := s.checkTimed(ctx, open, files, b, p); err != nil {
 				return nil, err
 			}
 		}
@@ -215,10 +216,10 @@ func (p *pendingSetup) copyExisting() error {
 }
 
 // checkTimed fails unless a sample shows that a system can leave out its existing records.
-func (s *Service) checkTimed(ctx context.Context, files *config.AgentFiles, b *binding.Binding, p *pact.Pact) error {
+func (s *Service) checkTimed(ctx context.Context, open openSystems, files *config.AgentFiles, b *binding.Binding, p *pact.Pact) error {
 	preview := &adminv1.SetupPreview{}
 	describeDirections(preview, b, p.ViewFor(b.Record()), files.Site)
-	if err := s.sample(ctx, &adminv1.PreviewSetupResponse{}, preview, b); err != nil {
+	if err := s.sample(ctx, open, &adminv1.PreviewSetupResponse{}, preview, b); err != nil {
 		return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "nothing was started, because %s", describeFailure(s.config.Runtime.Specs[b.Connector()], err)).
 			WithHint("%s", detailOf(err))
 	}

@@ -72,8 +72,9 @@ func Name(s *sqlschema.Schema, table string) string {
 func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
 	var places []*Place
 	var wanted []wish
-	for _, view := range p.Views() {
-		if choice, ok := choices[view.Record]; ok {
+	for _, t := range p.RecordTypes() {
+		if choice, ok := choices[t.Name]; ok {
+			view := p.ViewFor(t.Name)
 			places, wanted = append(places, &Place{View: view}), append(wanted, tableWish(s, view, choice))
 		}
 	}
