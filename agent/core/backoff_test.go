@@ -97,6 +97,23 @@ func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
 	}
 }
 
+func TestProbeRepeatsOneWriteThatBacksOff(t *testing.T) {
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
+	other := acme.createTicket("other")
+	w.runUntilIdle()
+	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallUpdate}})
+	acme.edit(a, "title", "scanner")
+	acme.edit(other, "title", "plotter")
+	w.runSeconds(600)
+	globex.sys.SetFaults()
+	before := globex.sys.Counts().Calls[memory.CallUpdate]
+	globex.step(event.Listed{NowMillis: globex.clock(), System: "desk", Probe: true})
+	w.runSeconds(2)
+	if n := globex.sys.Counts().Calls[memory.CallUpdate] - before; n != 1 {
+		t.Errorf("a probe has led to %d updates", n)
+	}
+}
+
 func TestAmbiguousUpdatesBackOff(t *testing.T) {
 	gateway := memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 30}
 	w, acme, globex, a, b := newSharedTicket(t, nil, gateway)

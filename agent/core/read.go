@@ -79,10 +79,8 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 			return err
 		}
 	}
-	if e.Recovered {
-		if err := retryEverything(t, e.System); err != nil {
-			return err
-		}
+	if err := retryAfterListing(t, &e); err != nil {
+		return err
 	}
 	switch {
 	case e.Rescan && t.Config.Systems[e.System].Capabilities.Table:

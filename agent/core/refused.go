@@ -1,6 +1,7 @@
 package core
 
 import (
+	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/children"
@@ -157,10 +158,21 @@ func retryAfterChanges(t *txn.Txn) error {
 	return nil
 }
 
+// retryAfterListing repeats the calls that a poll shows to be worth it.
+func retryAfterListing(t *txn.Txn, e *event.Listed) error {
+	switch {
+	case e.Recovered:
+		return retryEverything(t, e.System)
+	case e.Probe:
+		return queue.EndBackoffs(t, e.System, 1)
+	}
+	return nil
+}
+
 // retryEverything ends the backoffs of a system and probes its refused writes, after a start or an outage.
 func retryEverything(t *txn.Txn, system string) error {
 	for _, name := range []string{system, queue.TransferQueue(system)} {
-		if err := queue.EndBackoffs(t, name); err != nil {
+		if err := queue.EndBackoffs(t, name, math.MaxInt); err != nil {
 			return err
 		}
 	}

@@ -55,8 +55,10 @@ type Listed struct {
 	// Rescan marks the first page after the cursor expired. Deletions in the gap
 	// were missed, so a sweep starts.
 	Rescan bool
-	// Recovered marks the first page after polls have failed. Calls that back off are then repeated at once.
+	// Recovered marks the first page after polls or writes have failed. Calls that back off are then repeated at once.
 	Recovered bool
+	// Probe means that only writes fail. One call that backs off is repeated at once, to notice when that ends.
+	Probe bool
 	// Since is Query.Since of a first page that left out older records. Those are then listed separately.
 	Since time.Time
 	// Until is Query.Until of a page of that separate listing, whose own cursor is Next.

@@ -89,7 +89,7 @@ func (w *Writer) execute(ctx context.Context, tasks []*task, b *binding.Binding)
 		}
 		if failure != nil && ctx.Err() == nil {
 			w.config.Log.Debug("cannot write a link or note; retrying", "system", w.config.System, "key", string(t.key), "error", failure)
-			w.backOff(t.item)
+			w.backOff(t.item, failure)
 			retry.Sleep(ctx, max(w.backoff.Next(), model.FaultOf(failure).RetryAfter))
 			return nil
 		}
@@ -250,7 +250,7 @@ func (w *Writer) record(t *task, result error) (failure, err error) {
 		t.row.Outcome = shown
 	case errors.Is(result, errors.ErrUnsupported):
 		t.row.Outcome = unsupported
-	case class == connectors.ClassInvalid, class == connectors.ClassDenied, class == connectors.ClassNotFound:
+	case class == connectors.ClassInvalid, (class == connectors.ClassDenied || class == connectors.ClassNotFound) && !w.config.IsDown():
 		return nil, w.giveUp(t, result)
 	default:
 		return result, nil

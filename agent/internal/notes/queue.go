@@ -1,11 +1,13 @@
 package notes
 
 import (
+	"net/http"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -251,11 +253,15 @@ func (w *Writer) postpone(it item, wait time.Duration) {
 }
 
 // backOff postpones an item after a temporary failure, so that it does not block others.
-func (w *Writer) backOff(it item) {
+func (w *Writer) backOff(it item, failure error) {
+	limit := maxRetryWait
+	if w.config.IsDown() || connectors.ClassOf(failure) == connectors.ClassUnavailable && model.FaultOf(failure).Status != http.StatusInternalServerError {
+		limit = maxOutageWait
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	q := w.queueOf(it)[it]
-	q.due = time.Now().Add(min(w.config.Delay<<min(q.failures, 16), maxRetryWait))
+	q.due = time.Now().Add(min(w.config.Delay<<min(q.failures, 16), limit))
 	q.failures++
 }
 

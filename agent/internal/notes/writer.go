@@ -28,6 +28,8 @@ const (
 	// maxYield is how long links wait for a first load before one batch is written.
 	maxYield     = time.Minute
 	maxRetryWait = time.Hour
+	// maxOutageWait is the longest wait after a failure of the whole system, so that notes and answers follow soon after its end.
+	maxOutageWait = 20 * time.Second
 )
 
 // Object is a system that can be read and written. It may also be a connectors.Linker.
@@ -48,6 +50,8 @@ type Config struct {
 	Object Object
 	Store  store.Store
 	Gate   *authgate.Gate
+	// IsDown reports whether the system's last poll has failed.
+	IsDown func() bool
 	// Core returns the core's current configuration.
 	Core func() *model.Config
 	// Keyring returns the current keyring.
@@ -102,7 +106,7 @@ type Writer struct {
 func New(c Config) *Writer {
 	w := &Writer{
 		config: c, caps: c.Object.Capabilities(), started: c.Now(), wake: make(chan struct{}, 1),
-		backoff: retry.Backoff{Min: c.Delay, Max: 5 * time.Minute},
+		backoff: retry.Backoff{Min: c.Delay, Max: maxOutageWait},
 		links:   map[item]*queued{}, edits: map[item]*queued{}, limiter: limiter{},
 	}
 	w.Rescan()

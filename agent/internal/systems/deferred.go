@@ -73,7 +73,7 @@ func (set *Set) awaitObject(ctx context.Context, s *unloadedSystem) {
 	if set.config.Hooks.Rebuild == nil {
 		return
 	}
-	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: time.Minute}
+	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: 30 * time.Second}
 	for retry.Sleep(ctx, backoff.Next()) {
 		_, err := connectors.Load(ctx, s.object)
 		if ctx.Err() != nil {

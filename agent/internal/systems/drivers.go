@@ -86,7 +86,7 @@ func (set *Set) buildDrivers(s *System) {
 		},
 		CreateMissing: func() []string { return binding.CreateMissing(s.Binding()) },
 		Inspect:       func(ctx context.Context, rec *connectors.Record) { set.learnValues(ctx, s, rec) },
-		Outage:        s.Poller.Outage, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
+		Outage:        s.Poller.Outage, Report: s.Poller.ReportWrite, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
 	})
 	if object, ok := s.Object.(notes.Object); ok {
 		s.Notes = notes.New(notes.Config{
@@ -96,7 +96,7 @@ func (set *Set) buildDrivers(s *System) {
 			OnChange: func() []binding.ChangeNote { return binding.OnChange(s.Binding()) },
 			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
 			Delay:    min(max(s.Poll, 100*time.Millisecond), spec.DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
-			RunCommand: set.drivers.RunCommand,
+			RunCommand: set.drivers.RunCommand, IsDown: func() bool { return s.Poller.ListFailure() != nil },
 		})
 	}
 }

@@ -51,8 +51,8 @@ func ResetBackoff(t *txn.Txn, system string, it Item) error {
 // that many than the others have to wait.
 const maxEndedBackoffs = 500
 
-// EndBackoffs makes the items due now that wait after a failed call. It keeps their count of attempts.
-func EndBackoffs(t *txn.Txn, system string) error {
+// EndBackoffs makes up to limit items due now that wait after a failed call. It keeps their count of attempts.
+func EndBackoffs(t *txn.Txn, system string, limit int) error {
 	for _, lane := range []Lane{Live, Backlog} {
 		var waiting []Item
 		future := lane.table().At(system, table.Number(uint64(max(t.Now+1, 0)))).Key()
@@ -77,6 +77,9 @@ func EndBackoffs(t *txn.Txn, system string) error {
 			state.DueMillis = t.Now
 			if err := put(t, system, it, &old, &state); err != nil {
 				return err
+			}
+			if limit--; limit == 0 {
+				return nil
 			}
 		}
 	}

@@ -18,7 +18,11 @@ const (
 	// While polls fail, the pause is 1/outageFraction of the time since the first failure, within
 	// Config.Poll and maxOutagePause.
 	outageFraction = 4
-	maxOutagePause = time.Minute
+	maxOutagePause = 30 * time.Second
+	// While only writes fail, the polls start one retry per writeProbeInterval, until no write has failed for
+	// writeProbeTime. That exceeds the longest backoff.
+	writeProbeInterval = 15 * time.Second
+	writeProbeTime     = 6 * time.Minute
 	// maxIsolatingReads limits the extra calls that look for the records that make a batch fail.
 	maxIsolatingReads = 32
 )
@@ -30,7 +34,10 @@ type health struct {
 	started, finished uint64            // numbers of polls
 	failure           *connectors.Error // of the last poll, unless that was a rate limit or an expired cursor
 	interrupted       bool              // see takeRecovery
-	changed           chan struct{}     // closed when a poll finishes; nil unless a caller waits
+	// writeFailed is when the system was last unavailable for a write, and writeWorked whether one has worked since.
+	writeFailed, probed time.Time
+	writeWorked         bool
+	changed             chan struct{} // closed when a poll finishes; nil unless a caller waits
 }
 
 func (h *health) begin() {
@@ -52,13 +59,34 @@ func (h *health) end(err error) {
 	}
 }
 
-// takeRecovery reports whether polls have failed since its last call. Call it after one has succeeded.
-func (h *health) takeRecovery() bool {
+// takeRecovery returns the Recovered and Probe of event.Listed for a poll that has succeeded.
+func (h *health) takeRecovery(now time.Time) (recovered, probe bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	recovered := h.interrupted
-	h.interrupted = false
-	return recovered
+	isDue := now.Sub(h.writeFailed) < writeProbeTime && now.Sub(h.probed) >= writeProbeInterval
+	recovered = h.interrupted || isDue && h.writeWorked
+	if h.interrupted = false; recovered {
+		h.writeFailed = time.Time{}
+	}
+	if isDue {
+		h.probed = now
+	}
+	return recovered, isDue && !recovered
+}
+
+// ReportWrite records the result of a write that was sent. The polls may miss an outage of writes, such as a locked or
+// read-only database.
+func (l *Loop) ReportWrite(err error) {
+	h := &l.health
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case connectors.ClassOf(err) == connectors.ClassUnavailable:
+		h.writeFailed, h.writeWorked = l.config.Now(), false
+	case err == nil && !h.writeWorked && !h.writeFailed.IsZero():
+		h.writeWorked = true
+		l.PollNow()
+	}
 }
 
 // outagePause returns the pause after a failed poll, if polls have been failing for the given time.

@@ -69,6 +69,55 @@ func TestMissingRecordDuringOutage(t *testing.T) {
 	})
 }
 
+// listed counts the pages that were marked as Recovered, and as Probe.
+func listed(d *fake) (recoveries, probes int) {
+	for _, e := range d.received() {
+		if e, _ := e.(event.Listed); e.Recovered {
+			recoveries++
+		} else if e.Probe {
+			probes++
+		}
+	}
+	return recoveries, probes
+}
+
+func TestEndOfALongOutageIsNoticedSoon(t *testing.T) {
+	var failures atomic.Int32
+	d := &fake{changes: func(string) (connectors.Page, error) {
+		if failures.Add(1) <= 100 {
+			return connectors.Page{}, &connectors.Error{Class: connectors.ClassUnavailable}
+		}
+		return connectors.Page{Next: connectors.Cursor("end")}, nil
+	}}
+	withLoop(t, d, func(t *testing.T, _ *poller.Loop, _ chan error) {
+		for failures.Load() < 100 {
+			time.Sleep(time.Second)
+		}
+		time.Sleep(poller.PollDefault + 30*time.Second)
+		if recoveries, _ := listed(d); recoveries != 1 {
+			t.Errorf("%d recoveries after one poll and 30 seconds", recoveries)
+		}
+	})
+}
+
+func TestOutageOfWritesIsProbed(t *testing.T) {
+	d := &fake{changes: func(string) (connectors.Page, error) { return connectors.Page{Next: connectors.Cursor("end")}, nil }}
+	withLoop(t, d, func(t *testing.T, l *poller.Loop, _ chan error) {
+		l.ReportWrite(&connectors.Error{Class: connectors.ClassUnavailable})
+		time.Sleep(time.Minute)
+		if recoveries, probes := listed(d); recoveries != 0 || probes < 2 || probes > 4 {
+			t.Errorf("while writes fail: %d recoveries and %d probes in a minute", recoveries, probes)
+		}
+		l.ReportWrite(nil)
+		time.Sleep(30 * time.Second)
+		recoveries, before := listed(d)
+		time.Sleep(time.Hour)
+		if later, probes := listed(d); recoveries != 1 || later != 1 || probes != before {
+			t.Errorf("after a write has worked: %d and then %d recoveries, and %d more probes", recoveries, later, probes-before)
+		}
+	})
+}
+
 // poisoned fails every batch that has one of the bad keys.
 type poisoned struct {
 	*fake

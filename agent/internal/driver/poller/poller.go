@@ -387,7 +387,9 @@ func (l *Loop) commit(base event.Listed, cursor connectors.Cursor, page *connect
 		}
 		parts = append(parts, e)
 	}
-	parts[0].Recovered = base.Until.IsZero() && l.health.takeRecovery()
+	if base.Until.IsZero() {
+		parts[0].Recovered, parts[0].Probe = l.health.takeRecovery(l.config.Now())
+	}
 	for turn := range slices.Chunk(parts, stepsPerTurn) {
 		if l.config.Pace != nil && len(parts) > 1 {
 			l.config.Pace()

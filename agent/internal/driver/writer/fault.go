@@ -2,6 +2,8 @@ package writer
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -44,6 +46,20 @@ func (l *Loop) faultsOf(ctx context.Context, batch []*effect.Write, results []co
 		}
 	}
 	return faults
+}
+
+// wouldBeAmbiguous reports whether w adds something to a system whose last poll has ended in a gateway error, a timeout or
+// a broken connection. Such a write would have no known result, and so could be repeated only minutes after the outage.
+func (l *Loop) wouldBeAmbiguous(ctx context.Context, w *connectors.Write) bool {
+	if l.config.Outage == nil || w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteAddEntry {
+		return false
+	}
+	e := l.config.Outage(ctx, false)
+	if e == nil || e.Class != connectors.ClassUnavailable {
+		return false
+	}
+	_, isNetwork := errors.AsType[net.Error](e)
+	return isNetwork || e.Status == http.StatusBadGateway || e.Status == http.StatusGatewayTimeout
 }
 
 // allUnavailable reports whether every request in the text of a connectors.CallLog was answered with 503. A write

@@ -2,6 +2,8 @@ package writer_test
 
 import (
 	"context"
+	"io"
+	"net/url"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -111,4 +113,30 @@ func TestBlockedUpdatesWaitForEachOther(t *testing.T) {
 			t.Errorf("batches of %v", d.sizes)
 		}
 	})
+}
+
+func TestCreateWaitsForTheEndOfAnOutageThatWouldMakeItAmbiguous(t *testing.T) {
+	for name, c := range map[string]struct {
+		outage connectors.Error
+		sent   bool
+	}{
+		"bad gateway":       {connectors.Error{Status: 502}, false},
+		"gateway timeout":   {connectors.Error{Status: 504}, false},
+		"broken connection": {connectors.Error{Err: &url.Error{Err: io.EOF}}, false},
+		"broken search":     {connectors.Error{Status: 500}, true},
+	} {
+		sent := false
+		d := &fake{write: func(context.Context) (connectors.Receipt, error) {
+			sent = true
+			return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassAmbiguous}
+		}}
+		c.outage.Class = connectors.ClassUnavailable
+		l := writer.New(writer.Config{Connector: d, Engine: d, Outage: func(context.Context, bool) *connectors.Error { return &c.outage }})
+		if err := l.Write(t.Context(), effect.Write{Write: create})(); err != nil {
+			t.Fatal(err)
+		}
+		if f := d.events[0].(event.Written).Fault; sent != c.sent || (f.Class == connectors.ClassAmbiguous) != c.sent {
+			t.Errorf("%s: sent is %t, with the result %+v", name, sent, f)
+		}
+	}
 }

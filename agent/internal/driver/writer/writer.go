@@ -51,8 +51,9 @@ type Config struct {
 	// AwaitRecord, unless it is nil, is called before each write, and blocks while the agent writes
 	// something else to that record.
 	AwaitRecord func(connectors.Key)
-	// Outage is [poller.Loop.Outage] of the system. It may be nil.
+	// Outage and Report are [poller.Loop.Outage] and [poller.Loop.ReportWrite] of the system. They may be nil.
 	Outage func(ctx context.Context, probe bool) *connectors.Error
+	Report func(error)
 
 	// CreateMissing returns connectors.Write.CreateMissing. It may be nil.
 	CreateMissing func() []string
@@ -149,6 +150,9 @@ func (l *Loop) writeBatch(ctx context.Context, batch []*effect.Write) error {
 			// The write was planned from a read that is now too old to rely on.
 			results[i].Err = notSent("the connection was paused")
 			continue
+		case l.wouldBeAmbiguous(ctx, &w.Write):
+			results[i].Err = notSent("the system does not answer the polls; the write is sent once it does")
+			continue
 		case addsAttachment(&w.Write) && w.Write.Entry.Content == nil: // the core supplies the file of a shortened text
 			owner := spool.Owner{Pact: l.config.Pact.Name, Record: w.Intent.Record, System: w.System, Entry: w.Entry}
 			content, err := l.config.Spool.Open(owner, w.Write.Entry.Sum)
@@ -213,6 +217,9 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 	}
 	l.config.Reach.End(results[0].Err)
 	l.config.Gate.Report(results[0].Err)
+	if l.config.Report != nil {
+		l.config.Report(results[0].Err)
+	}
 	errs := make([]*error, len(results))
 	for i := range results {
 		errs[i] = &results[i].Err
