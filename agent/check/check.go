@@ -73,9 +73,9 @@ type Item struct {
 
 // All tests whether an agent with this configuration could sync with each system and hub node. It
 // verifies addresses, certificates, credentials, permissions, fields, clocks and pacts. The last results
-// are for the connections without a binding. All changes nothing and takes at most 30 seconds.
+// are for the connections without a binding. All changes nothing and takes at most 30 seconds, or longer with many systems.
 func All(ctx context.Context, c *spec.Config) []Result {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeoutFor(c))
 	defer cancel()
 	var others []func() Result
 	for _, h := range c.Hubs() {
@@ -89,9 +89,14 @@ func All(ctx context.Context, c *spec.Config) []Result {
 	return checkSystems(ctx, c, others)
 }
 
+// timeoutFor allows for the tables of a database, which wait for a few connections.
+func timeoutFor(c *spec.Config) time.Duration {
+	return max(Timeout, time.Duration(len(c.Systems))*Timeout/100)
+}
+
 // Systems is like [All], but returns only the result of each of c.Systems, in their order.
 func Systems(ctx context.Context, c *spec.Config) []Result {
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	ctx, cancel := context.WithTimeout(ctx, timeoutFor(c))
 	defer cancel()
 	return checkSystems(ctx, c, nil)
 }
@@ -108,6 +113,9 @@ func checkSystems(ctx context.Context, c *spec.Config, others []func() Result) [
 	}
 	all.Wait()
 	checkTables(ctx, c, out)
+	for _, p := range c.Pacts {
+		checkOwnRanges(ctx, c, p, out)
+	}
 	return out
 }
 

@@ -10,15 +10,14 @@ import (
 	"github.com/entente-sync/entente/agent/spec"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // TableWarnings inspects the database of a connection once, and returns warnings by the name of the system. It
 // returns nil for any other connection.
 func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (map[string][]string, error) {
 	db, ok := conn.Connection.(sqlschema.Database)
-	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool {
-		return b == nil || c.Pact(b.Pact()) == nil || !tables.IsCopy(c.Pact(b.Pact()).ViewFor(b.Record()))
-	})
+	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return !isCopy(c, b) })
 	if !ok || len(bindings) == 0 {
 		return nil, nil
 	}
@@ -28,11 +27,7 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 	}
 	warnings := map[string][]string{}
 	for _, b := range bindings {
-		places, err := tables.Locate(c.Pact(b.Pact()), schema, map[crdt.Type]tables.Choice{b.Record(): tables.ChoiceOf(b)})
-		if err != nil {
-			continue // the table is missing, which the system's own check reports
-		}
-		collisions, err := tables.Collisions(ctx, db, schema, places, c.Site)
+		collisions, err := findCollisions(ctx, db, schema, c.Pact(b.Pact()), b, c.Site)
 		if err != nil {
 			return nil, err
 		}
@@ -46,6 +41,20 @@ func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bi
 	}
 	addDrift(c, warnings, schema, bindings)
 	return warnings, nil
+}
+
+// isCopy reports whether b, which may be nil, binds a table with its primary key to an active pact.
+func isCopy(c *spec.Config, b *binding.Binding) bool {
+	return b != nil && c.Pact(b.Pact()) != nil && tables.IsCopy(c.Pact(b.Pact()).ViewFor(b.Record()))
+}
+
+// findCollisions checks the sequences of a binding's table, which takes the part of site in p.
+func findCollisions(ctx context.Context, db sqlschema.Database, schema *sqlschema.Schema, p *pact.Pact, b *binding.Binding, site crdt.Site) ([]tables.Collision, error) {
+	places, err := tables.Locate(p, schema, map[crdt.Type]tables.Choice{b.Record(): tables.ChoiceOf(b)})
+	if err != nil {
+		return nil, nil //nolint:nilerr // the table is missing, which the system's own check reports
+	}
+	return tables.Collisions(ctx, db, schema, places, site)
 }
 
 // addDrift adds the warnings about columns, enum values and tables that a database and its pacts do not both have.

@@ -169,7 +169,12 @@ func (d *doctor) runTrial(ctx context.Context, c *agent.Config, name string) {
 					f.Next = "see the trial below"
 				}
 			}
-			d.addItems("trial", "system "+name, whoSystem, check.Trial(ctx, c, &c.Systems[i]))
+			items := check.Trial(ctx, c, &c.Systems[i])
+			if len(items) == 1 && items[0].Outcome == check.Unchecked { // a script would take it for a trial that has passed
+				d.add("trial", "system "+name, Failed, whoUser, cmp.Or(items[0].Next, "leave out --trial; after the first writes, run: entente holds"), "%s", items[0].Message)
+				return
+			}
+			d.addItems("trial", "system "+name, whoSystem, items)
 			return
 		}
 		names = append(names, c.Systems[i].Name)

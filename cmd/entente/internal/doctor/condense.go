@@ -8,12 +8,12 @@ import (
 // minCondensed is the number of equal findings from which Condense replaces them.
 const minCondensed = 4
 
-// Condense replaces the skipped checks and notes that many systems have in common, such as all tables of a
-// database, by the first of them. Its subject then counts the others.
+// Condense replaces the findings that many systems have in common, such as all tables of a database, by the first of
+// them. Its subject then counts the others. Passed checks stay as they are.
 func Condense(findings []Finding) (condensed []Finding) {
 	common := func(f Finding) Finding {
-		if strings.HasPrefix(f.Subject, "system ") && (f.State == Skipped || f.State == Note) {
-			f.Subject = "system"
+		if name, ok := strings.CutPrefix(f.Subject, "system "); ok && f.State != OK {
+			f.Subject, f.Message, f.Next = "system", strings.ReplaceAll(f.Message, name+": ", ""), strings.TrimSuffix(f.Next, " "+name)
 		}
 		return f
 	}

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-func TestCondenseKeepsEveryFailure(t *testing.T) {
+func TestCondenseKeepsEveryDistinctFailure(t *testing.T) {
 	var all []Finding
 	for _, table := range []string{"a", "b", "c", "d"} {
-		all = append(all, Finding{Check: "clock", Subject: "system " + table, State: Skipped}, Finding{Check: "creds", Subject: "system " + table, State: Failed})
+		all = append(all, Finding{Check: "clock", Subject: "system " + table, State: Skipped}, Finding{Check: "creds", Subject: "system " + table, State: Failed, Message: "no table " + table})
 	}
 	var got []string
 	for _, f := range Condense(all) {
@@ -19,5 +19,15 @@ func TestCondenseKeepsEveryFailure(t *testing.T) {
 	}
 	if few := all[:6]; !slices.Equal(Condense(few), few) {
 		t.Errorf("three systems became %v", Condense(few))
+	}
+}
+
+func TestCondenseShowsACommonFailureOnce(t *testing.T) {
+	var all []Finding
+	for _, name := range []string{"db-a", "db-b", "db-c", "db-d"} {
+		all = append(all, Finding{Check: "creds", Subject: "system " + name, State: Failed, Message: name + ": the password is wrong"})
+	}
+	if got := Condense(all); len(got) != 1 || got[0].Subject != "system db-a and 3 more" || got[0].Message != all[0].Message {
+		t.Errorf("got %v", got)
 	}
 }
