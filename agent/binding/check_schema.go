@@ -150,6 +150,9 @@ func (c *schemaCheck) checkRule(r *mapping.Rule) {
 	}
 }
 
+// CodeNotOnScreen is the code of the warning about a field that is not written because the system would refuse it.
+const CodeNotOnScreen = "binding.not_on_screen"
+
 // checkScreens warns of a field that is not written because the system would refuse it.
 func (c *schemaCheck) checkScreens(path string, r *mapping.Rule, f connectors.FieldSchema) {
 	if !f.NoUpdate {
@@ -162,7 +165,7 @@ func (c *schemaCheck) checkScreens(path string, r *mapping.Rule, f connectors.Fi
 	if f.NoCreate || r.Field.Type.IsSet() {
 		effect = "it is"
 	}
-	c.fail("binding.not_on_screen", path, "ask an administrator to add it to "+screens+", or remove the rule",
+	c.fail(CodeNotOnScreen, path, "ask an administrator to add it to "+screens+", or remove the rule",
 		"local field %q is not on %s, so %s not received from other members", f.Name, screens, effect)
 	c.findings[len(c.findings)-1].Warning = true
 }

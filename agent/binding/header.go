@@ -42,6 +42,11 @@ type Header struct {
 	compileMatch func() (*expr.Program, error)
 }
 
+// HasSameMatch reports whether two bindings select their records by the same condition, such as one label.
+func (h *Header) HasSameMatch(other *Header) bool {
+	return h.matchSource == other.matchSource && !slices.Contains([]string{"", "true", "false"}, h.matchSource)
+}
+
 // LoadHeader is like [LoadFrom], but ignores from.Pacts and does not check the rules.
 func LoadHeader(name string, src []byte, from Sources) (*Header, []Finding) {
 	var in file

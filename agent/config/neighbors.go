@@ -73,6 +73,9 @@ func ChainWarnings(spec connectors.Spec, h *binding.Header, bindings []*binding.
 			continue
 		}
 		text := fmt.Sprintf("%s syncs the same records with pact %s. ", b.File(), b.Pact())
+		if h.HasSameMatch(b) {
+			text += "Both have the same label or match, so each record that you share GOES TO BOTH; to choose between them, give one another label. "
+		}
 		for _, way := range [][2]*binding.Header{{b, h}, {h, b}} {
 			if way[0].PassesTo(way[1]) {
 				text += fmt.Sprintf("Records from the partners in pact %s can reach those in pact %s. ", way[0].Pact(), way[1].Pact())

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/internal/binding/tables"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -309,7 +310,8 @@ func (l *list) addMisfits(s *adminv1.SystemStatus, facts *System) {
 			Code: admin.CodeSystemWarning, Severity: problem.Warning, Instance: strconv.Itoa(i), Message: warning,
 			Remedy: "Follow the message. Everything else keeps syncing.",
 		}
-		if strings.Contains(warning, tables.Inseparable) { // nobody could ever clear it, and a collision opens a hold
+		// Nobody could ever clear the first, and a collision opens a hold. A project may lack a field on purpose.
+		if strings.Contains(warning, tables.Inseparable) || strings.HasPrefix(warning, binding.CodeNotOnScreen) {
 			p.Severity = problem.Info
 		}
 		l.add(aboutSystem(s, p))

@@ -3,6 +3,7 @@ package systems
 import (
 	"context"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -65,7 +66,20 @@ func (set *Set) loadSchema(ctx context.Context, s *System) error {
 	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
 		set.Reconfigure()
 	}
+	if strings.Contains(s.Name, model.RouteSeparator) {
+		s.Warnings.Store(new(routeWarnings(s.Binding(), schema)))
+	}
 	return nil
+}
+
+// routeWarnings lists the fields that a route's project does not take. The setup has shown only those of the binding's own.
+func routeWarnings(b *binding.Binding, schema connectors.Schema) (warnings []string) {
+	for _, f := range b.Checks().CheckSchema(schema) {
+		if f.Code == binding.CodeNotOnScreen {
+			warnings = append(warnings, f.Code+": "+f.Message+"; ask an administrator to add it in this project")
+		}
+	}
+	return warnings
 }
 
 // learnValues reloads the schema if a record has a status or a priority that an administrator has added

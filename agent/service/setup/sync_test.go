@@ -89,6 +89,19 @@ func TestSecondEscalationGetsItsOwnLabel(t *testing.T) {
 	}
 }
 
+func TestSameLabelForTwoSyncsGetsAWarning(t *testing.T) {
+	f := newFixture(t)
+	f.connect(jirasim.Cloud())
+	for partner, want := range []bool{false, true} {
+		side := jiraSide(jirasim.Project, "escalate-from")
+		side.Label = "vendor"
+		resp := f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket", Partner: []string{"globex", "initech"}[partner]}, side)
+		if strings.Contains(resp.String(), "GOES TO BOTH") != want {
+			t.Errorf("sync %d: %v", partner+1, resp)
+		}
+	}
+}
+
 func TestPreviewIsReusedUntilTheStart(t *testing.T) {
 	f := newFixture(t)
 	sim := f.connect(jirasim.Cloud())

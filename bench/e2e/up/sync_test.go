@@ -87,6 +87,7 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 
 	in.wantFailure("already sync in shop-copy", "sync", "create", "copy.db", "shop.db", "--yes")
 	wantText(t, in.entente("sync", "ls"), "shop-copy", "syncing")
+	wantText(t, in.entente("doctor", "--check", "binding"), "its ids cannot be kept apart")
 	wantText(t, strings.Join(strings.Fields(in.entente("sync", "show", "shop-copy")), " "), "customer.name name <-> name")
 
 	// A hold ends with its sync.
@@ -140,6 +141,18 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 		return err
 	})
 	wantText(t, strings.Join(strings.Fields(in.entente("sync", "show", "zendesk-jira")), " "), "title subject -> summary")
+
+	// A team-managed project has no priority.
+	files, _ := filepath.Glob(filepath.Join(in.dir, "bindings", "*jira.yaml")) // the pattern is valid
+	text, err := os.ReadFile(files[0])
+	must(t, err)
+	deploytest.WriteFile(t, files[0], string(text)+"routes: [{scope: {project: KAN}}]\n")
+	deploytest.Eventually(t, "the route's warning", func() error {
+		if out, _ := deploytest.Try(t, in.dir, in.binary, "status"); !strings.Contains(out, `local field "priority" is not on`) {
+			return errors.New(out)
+		}
+		return nil
+	})
 }
 
 func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
