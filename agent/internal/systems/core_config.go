@@ -101,7 +101,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 		if schema != nil { // otherwise the match would see markup
 			excludes = b.Excludes
 		}
-		peers := set.peersOf(b, byType[b.Record()])
+		peers := peersOf(b, byType[b.Record()], c.Connections)
 		var intake model.Intake
 		if caps := s.Capabilities(); binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
 			intake = binding.NewIntake(b, len(peers) > 0)
@@ -166,9 +166,9 @@ func (set *Set) configuredByType() map[crdt.Type][]*binding.Header {
 
 // peersOf returns model.System.Peers for the binding b, from the bindings of its record type. Two connections with the
 // same address count as one account.
-func (set *Set) peersOf(b *binding.Binding, sameType []*binding.Header) (peers []string) {
+func peersOf(b *binding.Binding, sameType []*binding.Header, connections []spec.Connection) (peers []string) {
 	addresses := map[string]string{}
-	for _, c := range set.config.Connections {
+	for _, c := range connections {
 		addresses[c.Name] = strings.TrimRight(c.Address, "/")
 	}
 	for _, h := range sameType {
