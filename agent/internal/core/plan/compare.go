@@ -89,6 +89,8 @@ func explain(p *planner, f crdt.Field, open *Intent) Difference {
 		d.Reason = verified.Unwritten
 	case sh.Unshared != "", sh.Person != shadow.PersonShared, isUnidentified(p, f, observed), isPerson(p, f) && hasUnmappedPerson(p, f, observed):
 		d.Reason, d.Code = verified.Kept, string(cmp.Or(sh.Unshared, shadow.UnsharedPerson))
+	case isStatus(p, f) && r.IsZero() && sh.Version.ID.IsZero() && sh.Observed != "": // a copy's first status, while no site has sent one
+		d.Reason, d.Code = verified.Kept, string(shadow.UnsharedDefault)
 	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.Agent.isAuthor(r.Op.Author):
 		d.Reason, d.Outgoing = verified.Drifted, true
 	case !b.Receives(f), versioned && r.IsZero():
