@@ -101,12 +101,25 @@ func Systems(ctx context.Context, c *spec.Config) []Result {
 	return checkSystems(ctx, c, nil)
 }
 
+// maxChecksPerConnection keeps the calls for hundreds of tables from timing out while they wait for a database connection.
+const maxChecksPerConnection = 8
+
 // checkSystems returns the results of the systems, and then those of others. All run concurrently.
 func checkSystems(ctx context.Context, c *spec.Config, others []func() Result) []Result {
 	out := make([]Result, len(c.Systems)+len(others))
 	var all sync.WaitGroup
+	slots := map[string]chan struct{}{} // by connection
 	for i := range c.Systems {
-		all.Go(func() { out[i] = checkSystem(ctx, c, &c.Systems[i]) })
+		s := &c.Systems[i]
+		if slots[s.Connection] == nil {
+			slots[s.Connection] = make(chan struct{}, maxChecksPerConnection)
+		}
+		slot := slots[s.Connection]
+		all.Go(func() {
+			slot <- struct{}{}
+			defer func() { <-slot }()
+			out[i] = checkSystem(ctx, c, s)
+		})
 	}
 	for i, check := range others {
 		all.Go(func() { out[len(c.Systems)+i] = check() })
