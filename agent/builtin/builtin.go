@@ -24,6 +24,9 @@ import (
 // Ticket is the name of the built-in pact for issue trackers and service desks.
 const Ticket = "ticket"
 
+// Order is the name of the built-in pact for orders, their customers and their payments.
+const Order = "order"
+
 const pactHeader = `# The fields that the members share. Offer them to a partner with "entente pact invite",
 # or as a new version with "entente pact propose".
 apiVersion: entente/v1

@@ -206,6 +206,7 @@ type Result struct {
 // nil unless this agent is about to accept one.
 func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.PactAgent) (Result, error) {
 	subject := d.subject
+	subject.SendsOnly = d.template.receivesNone
 	d.file = d.opts.File
 	neighbors, err := d.place(d.System, &subject, p, invited)
 	if err != nil {

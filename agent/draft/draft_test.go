@@ -5,6 +5,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -102,5 +104,49 @@ func TestTicketBindingNeedsNoEdit(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The tables that Prepare creates for orders must sync without an edit, and their lines must name the catalog's variants.
+func TestOrdersFitTheTablesOfTheCatalog(t *testing.T) {
+	dir := t.TempDir()
+	file, database := filepath.Join(dir, "agent.yaml"), filepath.Join(dir, "warehouse.db")
+	must(t, os.WriteFile(database, nil, 0o600))
+	must(t, os.Mkdir(filepath.Join(dir, "bindings"), 0o700))
+	must(t, os.WriteFile(file, fmt.Appendf(nil, `apiVersion: entente/v1
+kind: Agent
+metadata: {site: acme, name: main}
+dir: store
+bindings: [bindings]
+connections:
+  main: {connector: sqlite, url: %q}
+`, "file:///"+strings.TrimPrefix(filepath.ToSlash(database), "/")), 0o600))
+	specs, err := all.Specs()
+	must(t, err)
+	open := func(prepare bool) *draft.Source {
+		source, err := draft.Open(t.Context(), draft.Options{
+			AgentFile: file, Runtime: config.Runtime{Specs: specs}, Part: config.Part{Connection: "main"}, Prepare: prepare,
+		})
+		must(t, err)
+		t.Cleanup(func() { must(t, source.Close()) })
+		return source
+	}
+	var result draft.Result
+	for _, name := range []string{"catalog", builtin.Order} {
+		_, p, err := builtin.Pact(name, crdt.Pact(name), "acme", "globex")
+		must(t, err)
+		plan, err := open(true).Prepare(t.Context(), p)
+		must(t, err)
+		must(t, plan.Apply(t.Context()))
+		result, err = open(false).Generate(t.Context(), p, nil)
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(dir, "bindings", name+".yaml"), result.Text, 0o600))
+	}
+	text := string(result.Text)
+	if strings.Contains(text, "# UNSURE") || len(result.Findings)+len(result.Warnings) > 0 {
+		t.Errorf("the binding has the findings %v and the warnings %q:\n%s", result.Findings, result.Warnings, text)
+	}
+	if !regexp.MustCompile(`table: variant\b.*\nrecord: product\ncreate: false`).MatchString(text) {
+		t.Errorf("the products of orders are not linked to the variants:\n%s", text)
 	}
 }

@@ -252,7 +252,12 @@ func (d *Source) recordOf(t *scaffold.Table, p *pact.Pact) (record crdt.Type, gu
 // choose returns the record types of p that the options select, with the scopes of the given tables.
 func (d *Source) choose(p *pact.Pact, given []scaffold.Table) (choices map[crdt.Type]tables.Choice, guessed bool, err error) {
 	if len(given) == 0 && d.opts.Record == "" {
-		return tables.All(p), false, nil
+		choices = tables.All(p)
+		variants, err := d.variantTable(p)
+		if variants != "" {
+			choices[orderedProduct] = tables.Choice{Scope: d.scopeOf(variants)}
+		}
+		return choices, false, err
 	}
 	choices = map[crdt.Type]tables.Choice{}
 	if len(given) == 0 {
@@ -269,6 +274,27 @@ func (d *Source) choose(p *pact.Pact, given []scaffold.Table) (choices map[crdt.
 		choices[record] = tables.Choice{Scope: given[i].Scope}
 	}
 	return choices, guessed, nil
+}
+
+// orderedProduct is the record type of the built-in order pact that stands for a variant of the catalog.
+const orderedProduct = "product"
+
+// variantTable returns the table in which another binding of the connection keeps the variants that the lines of p's
+// orders name. It returns "" if there is none, or if p is not for orders.
+func (d *Source) variantTable(p *pact.Pact) (string, error) {
+	if builtin.Identify(p) != builtin.Order {
+		return "", nil
+	}
+	neighbors, err := d.Neighbors(p.Name)
+	if err != nil {
+		return "", err
+	}
+	for _, h := range neighbors.Bindings {
+		if h.Connection() == d.Name && h.Pact() != p.Name && h.RecordIn(p) == "variant" {
+			return h.Scope()["table"], nil
+		}
+	}
+	return "", nil
 }
 
 // bindingScope returns the scope of the binding for a place. given is the scope that was chosen, or nil.
@@ -322,8 +348,13 @@ func (d *Source) bindTables(ctx context.Context, out *Result, subject *scaffold.
 	if err := d.checkExist(places, p); err != nil {
 		return err
 	}
+	variants, err := d.variantTable(p)
+	if err != nil {
+		return err
+	}
 	for _, place := range places {
 		s := *subject
+		s.LinksOnly = place.View.Record == orderedProduct && place.Table.Name == tables.Name(db.schema, variants)
 		s.Scope = d.bindingScope(place, choices[place.View.Record].Scope)
 		layout, capabilities, err := d.describe(ctx, s.Scope)
 		if err != nil {

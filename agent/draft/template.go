@@ -23,10 +23,11 @@ type Template struct {
 	// Summary says what the site shares and receives.
 	Summary string
 
-	forTickets bool // it needs the built-in ticket pact
-	perPartner bool // a site has one such binding for each partner
-	sharesNone bool
-	apply      func(*templateEditor)
+	forTickets   bool // it needs the built-in ticket pact
+	perPartner   bool // a site has one such binding for each partner
+	sharesNone   bool
+	receivesNone bool
+	apply        func(*templateEditor)
 }
 
 // escalateLabel is the label that shares a ticket under the template escalate-from.
@@ -64,7 +65,7 @@ func Templates() []Template {
 			apply: func(e *templateEditor) { e.shareByLabel(PartnerLabel(e.partner)) },
 		},
 		{
-			Name: "copy-from", Summary: "share all records, and receive nothing",
+			Name: "copy-from", Summary: "share all records, and receive nothing", receivesNone: true,
 			apply: func(e *templateEditor) {
 				e.shareAll()
 				e.set("accept", `"false"`)

@@ -15,7 +15,11 @@ func (m *Match) matchParts(schema connectors.Schema, bound map[string]bool) {
 	switch {
 	case m.field.Type == pact.TypeItems && m.local != nil && len(m.local.Items) > 0:
 		m.parts = matchFields(&pact.Pact{Fields: m.field.Parts, Key: m.field.Key}, connectors.Schema{Fields: m.local.Items})
-		for _, part := range m.parts {
+		for i := range m.parts {
+			part := &m.parts[i]
+			if m.isPlain && part.field.Type == pact.TypeMoney && part.Local == string(part.Field) && part.local.Kind == connectors.FieldJSON {
+				part.Certain, part.isPlain, part.Reason = true, true, "it is the column of that name" // which holds the currency too
+			}
 			if part.Required && !part.Certain {
 				m.Certain, m.Reason = false, m.Reason+", but its part for "+string(part.Field)+" is not certain"
 			}

@@ -39,6 +39,10 @@ type System struct {
 	CopiesAll bool
 	// SharesNumber makes the binding publish the keys of its rows, by which another site can link an existing copy.
 	SharesNumber bool
+	// LinksOnly makes the binding link existing records by their key, and create none.
+	LinksOnly bool
+	// SendsOnly makes the binding write nothing, so that read-only fields can be bound.
+	SendsOnly bool
 }
 
 // Binding is a generated binding.
@@ -146,8 +150,8 @@ func (b *Binding) demoteInvalid(s *System, p *pact.Pact) bool {
 	return demoted
 }
 
-// missingRequired returns the required local fields that no rule sets, or nil if the binding writes
-// no field.
+// missingRequired returns the required local fields that no rule sets, or nil if the binding creates
+// no record.
 func (b *Binding) missingRequired(s *System) []string {
 	written := map[string]bool{}
 	for _, m := range b.Matches {
@@ -157,7 +161,7 @@ func (b *Binding) missingRequired(s *System) []string {
 	}
 	var out []string
 	for _, f := range s.Schema.Fields {
-		if len(written) > 0 && f.Required && !f.ReadOnly && !written[f.Name] {
+		if len(written) > 0 && !s.LinksOnly && !s.SendsOnly && f.Required && !f.ReadOnly && !written[f.Name] {
 			out = append(out, f.Name)
 		}
 	}

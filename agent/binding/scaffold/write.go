@@ -43,6 +43,12 @@ func (b *Binding) write(s *System, p *pact.Pact) []byte {
 	if len(p.Whole().Related) > 0 {
 		fmt.Fprintf(&out, "record: %s\n", quote(string(p.Record)))
 	}
+	if s.LinksOnly {
+		out.WriteString("create: false   # another binding creates these rows\n")
+	}
+	if s.SendsOnly {
+		out.WriteString("direction: send\n")
+	}
 	if s.Deletes {
 		out.WriteString("on_delete: delete\n")
 	}
