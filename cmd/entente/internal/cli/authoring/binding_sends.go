@@ -43,11 +43,15 @@ func describeAllSends(bindings []*binding.Binding, match string, p *pact.Pact, s
 // restricted records. b is nil if it does not compile.
 func describeSends(b *binding.Binding, match string, p *pact.Pact, site crdt.Site, caps connectors.Capabilities) []string {
 	items := []string{"all existing records and every new one, except restricted ones"}
-	switch match {
-	case "":
-	case "false":
+	if b != nil {
+		match = b.Match() // a template may have set it
+	}
+	switch {
+	case b != nil && b.Manual():
+		items[0] = "only the records that your staff share with a command in an internal note"
+	case match == "false":
 		items[0] = "no records of your own, only edits to those that you receive"
-	default:
+	case match != "":
 		items[0] = "the existing and new records that match " + match + ", except restricted ones"
 	}
 	if b == nil {
