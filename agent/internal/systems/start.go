@@ -33,7 +33,7 @@ func (set *Set) CatchUp() error {
 		if err := set.endSetupPause(&c); err != nil {
 			return err
 		}
-		set.known[c.Name] = true
+		set.known[c.Name] = set.known[c.Name] || !c.AwaitStart
 		if err := set.catchUp(set.Running[c.Name]); err != nil {
 			return err
 		}

@@ -197,7 +197,7 @@ func (s *Service) StartSetup(ctx context.Context, req *adminv1.StartSetupRequest
 // copyExisting answers in advance the question of a hold about the records that both sides have. Records with a key
 // are linked by it, and need no answer.
 func (p *pendingSetup) copyExisting() error {
-	if slices.ContainsFunc(p.terms.Views(), func(view *pact.Pact) bool { return len(view.Key) > 0 }) {
+	if !slices.ContainsFunc(p.terms.Views(), func(view *pact.Pact) bool { return len(view.Key) == 0 }) {
 		return nil
 	}
 	for _, file := range filesOf(p.headers) {

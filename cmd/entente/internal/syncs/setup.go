@@ -54,12 +54,16 @@ func Builtins(systems ...*adminv1.ConnectorInfo) (names []string) {
 }
 
 // Start is SetupService.StartSetup. For the existing records it also starts a backfill, which shows their progress.
-func Start(ctx context.Context, api *admin.API, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
+// A system with nothing to share in preview gets none, because the other would take that for a sign of existing records.
+func Start(ctx context.Context, api *admin.API, req *adminv1.StartSetupRequest, preview *adminv1.PreviewSetupResponse) (*adminv1.StartSetupResponse, error) {
 	resp, err := api.StartSetup(ctx, req)
 	if err != nil || !req.Existing || !resp.Running {
 		return resp, err
 	}
 	for _, system := range resp.Systems {
+		if slices.ContainsFunc(preview.GetPreviews(), func(p *adminv1.SetupPreview) bool { return p.System == system && p.Shared == 0 && !p.More }) {
+			continue
+		}
 		_, _ = api.StartJob(ctx, &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: system}) // the records are shared in any case
 	}
 	return resp, nil

@@ -27,6 +27,58 @@ import (
 // sqlitePath matches the argument for an SQLite file, and optionally its tables.
 var sqlitePath = regexp.MustCompile(`(?i)^(?:sqlite:)?(.+\.(?:db3?|sqlite3?)|[./].+?)(?::([^/\\]+))?$`)
 
+func newSyncConnect() *cobra.Command {
+	var agents selector
+	var address, username, clientID, secretFile string
+	var others []string
+	c := &cobra.Command{
+		Use:   "connect NAME",
+		Short: "Connect one of your systems",
+		Long: `Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
+entente sync create, or to --from of entente pact invite or entente pact accept.
+
+NAME is a connector, such as jira, or the path of an SQLite file. For a second system of one product, choose any name,
+and add --connector. To change a connection, use the console or edit the agent's file.`,
+		Args: cobra.ExactArgs(1),
+	}
+	connector := c.Flags().String("connector", "", "the product, if NAME is not one; see entente connector ls")
+	c.Flags().StringVar(&address, "url", "", "address of the system")
+	c.Flags().StringVar(&username, "username", "", "user name of its account")
+	c.Flags().StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
+	c.Flags().StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
+	agents.addFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		settings := map[string]string{}
+		for _, text := range others {
+			key, value, ok := strings.Cut(text, "=")
+			if !ok {
+				return render.Usagef("--set: write KEY=VALUE")
+			}
+			settings[key] = value
+		}
+		for key, value := range map[string]string{"connector": *connector, "url": address, "auth.username": username, "auth.client_id": clientID, "secret_file": secretFile} {
+			if value != "" {
+				settings[key] = value
+			}
+		}
+		agent, err := agents.client()
+		if err != nil {
+			return err
+		}
+		s, err := connect(c, agent, args[0], settings, false)
+		if err != nil {
+			return err
+		}
+		summary := "connected " + s.side.Connection
+		if s.wasConnected {
+			summary = s.side.Connection + " is connected already, so nothing was changed; to change its account, use the console or edit the agent's file"
+		}
+		return render.Done(c, summary, "", map[string]string{"name": s.side.Connection})
+	}
+	return c
+}
+
 // accounts has the flags that connect the systems of "sync create". Each value begins with a system's name.
 type accounts struct{ urls, usernames, clientIDs, secretFiles, settings []string }
 
@@ -39,8 +91,9 @@ func (a *accounts) addFlags(c *cobra.Command) {
 		"any other setting as `NAME.KEY=VALUE`, such as jira.options.deployment=datacenter, eu.connector=jira or csv.scope.key=sku; may be repeated")
 }
 
-// settingsOf returns the settings that the flags give to a system.
-func (a *accounts) settingsOf(name string) map[string]string {
+// settingsOf returns the settings that the flags give to the system of an argument.
+func (a *accounts) settingsOf(arg string) map[string]string {
+	name, _, _ := strings.Cut(arg, ":")
 	settings := map[string]string{}
 	for key, values := range map[string][]string{"url": a.urls, "auth.username": a.usernames, "auth.client_id": a.clientIDs, "secret_file": a.secretFiles} {
 		for _, text := range values {
@@ -60,9 +113,10 @@ func (a *accounts) settingsOf(name string) map[string]string {
 
 // system is a connected argument of "sync create".
 type system struct {
-	connector   *adminv1.ConnectorInfo
-	side        *adminv1.SetupSide
-	isEmptyFile bool
+	connector    *adminv1.ConnectorInfo
+	side         *adminv1.SetupSide
+	isEmptyFile  bool
+	wasConnected bool
 }
 
 // is reports whether a side has the system's connection and, unless that is a database, its project.
@@ -75,7 +129,7 @@ func (s *system) is(side syncs.Side) bool {
 
 // connect returns the system that an argument names, and adds its connection to the agent if that is new. mayCreate
 // allows an SQLite file that does not exist.
-func (a *accounts) connect(c *cobra.Command, agent *client, arg string, mayCreate bool) (*system, error) {
+func connect(c *cobra.Command, agent *client, arg string, settings map[string]string, mayCreate bool) (*system, error) {
 	list, err := agent.ListConnections(c.Context(), &adminv1.ListConnectionsRequest{})
 	if err != nil {
 		return nil, err
@@ -86,7 +140,7 @@ func (a *accounts) connect(c *cobra.Command, agent *client, arg string, mayCreat
 	}
 	name, scope, _ := strings.Cut(arg, ":")
 	known := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Name == name })
-	s, settings := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}}, a.settingsOf(name)
+	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known >= 0}
 	connector, file := cmp.Or(settings["connector"], name), sqlitePath.FindStringSubmatch(arg)
 	if known >= 0 {
 		connector = list.Connections[known].Connector
@@ -118,7 +172,7 @@ func (a *accounts) connect(c *cobra.Command, agent *client, arg string, mayCreat
 		err = saveConnection(c, agent, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
 	case known >= 0 && settings["url"] != "" &&
 		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, list.Connections[known].Settings["url"]):
-		err = render.Usagef("%s is connected to another address; choose a new name, and add --set NAME.connector=%s", name, connector)
+		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
 	}
 	return s, err
 }
@@ -140,8 +194,7 @@ func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string 
 // saveConnection completes req from the flags, and sends it.
 func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnectionRequest, settings map[string]string) (err error) {
 	if settings["url"] == "" {
-		return render.Usagef("%s is not connected yet; add --url %[1]s=ADDRESS, "+
-			"--secret-file %[1]s=FILE, and --username %[1]s=USER or --client-id %[1]s=ID", req.Name)
+		return render.Usagef("%s is not connected yet; run entente sync connect %[1]s --url ADDRESS --secret-file FILE, with --username USER or --client-id ID", req.Name)
 	}
 	if file := settings["secret_file"]; file != "" {
 		if req.Secret, err = cmdutil.ReadSecret(c, file); err != nil {
@@ -156,7 +209,7 @@ func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnection
 	case err != nil:
 		return err
 	case len(resp.Problems) > 0:
-		return settingError(req.Name, resp.Problems[0])
+		return settingError(c, req.Name, resp.Problems[0])
 	case resp.Test.GetResult() == adminv1.ConnectionTest_RESULT_FAILED:
 		return render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
 	}
@@ -164,12 +217,19 @@ func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnection
 }
 
 // settingError names the flag that a problem is about.
-func settingError(name string, p *adminv1.SettingProblem) error {
+func settingError(c *cobra.Command, name string, p *adminv1.SettingProblem) error {
+	of, prefix := " "+name, name+"."
+	if c.Name() == "connect" { // its flags are for one system
+		of, prefix = "", ""
+	}
 	flag, known := map[string]string{
-		"url": "--url " + name, "auth.username": "--username " + name, "auth.client_id": "--client-id " + name,
-		"secret": "--secret-file " + name, "allow_private": "--set " + name + ".allow_private=true",
+		"url": "--url" + of, "auth.username": "--username" + of, "auth.client_id": "--client-id" + of,
+		"secret": "--secret-file" + of, "allow_private": "--set " + prefix + "allow_private=true",
 		"template": "--template", "label": "--label", "name": "--name", "": name, "prepare": name,
 	}[p.Key]
+	if c.Name() == "connect" && p.Key == "name" {
+		flag = name
+	}
 	if !known {
 		flag = name + ": " + p.Key
 	}

@@ -27,9 +27,9 @@ func newSyncCreate() *cobra.Command {
 		Use:   "create SYSTEM SYSTEM",
 		Short: "Sync two of your own systems",
 		Long: `Connect two of your own systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
-of an SQLite file. NAME is a connection of the agent, or else a connector, which is then connected with --url,
---secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database without
-one syncs all tables.
+of an SQLite file. NAME is a connection from entente sync connect, or else a connector, which is then connected with
+--url, --secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database
+without one syncs all tables.
 
 Templates:
   escalate  tickets of the first system that get the label escalate are copied to the second
@@ -71,7 +71,7 @@ func (f *syncCreation) run(c *cobra.Command, args []string) error {
 	}
 	var systems []*system
 	for i, arg := range args {
-		s, err := f.connect(c, agent, arg, i > 0)
+		s, err := connect(c, agent, arg, f.settingsOf(arg), i > 0)
 		if err != nil {
 			return err
 		}
@@ -94,7 +94,7 @@ func (f *syncCreation) run(c *cobra.Command, args []string) error {
 	}
 	req := &adminv1.StartSetupRequest{Pact: s.Name, Revision: preview.Revision, Distinct: f.existing == "copy"}
 	req.Existing = f.existing != "" || syncs.IsUntimed(preview) || slices.ContainsFunc(systems, func(s *system) bool { return s.connector.Database })
-	if _, err := syncs.Start(c.Context(), agent.API, req); err != nil {
+	if _, err := syncs.Start(c.Context(), agent.API, req, preview); err != nil {
 		return err
 	}
 	summary := "started " + s.Title() + "; a record is shared when it is created or next changed"
@@ -154,7 +154,7 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 		return nil, err
 	}
 	if len(resp.Problems) > 0 {
-		return nil, settingError(req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
+		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
 	}
 	for _, note := range resp.Notes {
 		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))

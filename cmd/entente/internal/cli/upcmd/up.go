@@ -57,6 +57,7 @@ type up struct {
 	// hubPort is 0 unless --hub-port is given.
 	hubPort   int
 	container bool
+	paused    bool
 	// install is --install-service, and isService is true in the process that the service manager has started.
 	install, isService bool
 	// codeText is a partner's invitation code, or empty.
@@ -103,12 +104,14 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 	c.Flags().StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
 	c.Flags().IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
 	c.Flags().BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
+	c.Flags().BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume")
 	c.Flags().BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
 	c.Flags().StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
 	c.Flags().StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
 	c.MarkFlagsRequiredTogether("restore", "recovery-key-file")
 	c.MarkFlagsMutuallyExclusive("restore", "site")
 	c.MarkFlagsMutuallyExclusive("restore", "install-service") // the service would not start paused
+	c.MarkFlagsMutuallyExclusive("paused", "install-service")
 	logs.Add(c, "warn")
 	u.record.Add(c)
 	c.MarkFlagsMutuallyExclusive("record-http", "install-service")
@@ -206,7 +209,7 @@ func (u *up) runAgent(ctx context.Context, hub agentproc.OwnHub) error {
 		tasks = append(tasks, u.announce)
 	}
 	return agentcmd.RunAgent(ctx, agentproc.Options{
-		File: u.path(cmdutil.AgentFile), Paused: u.restoreFrom != "", OwnHub: hub, Tasks: tasks,
+		File: u.path(cmdutil.AgentFile), Paused: u.paused || u.restoreFrom != "", OwnHub: hub, Tasks: tasks,
 		Runtime: config.Runtime{Specs: specs, Log: u.log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software(), Recorder: recorder},
 	})
 }

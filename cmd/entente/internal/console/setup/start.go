@@ -168,7 +168,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 	resp, err := syncs.Start(r.Context(), p.api, &adminv1.StartSetupRequest{
 		Pact: d.Sync.Name, Revision: form.Get("revision"), Distinct: answer == existingCopy,
 		Existing: d.Untimed || answer == existingCopy || answer == existingDecide,
-	})
+	}, d.Preview)
 	switch form.SetError(err); {
 	case err != nil:
 		return page, nil
