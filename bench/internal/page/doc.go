@@ -21,7 +21,7 @@
 // A command that exits with 3 (unreachable) is repeated, because a server may still be starting.
 // Loopback ports, such as 7443 in 127.0.0.1:7443 or localhost:7443, are replaced with free ones.
 //
-// "entente hub run", "entente agent run", "entente dev" and any command that ends with "&" keep
+// "entente up", "entente hub run", "entente agent run", "entente dev" and any command that ends with "&" keep
 // running as a [Process], which a hook can stop, kill or start again. The page continues once an
 // agent is connected or a simulator is listening. Agents poll every [Poll].
 //

@@ -207,10 +207,10 @@ func (p *Page) changeFile(s step) error {
 
 var (
 	question    = regexp.MustCompile(`(?m)^.*\[y/N\] y\n`)
-	longRunning = regexp.MustCompile(`&$|^entente ((hub|agent) run|dev)\b`)
+	longRunning = regexp.MustCompile(`&$|^entente ((hub|agent) run|dev|up)\b`)
 	siteFlag    = regexp.MustCompile(`--site (\S+)`)
 	token       = regexp.MustCompile(`entente-agent-1\.\S+`)
-	invitation  = regexp.MustCompile(`entente-invite-\w+`)
+	invitation  = regexp.MustCompile(`entente-invite-\S+`)
 )
 
 func (p *Page) runBlock(s step) error {

@@ -13,6 +13,9 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+
+	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // Terminal is one party of a page, with a directory of its own. The commands that its methods take
@@ -103,6 +106,7 @@ func (t *Terminal) Run(command string) string {
 
 func (t *Terminal) run(command string) (output string, err error) {
 	const unreachable = 3
+	t.speedUpConnections()
 	_ = eventually(func() error { // err has the result
 		output, err = t.Try(command)
 		if exit := new(exec.ExitError); errors.As(err, &exit) && exit.ExitCode() == unreachable {
@@ -129,6 +133,14 @@ func (t *Terminal) Await(command, pattern string) (output string) {
 // Start runs a command as a Process until the test ends.
 func (t *Terminal) Start(command string) *Process {
 	t.page.tb.Helper()
+	if strings.HasPrefix(command, "entente up") {
+		command += " --log-level info"
+	}
+	if strings.HasPrefix(command, "entente up") && !strings.Contains(command, "CODE") {
+		address, err := process.FreeAddress() // pages that run at the same time would race for the default port
+		t.page.must(err)
+		command += " --hub-port " + address[strings.LastIndex(address, ":")+1:]
+	}
 	p := &Process{Command: command, terminal: t, log: filepath.Join(t.home, fmt.Sprint(len(t.Processes), ".log"))}
 	t.Processes = append(t.Processes, p)
 	t.page.tb.Cleanup(func() {
@@ -164,7 +176,7 @@ type Process struct {
 
 var (
 	fileFlag = regexp.MustCompile(` (?:-f|--file) (\S+)`)
-	// listening matches the end of the banner of "entente dev". A demo system prints only its URL.
+	// listening matches the end of the banner of "entente dev" and "entente up". A demo system prints only its URL.
 	listening = regexp.MustCompile(`Ctrl-C|^http://\S+\n`)
 )
 
@@ -189,7 +201,7 @@ func (p *Process) Start() {
 			status, _ := t.Try("entente status -f " + file) // it fails while the agent is not ready
 			return strings.Contains(status, " connected ")
 		}
-	case strings.HasPrefix(p.Command, "entente dev"):
+	case strings.HasPrefix(p.Command, "entente dev"), strings.HasPrefix(p.Command, "entente up"):
 		ready = func() bool { return listening.MatchString(p.Output()[earlier:]) }
 	}
 	page.must(cmd.Start())
@@ -223,6 +235,26 @@ func (t *Terminal) pollSettings(file string) (env []string) {
 		env = append(env, prefix+"_POLL="+Poll.String(), prefix+"_IDLE_POLL="+Poll.String(), prefix+"_RATE=100")
 	}
 	return env
+}
+
+// speedUpConnections is pollSettings for "entente up", whose connections are added while it runs.
+func (t *Terminal) speedUpConnections() {
+	if !slices.ContainsFunc(t.Processes, func(p *Process) bool { return strings.HasPrefix(p.Command, "entente up") && p.Running() }) {
+		return
+	}
+	old := t.Read("agent.yaml")
+	text := old
+	for _, m := range connectionName.FindAllStringSubmatch(connectionsKey.FindString(old), -1) {
+		for _, setting := range [][2]string{{"poll", Poll.String()}, {"idle_poll", Poll.String()}, {"rate", "100"}} {
+			var err error
+			text, err = yamlfile.Set(text, setting[1], "connections", m[1], setting[0])
+			t.page.must(err)
+		}
+	}
+	if text != old {
+		t.Write("agent.yaml", text)
+		t.Run("entente agent reload")
+	}
 }
 
 // Output returns what the process has printed in all its runs.
