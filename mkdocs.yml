@@ -66,64 +66,40 @@ markdown_extensions:
 
 nav:
   - Home: index.md
-  - Quick start: quickstart.md
-  - Concepts:
-      - concepts/index.md
-      - Records: concepts/records.md
-      - Products: concepts/catalog.md
-      - concepts/sync-rules.md
-      - limitations.md
-      - glossary.md
   - Tutorials:
-      - tutorials/pair-with-a-partner.md
-      - tutorials/support-and-development.md
-      - tutorials/sales-and-marketing.md
-      - tutorials/itsm.md
-      - tutorials/provider-to-customers.md
-      - tutorials/store-and-warehouse.md
-      - tutorials/calendars.md
-      - tutorials/copy-a-database.md
-      - tutorials/legacy-database.md
-      - tutorials/historical-load.md
-      - tutorials/switch-from-another-tool.md
-      - tutorials/redmine-and-request-tracker.md
-      - tutorials/external-connector.md
-  - Guides:
-      - Set up:
-          - guides/one-machine.md
-          - guides/requests.md
-          - guides/templates.md
-          - guides/write-a-binding.md
-          - guides/receive.md
-          - guides/names.md
-          - guides/preflight.md
-          - Credentials, network and quota: guides/authentication.md
-          - Webhooks: guides/webhooks.md
-          - guides/schedule.md
-          - Notifications: guides/notifications.md
-          - guides/ticket-users.md
-          - guides/rich-text.md
-          - guides/crm-to-database.md
-      - Daily work:
-          - guides/holds-and-brakes.md
-          - guides/conflicts-and-undo.md
-          - guides/change-a-binding.md
-          - guides/backfill.md
-          - guides/verify.md
-          - guides/link-records.md
-          - guides/erasure.md
-      - Examples:
-          - examples/README.md
-          - examples/custom-fields.md
-          - examples/strict-workflow.md
-          - examples/private-labels.md
-          - examples/attachments.md
-          - examples/hierarchy.md
-          - examples/related-records.md
-          - examples/natural-key.md
-          - examples/sales-marketing.md
-          - examples/shop-stock.md
-          - examples/announce-leads.md
+      - Quick start: quickstart.md
+      - Tickets:
+          - tutorials/pair-with-a-partner.md
+          - tutorials/itsm.md
+          - tutorials/provider-to-customers.md
+          - tutorials/historical-load.md
+          - tutorials/switch-from-another-tool.md
+          - tutorials/redmine-and-request-tracker.md
+      - Other records:
+          - tutorials/sales-and-marketing.md
+          - tutorials/store-and-warehouse.md
+          - tutorials/calendars.md
+          - tutorials/copy-a-database.md
+          - tutorials/legacy-database.md
+  - Questions:
+      - questions.md
+      - guides/requests.md
+      - limitations.md
+  - Console:
+      - console/index.md
+      - Demo: console/demo.md
+      - Access: console/access.md
+      - Setup: console/setup.md
+      - Syncs: console/syncs.md
+      - Fields: console/fields.md
+      - Inbox: console/inbox.md
+      - Records: console/records.md
+      - Rules: console/mapping.md
+      - Backfills: console/backfills.md
+      - Partners: console/partners.md
+      - Connections: console/connections.md
+      - Audit log: console/audit.md
+      - Hub page: console/hub.md
   - Connectors:
       - connectors/README.md
       - Azure DevOps: connectors/azuredevops.md
@@ -151,23 +127,51 @@ nav:
       - Webhook: connectors/webhook.md
       - WooCommerce: connectors/woocommerce.md
       - Zendesk: connectors/zendesk.md
-  - Console:
-      - console/index.md
-      - Demo: console/demo.md
-      - Access: console/access.md
-      - Setup: console/setup.md
-      - Syncs: console/syncs.md
-      - Fields: console/fields.md
-      - Inbox: console/inbox.md
-      - Records: console/records.md
-      - Rules: console/mapping.md
-      - Backfills: console/backfills.md
-      - Partners: console/partners.md
-      - Connections: console/connections.md
-      - Audit log: console/audit.md
-      - Hub page: console/hub.md
+  - Guides:
+      - Set up:
+          - guides/templates.md
+          - guides/write-a-binding.md
+          - guides/receive.md
+          - guides/names.md
+          - guides/preflight.md
+          - Credentials, network and quota: guides/authentication.md
+          - Webhooks: guides/webhooks.md
+          - guides/schedule.md
+          - Notifications: guides/notifications.md
+          - guides/ticket-users.md
+          - guides/rich-text.md
+          - guides/share-a-database.md
+          - guides/crm-to-database.md
+      - Daily work:
+          - guides/holds-and-brakes.md
+          - guides/conflicts-and-undo.md
+          - guides/change-a-binding.md
+          - guides/backfill.md
+          - guides/verify.md
+          - guides/link-records.md
+          - guides/erasure.md
+      - Examples:
+          - examples/README.md
+          - examples/custom-fields.md
+          - examples/strict-workflow.md
+          - examples/private-labels.md
+          - examples/attachments.md
+          - examples/hierarchy.md
+          - examples/related-records.md
+          - examples/natural-key.md
+          - examples/sales-marketing.md
+          - examples/shop-stock.md
+          - examples/warehouse.md
+          - examples/announce-leads.md
+  - Concepts:
+      - concepts/index.md
+      - Records: concepts/records.md
+      - Products: concepts/catalog.md
+      - concepts/sync-rules.md
+      - glossary.md
   - Operate:
       - Deploy:
+          - One machine: operate/one-machine.md
           - Install: operate/install.md
           - Sizing: sizing.md
           - Hub: operate/hub.md
@@ -182,6 +186,7 @@ nav:
       - Maintain:
           - Upgrade: operate/upgrade.md
           - Backup: operate/backup.md
+          - Partners and keys: operate/partners.md
           - Storage limits: operate/storage-limits.md
           - Monitoring: operate/monitoring.md
           - Problems: operate/problems.md
@@ -200,6 +205,7 @@ nav:
   - Development:
       - architecture.md
       - develop/write-a-connector.md
+      - tutorials/external-connector.md
       - develop/testing.md
       - develop/benchmarks.md
       - develop/documentation.md

@@ -164,9 +164,12 @@ class Up {
     await this.exited;
   }
 
+  // newTab opens an address in a browser session of its own.
+  newTab(address) { return openTab(this.browser, this.errors, address); }
+
   // openLink opens the link of the last run.
   async openLink() {
-    const tab = await openTab(this.browser, this.errors, this.link);
+    const tab = await this.newTab(this.link);
     await tab.button('Sign out').waitFor();
     return tab;
   }
@@ -196,6 +199,20 @@ export async function startSystems(t, ...names) {
     write: (name, fields) => call(name, { method: 'POST', body: new URLSearchParams(fields) }),
     awaitTitle: (name, title) => until(`${title} in ${name}`, async () => (await titles(name)).includes(title)),
   };
+}
+
+// startSimulator runs "entente dev system" with args until the test t ends, and returns its address.
+export async function startSimulator(t, ...args) {
+  const child = spawn(process.env.TEST_ENTENTE_BINARY, ['dev', 'system', ...args]), exited = once(child, 'exit');
+  t.after(async () => {
+    child.kill('SIGKILL');
+    await exited;
+  });
+  let output = '';
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { output += data; });
+  await until('the simulator', () => output.includes('Ctrl-C') || child.exitCode !== null);
+  assert.equal(child.exitCode, null, output);
+  return output.match(/http:\S+/)[0];
 }
 
 // connect picks a product in the wizard's first picker that has no choice yet, and fills in its account.

@@ -37,32 +37,10 @@ func TestMonitoringPage(t *testing.T) {
 				deploytest.WriteFile(t, filepath.Join(p.Terminal("main").Dir, name), targets.Replace(read(t, "deploy/prometheus/"+name)))
 			}
 		},
-	})
-}
-
-func TestQuickstartWithPrometheus(t *testing.T) {
-	t.Parallel()
-	p := page.New(t, "docs/quickstart.md")
-	jira, github := p.System("7801"), p.System("7802")
-	prometheus := p.Terminal("prometheus")
-	prometheus.Env = []string{"PATH=" + filepath.Dir(deploytest.Tool(t, "prometheus")) + ":" + os.Getenv("PATH")}
-	p.Run(page.Hooks{
-		"try the demo": func() { p.Terminal("demo").Process("entente dev").Stop() },
-		"sync a ticket": func() {
-			jira.Create(page.Fields{"title": "Export is slow"})
-			github.Await("Export is slow")
-		},
-		"copy the rules": func() {
-			for _, name := range []string{"entente-hub.rules.yaml", "entente-agent.rules.yaml"} {
-				deploytest.WriteFile(t, filepath.Join(prometheus.Dir, name), read(t, "deploy/prometheus/"+name))
-			}
-		},
-		"stop Globex's agent": func() { p.Terminal("globex").Process("agent run").Stop() },
-		"edit and start the agent again": func() {
-			github.Edit(github.Await("Export is slow"), page.Fields{"title": "Export is very slow"})
-			p.Terminal("globex").Process("agent run").Start()
-			jira.Await("Export is very slow")
-			prometheus.Await(`promtool query instant http://127.0.0.1:9091 'absent(ALERTS{alertname=~".*(NotScraped|Partner).*"})'`, "=> 1")
+		"stop the agent": func() { acme.Process("agent run").Stop() },
+		"start the agent again": func() {
+			acme.Process("agent run").Start()
+			p.Terminal("main").Await(`promtool query instant http://127.0.0.1:9091 'absent(ALERTS{alertname=~".*NotScraped"})'`, "=> 1")
 		},
 	})
 }

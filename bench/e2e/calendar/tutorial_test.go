@@ -21,7 +21,5 @@ func TestTutorial(t *testing.T) {
 			}
 		},
 	})
-	for _, site := range []string{"acme", "globex"} {
-		p.Terminal(site).Await("entente holds", "no holds")
-	}
+	p.Terminal("acme").Await("entente holds", "no holds")
 }

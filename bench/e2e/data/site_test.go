@@ -57,7 +57,7 @@ func must(t *testing.T, err error) {
 }
 
 // newSite starts a server with an empty database, and an account for the agent that has only what
-// docs/tutorials/copy-a-database.md gives it.
+// docs/guides/share-a-database.md gives it.
 func newSite(t *testing.T, name, kind string) *site {
 	t.Helper()
 	s := &site{t: t, name: name, kind: kind, secret: password}
@@ -151,7 +151,7 @@ func (s *site) startAgent(hub *deploytest.Server) {
 
 var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
 
-// connect runs the commands of docs/tutorials/copy-a-database.md, which copy the source from a to b.
+// connect runs the commands of docs/guides/share-a-database.md, which copy the source from a to b.
 func connect(t *testing.T, a, b *site, source string) {
 	t.Helper()
 	hub := deploytest.StartHub(t, deploytest.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")

@@ -53,8 +53,10 @@ var coveredElsewhere = map[string]string{
 // testedPages maps pages to the tests that run them from start to end.
 var testedPages = map[string]string{
 	"docs/tutorials/redmine-and-request-tracker.md": "bench/e2e/pair: TestWalkThrough",
-	"docs/tutorials/support-and-development.md":     "bench/e2e/docs/tutorials: TestSupportAndDevelopment",
-	"docs/quickstart.md":                            "bench/e2e/docs/tutorials: TestQuickstart, up to Prometheus; bench/deploy/monitoring: TestQuickstartWithPrometheus",
+	"docs/quickstart.md":                            "bench/e2e/docs/tutorials: TestQuickstart; bench/browser/quickstart.test.mjs",
+	"docs/questions.md":                             "the same as the quick start",
+	"docs/operate/partners.md":                      "bench/e2e/docs/tutorials: TestPairWithAPartner",
+	"docs/guides/share-a-database.md":               "bench/e2e/legacy: TestShareDatabaseGuide",
 	"docs/console/setup.md":                         "bench/e2e/up: TestTwoSQLiteFilesNeedOneMoreCommand, TestSyncCreateConnectsBothSystems",
 	"docs/tutorials/calendars.md":                   "bench/e2e/calendar: TestTutorial",
 	"docs/tutorials/external-connector.md":          "bench/e2e/docs/tutorials: TestExternalConnector",
@@ -72,7 +74,7 @@ var testedPages = map[string]string{
 	"docs/operate/compose.md":                       "bench/deploy/compose: TestComposeStack does the same with processes in place of containers",
 	"docs/operate/monitoring.md":                    "bench/deploy/monitoring: TestMonitoringPage",
 
-	"docs/guides/one-machine.md": "bench/e2e/up runs the same commands",
+	"docs/operate/one-machine.md": "bench/e2e/up runs the same commands",
 
 	"docs/operate/hub.md":               "bench/e2e/docs/operate: TestOperatePages",
 	"docs/operate/agent.md":             "bench/e2e/docs/operate: TestOperatePages",
@@ -117,19 +119,6 @@ func TestEveryCommandHasATest(t *testing.T) {
 	}
 }
 
-// shopPact has those fields of the pact that legacy-database.md generates from its tables which the
-// binding on that page uses.
-const shopPact = `apiVersion: entente/v1
-kind: Pact
-metadata: {name: shop, version: 1}
-members: [old, new]
-record: product
-key: [sku]
-fields:
-  sku: {type: text, required: true}
-  price: {type: number}
-`
-
 // TestExamples lints and tests every pact and binding in the documentation.
 func TestExamples(t *testing.T) {
 	// A reader's agent has the built-in pacts that a page accepts without showing them.
@@ -142,9 +131,6 @@ func TestExamples(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := os.WriteFile(filepath.Join(builtins, "shop.yaml"), []byte(shopPact), 0o600); err != nil {
-		t.Fatal(err)
 	}
 	for _, verb := range []string{"config lint", "binding test"} {
 		var out bytes.Buffer

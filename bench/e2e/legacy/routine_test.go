@@ -29,11 +29,11 @@ const routineMySQL = `
 ALTER TABLE stock MODIFY changed datetime DEFAULT '2020-01-01' ON UPDATE CURRENT_TIMESTAMP;
 CREATE TRIGGER sell AFTER INSERT ON sale FOR EACH ROW UPDATE stock SET qty = qty - NEW.n WHERE sku = NEW.sku;`
 
-// TestRoutineWork follows the tutorial's commands with a schema that has triggers, and then changes unique values
+// TestRoutineWork follows the guide's commands with a schema that has triggers, and then changes unique values
 // and the schema. Acme has PostgreSQL, and Globex MySQL.
 func TestRoutineWork(t *testing.T) {
 	t.Parallel()
-	p := newDatabasePage(t, "docs/tutorials/copy-a-database.md")
+	p := newDatabasePage(t, "docs/guides/share-a-database.md")
 	p.EndBefore("## 3. Share the tables")
 	p.Run(nil)
 	acme, globex := p.Terminal("acme"), p.Terminal("globex")
@@ -57,7 +57,7 @@ func TestRoutineWork(t *testing.T) {
 	sql(acme, routinePostgres)
 	acme.Run("entente binding init --from postgres --new-pact shop.yaml --partner globex")
 	acme.Run(prepareAcme)
-	code := regexp.MustCompile(`entente-invite-\w+`).FindString(acme.Run("entente pact invite globex --pact shop.yaml"))
+	code := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Run("entente pact invite globex --pact shop.yaml"))
 	globex.Run("entente pact accept --yes " + code)
 	globex.Run(prepareGlobex)
 	sql(globex, routineMySQL)

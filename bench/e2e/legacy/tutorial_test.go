@@ -8,6 +8,14 @@ func TestCopyDatabaseTutorial(t *testing.T) {
 	t.Parallel()
 	p := newDatabasePage(t, "docs/tutorials/copy-a-database.md")
 	p.Run(nil)
+	p.Terminal("main").Await("entente holds", "no holds")
+	p.Terminal("main").Await("entente doctor", " 0 failed")
+}
+
+func TestShareDatabaseGuide(t *testing.T) {
+	t.Parallel()
+	p := newDatabasePage(t, "docs/guides/share-a-database.md")
+	p.Run(nil)
 	for _, site := range []string{"acme", "globex"} {
 		p.Terminal(site).Await("entente holds", "no holds")
 		p.Terminal(site).Await("entente doctor", " 0 failed")
@@ -20,8 +28,6 @@ func TestCopyDatabaseTutorial(t *testing.T) {
 func TestLegacyDatabaseTutorial(t *testing.T) {
 	t.Parallel()
 	p := newDatabasePage(t, "docs/tutorials/legacy-database.md")
-	p.Set("DIRECTORY", p.Terminal("new").Dir)
 	p.Run(nil)
-	p.Terminal("old").Await("entente holds", "no holds")
-	p.Terminal("new").Await("entente holds", "no holds")
+	p.Terminal("main").Await("entente holds", "no holds")
 }

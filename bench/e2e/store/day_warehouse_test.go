@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
-// warehouse is the database of the tutorial.
+// warehouse is the database of the example.
 type warehouse struct {
 	t       *testing.T
 	db      *pgtest.Database
@@ -22,7 +22,7 @@ type warehouse struct {
 
 func newWarehouse(t *testing.T, _ bool) business {
 	server := startPostgres(t)
-	db, err := server.NewDatabase(t.Context(), tutorialFile(t, "schema.sql"), tables...)
+	db, err := server.NewDatabase(t.Context(), exampleFile(t, "schema.sql"), tables...)
 	must(t, err)
 	t.Cleanup(db.Close)
 	return &warehouse{t, db, server.Addr}

@@ -25,7 +25,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-const tutorial = "docs/tutorials/store-and-warehouse.md"
+const example = "docs/examples/warehouse.md"
 
 // realStores replace the simulated WooCommerce in TestShopDay.
 var realStores = os.Getenv("WOOCOMMERCE_STORES")
@@ -50,14 +50,14 @@ func startPostgres(t *testing.T) *pgtest.Server {
 	return server
 }
 
-// tutorialFile returns a file that the tutorial tells the warehouse to save.
-func tutorialFile(t *testing.T, name string) string {
+// exampleFile returns a file of the example.
+func exampleFile(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(deploytest.Root(t), tutorial))
+	text, err := os.ReadFile(filepath.Join(deploytest.Root(t), example))
 	must(t, err)
 	m := regexp.MustCompile("(?s)<!-- test: write warehouse/" + regexp.QuoteMeta(name) + " -->\n\n```\\w+\n(.*?)```").FindSubmatch(text)
 	if m == nil {
-		t.Fatalf("%s has no file %s", tutorial, name)
+		t.Fatalf("%s has no file %s", example, name)
 	}
 	return string(m[1])
 }
@@ -93,7 +93,7 @@ func newWorld(t *testing.T, d simkit.Definition, seed uint64) *world {
 
 	server := startPostgres(t)
 	var err error
-	w.db, err = server.NewDatabase(t.Context(), tutorialFile(t, "schema.sql"), tables...)
+	w.db, err = server.NewDatabase(t.Context(), exampleFile(t, "schema.sql"), tables...)
 	must(t, err)
 	t.Cleanup(w.db.Close)
 	w.proxy, err = server.NewProxy()
@@ -159,13 +159,13 @@ func joinWarehouse(t *testing.T, hub *deploytest.Server, site string, db *pgtest
 }
 
 // agree makes a store and its partner share the pacts catalog and order. A store gets its ready bindings,
-// and a warehouse those of the tutorial.
+// and a warehouse those of the example.
 func agree(t *testing.T, store *deploytest.Server, connector string, partner *deploytest.Server, partnerSite, partnerConnector string) {
 	for _, pact := range []string{"catalog", "order"} {
 		code := invitationCode.FindString(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
 		partner.Entente("pact", "accept", code, "--yes")
 		if file := "bindings/" + pact + ".yaml"; partnerConnector == "postgres" {
-			deploytest.WriteFile(t, filepath.Join(partner.Dir, file), tutorialFile(t, file))
+			deploytest.WriteFile(t, filepath.Join(partner.Dir, file), exampleFile(t, file))
 		} else {
 			partner.Entente("binding", "init", "--from", partnerConnector, "--pact", pact)
 		}

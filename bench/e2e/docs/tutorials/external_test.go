@@ -22,8 +22,7 @@ func TestExternalConnector(t *testing.T) {
 	p.Run(page.Hooks{
 		"gRPC is installed": func() { main.Run("mkdir -p .venv/bin && ln -s '" + python + "' .venv/bin/python") },
 		"sync a ticket": func() {
-			sandbox := "http://" + p.Address("7811")
-			main.Await("curl -s "+sandbox, "Export is slow")
+			p.System("7801").Await("Export is slow", `"priority":"Highest"`)
 		},
 	})
 	lines := func(text string) []string {

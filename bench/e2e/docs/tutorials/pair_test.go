@@ -18,17 +18,19 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-// TestPairWithAPartner also checks that each party gets only tokens and invitation codes from the others.
+// TestPairWithAPartner continues with the operator's page, and checks that each party gets only invitation codes from the others.
 func TestPairWithAPartner(t *testing.T) {
 	t.Parallel()
 	p := page.New(t, "docs/tutorials/pair-with-a-partner.md")
-	jira, serviceNow, salesforce := p.System("7801"), p.System("7802"), p.System("7803")
+	jira, serviceNow := p.System("7801"), p.System("7802")
 	acme, globex, initech := p.Terminal("acme"), p.Terminal("globex"), p.Terminal("initech")
 	oldKeys := map[string]bool{}
 	p.Run(page.Hooks{
 		"the code is short": func() {
-			if code := p.Find(`entente-(agent-1\.\S+|invite-\w+)`); len(code) > 152 {
-				t.Errorf("%s is too long", code)
+			for part := range strings.SplitSeq(p.Find(`entente-invite-\S+`), ".entente-") { // the invitation, and the hub's token
+				if len(part) > 152-len("entente-") {
+					t.Errorf("%s is too long", part)
+				}
 			}
 		},
 		"first sync": func() {
@@ -38,6 +40,10 @@ func TestPairWithAPartner(t *testing.T) {
 			checkSetup(t, acme)
 			checkSetup(t, globex)
 		},
+	})
+	p.Next("docs/operate/partners.md")
+	salesforce := p.System("7803")
+	p.Run(page.Hooks{
 		"version 1 syncs": func() {
 			serviceNow.Create(page.Fields{"title": "Login fails"})
 			jira.Await("Login fails")
@@ -67,7 +73,7 @@ func TestPairWithAPartner(t *testing.T) {
 			for _, want := range []string{"Export is slow.*Fixed in 2.1", "Login fails", "Report is empty"} {
 				salesforce.Await(want)
 			}
-			if log := initech.Process("agent run").Output(); strings.Contains(log, "in_doubt") {
+			if log := initech.Process("entente up").Output(); strings.Contains(log, "in_doubt") {
 				t.Errorf("a new agent treats the earlier tickets as if it had lost its store:\n%s", log)
 			}
 			awaitNewKeys(p, oldKeys) // records the keys that initech has
@@ -88,12 +94,12 @@ func TestPairWithAPartner(t *testing.T) {
 		},
 	})
 	outsidePath := regexp.MustCompile(`\.\.|[ =<>]/|[~$]|\bcd\b`)
-	for _, name := range []string{"hub", "acme", "globex", "initech"} {
+	for _, name := range []string{"acme", "globex", "initech"} {
 		terminal := p.Terminal(name)
 		if len(terminal.Processes) != 1 || !terminal.Processes[0].Running() {
 			t.Fatalf("%s must start one process, and keep it running", name)
 		}
-		if name != "hub" && strings.Count(terminal.Processes[0].Output(), `msg="agent started"`) != 1 {
+		if strings.Count(terminal.Processes[0].Output(), `msg="agent started"`) != 1 {
 			t.Errorf("the agent of %s did not log exactly one start", name)
 		}
 		if slices.ContainsFunc(terminal.Commands, outsidePath.MatchString) {
@@ -125,13 +131,12 @@ func awaitNewKeys(p *page.Page, seen map[string]bool) {
 	}
 }
 
-// checkSetup checks that a site has run at most three commands, and one that saves its credential.
+// checkSetup checks that a site has run at most three commands, one of which reads its credential from a pipe.
 func checkSetup(t *testing.T, site *page.Terminal) {
 	t.Helper()
-	all := site.Commands
-	commands := slices.DeleteFunc(slices.Clone(all), regexp.MustCompile(`^echo \S+ > secrets/\w+$`).MatchString)
-	if len(commands) > 3 || len(all) != len(commands)+1 || strings.ContainsAny(strings.Join(all, "\n"), ";|&") {
-		t.Errorf("a site needs more than three commands and a credential: %q", all)
+	text := strings.Join(site.Commands, "\n")
+	if len(site.Commands) > 3 || strings.ContainsAny(text, ";&") || strings.Count(text, "|") != 1 {
+		t.Errorf("a site needs more than three commands and a credential: %q", site.Commands)
 	}
 }
 

@@ -41,15 +41,12 @@ func TestSalesAndMarketing(t *testing.T) {
 			}
 		},
 		"race": func() {
-			agent := p.Terminal("sales").Process("agent run")
-			agent.Stop()
 			contacts.Edit(alanContact, page.Fields{"consent": "unsubscribed"})
 			members.Edit(alanMember, page.Fields{"consent": "subscribed"})
-			p.Terminal("marketing").Await("entente record why alan@example.com consent", `is "subscribed"`)
-			agent.Start()
-			members.Await(page.Fields{"last_name": "Turing", "consent": "unsubscribed"})
+			p.Terminal("main").Await("entente record why alan@example.com consent", `is "subscribed"`)
 		},
 		"opt in": func() {
+			members.Await(page.Fields{"last_name": "Turing", "consent": "unsubscribed"})
 			contacts.Await(page.Fields{"last_name": "Turing", "consent": "unsubscribed"})
 			members.Edit(alanMember, page.Fields{"consent": "subscribed"})
 			contacts.Await(page.Fields{"last_name": "Turing", "consent": ""})
@@ -64,12 +61,12 @@ func TestSalesAndMarketing(t *testing.T) {
 	if a, b := contacts.Rows(), members.Rows(); len(a) != 3 || len(b) != 3 {
 		t.Errorf("want three people in each system, got %v and %v", a, b)
 	}
-	p.Terminal("marketing").Await("entente holds", "no holds")
-	checkOperatorCommands(t, p.Terminal("sales"), p.Terminal("marketing"), salesforce, adaContact)
+	p.Terminal("main").Await("entente holds", "no holds")
+	checkOperatorCommands(t, p.Terminal("main"), salesforce, adaContact)
 }
 
 // checkOperatorCommands runs commands on a record type that is not the pact's first.
-func checkOperatorCommands(t *testing.T, sales, marketing *page.Terminal, salesforce page.System, ada page.Row) {
+func checkOperatorCommands(t *testing.T, sales *page.Terminal, salesforce page.System, ada page.Row) {
 	confirm := func(command string) {
 		t.Helper()
 		sales.Run(command + " " + regexp.MustCompile(`--confirm [0-9a-f]+`).FindString(sales.Await(command, "--confirm")))
@@ -78,9 +75,9 @@ func checkOperatorCommands(t *testing.T, sales, marketing *page.Terminal, salesf
 	engines := companies.Create(page.Fields{"name": "Engines", "website": "engines.example"})
 	duplicate := companies.Create(page.Fields{"name": "Engines Ltd"})
 	salesforce.Records("contact.contact").Edit(ada, page.Fields{"company": engines.Key})
-	marketing.Await("entente record why Countess@example.com company", `is "Engines"`) // Mailchimp has no companies
-	sales.Await("entente record sync Engines", "salesforce-contact-company: .* was refreshed")
-	sales.Await("entente record why Engines email", `record type company of pact contact has no field "email"`)
+	sales.Await("entente record why Countess@example.com company", `is "Engines"`)
+	sales.Await("entente record sync Engines", "salesforce-crm-company: .* was refreshed")
+	sales.Await("entente record why Engines email", `record type company of pact crm has no field "email"`)
 	sales.Await("entente record trace alan@example.com --field consent", "unsubscribed")
 	for _, command := range []string{"record trace alan@example.com", "record why alan@example.com consent", "conflicts --all"} {
 		if out := sales.Run("entente " + command); strings.Contains(out, "1970-01-01") {
@@ -88,22 +85,21 @@ func checkOperatorCommands(t *testing.T, sales, marketing *page.Terminal, salesf
 		}
 	}
 
-	confirm("entente record undo --site sales --since 1h --record Engines --field website")
+	confirm("entente record undo --site acme --since 1h --record Engines --field website")
 	companies.Await(page.Fields{"name": "Engines", "website": ""})
 	confirm("entente record unlink Engines")
-	sales.Await("entente status", `salesforce-contact-company +1 `)
+	sales.Await("entente status", `salesforce-crm-company +1 `)
 	confirm("entente record link Engines " + engines.Key)
-	sales.Await("entente status", `salesforce-contact-company +2 `)
-	sales.Await("entente backfill resync salesforce-contact-company --wait", "2/2")
+	sales.Await("entente status", `salesforce-crm-company +2 `)
+	sales.Await("entente backfill resync salesforce-crm-company --wait", "2/2")
 
 	// A new version adds a record type, which no site has to bind.
 	document := strings.Replace(sales.Run("entente pact show --document"), "\nrelated:\n",
-		"\nmerge: {grant: [sales]}\nrelated:\n  deal: {fields: {amount: {type: money}, company: {type: ref, to: company}}}\n", 1)
+		"\nmerge: {grant: [acme]}\nrelated:\n  deal: {fields: {amount: {type: money}, company: {type: ref, to: company}}}\n", 1)
 	sales.Write("contact.yaml", document)
 	sales.Run("entente pact propose contact.yaml --yes")
-	marketing.Await("entente pact accept contact --yes", "version 2 of pact contact has taken effect")
-	sales.Await("entente status", "yes .* contact@2")
+	sales.Await("entente status", "yes .* crm@2")
 	sales.Await("entente record merge Engines countess@example.com", "type company cannot be merged with one of type contact")
 	confirm("entente record merge Engines " + duplicate.Key)
-	sales.Await("entente holds", "salesforce-contact-company +record.merged")
+	sales.Await("entente holds", "salesforce-crm-company +record.merged")
 }

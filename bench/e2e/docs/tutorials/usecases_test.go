@@ -14,46 +14,12 @@ import (
 // To show that something is not shared, these tests create it before something that is, and wait
 // for the latter.
 
-func TestSupportAndDevelopment(t *testing.T) {
-	t.Parallel()
-	p := page.New(t, "docs/tutorials/support-and-development.md")
-	zendesk, jira := p.System("7801"), p.System("7802")
-	p.Run(page.Hooks{
-		"the binding is loaded": func() { p.Terminal("support").Run("entente agent reload") },
-		"escalate": func() {
-			jira.Create(page.Fields{"title": "Refactor the build"})
-			zendesk.Create(page.Fields{"title": "Reset my password"})
-			zendesk.Create(page.Fields{"title": "Export is slow"})
-			ticket := zendesk.Await("Export is slow")
-			zendesk.Edit(ticket, page.Fields{"comment": "May cancel the contract", "internal": "on"})
-			zendesk.Edit(ticket, page.Fields{"comment": "It takes ten minutes"})
-			zendesk.Edit(ticket, page.Fields{"labels": "escalate"})
-			jira.Await("Export is slow", "It takes ten minutes")
-		},
-		"fix": func() {
-			issue := jira.Await("Export is slow")
-			jira.Edit(issue, page.Fields{"comment": "Caused by our last release", "internal": "on"})
-			jira.Edit(issue, page.Fields{"comment": "Fixed in 2.1"})
-			jira.Edit(issue, page.Fields{"status": "Done"})
-			zendesk.Await(`"status":"solved"`, `Fixed in 2.1[^}]*"Internal":true`, "OPS-2")
-			jira.Await("Export is slow", `"Links":\[.*support`)
-		},
-	})
-	p.Terminal("support").Await("entente holds", "no holds") // not for the ticket without tags either
-	checkTickets(t, jira, 2, "Reset my password", "May cancel", "escalate")
-	checkTickets(t, zendesk, 2, "Refactor", "Caused by")
-}
-
 func TestTwoServiceDesks(t *testing.T) {
 	t.Parallel()
 	p := page.New(t, "docs/tutorials/itsm.md")
 	serviceNow, desk := p.System("7801"), p.System("7802")
 	const title = "VPN is down"
 	p.Run(page.Hooks{
-		"the bindings are loaded": func() {
-			p.Terminal("acme").Await("entente status", " yes .* servicenow ")
-			p.Terminal("globex").Await("entente status", " yes .* jsm ")
-		},
 		"hand over": func() {
 			desk.Create(page.Fields{"title": "Another customer's request"})
 			serviceNow.Create(page.Fields{"title": "Printer jams"})
@@ -62,17 +28,12 @@ func TestTwoServiceDesks(t *testing.T) {
 			desk.Edit(desk.Await(title, `"priority":"High"`), page.Fields{"status": "In Progress"})
 			serviceNow.Await(title, `"status":"In Progress"`)
 		},
-		"set an unmapped status": func() {
-			desk.Edit(desk.Await(title), page.Fields{"status": "Pending", "comment": "Waiting for the carrier"})
-			serviceNow.Await("Waiting for the carrier", `"status":"In Progress"`)
-			desk.Await(`Pending[^}]*"Internal":true`)
-		},
-		"the hold is resolved": func() { serviceNow.Await(title, `"status":"On Hold"`) },
 		"edit both priorities": func() {
-			serviceNow.Edit(serviceNow.Await(title), page.Fields{"priority": "1 - Critical"})
 			desk.Edit(desk.Await(title), page.Fields{"priority": "Low"})
+			awaitNextSeconds()
+			serviceNow.Edit(serviceNow.Await(title), page.Fields{"priority": "1 - Critical"})
 		},
-		"acme wins": func() {
+		"the newer edit wins": func() {
 			desk.Await(`"priority":"Highest"`, `was replaced[^}]*"Internal":true`)
 			serviceNow.Await(`"priority":"1 - Critical"`)
 		},
@@ -83,6 +44,20 @@ func TestTwoServiceDesks(t *testing.T) {
 	})
 	checkTickets(t, desk, 2, "Printer")
 	checkTickets(t, serviceNow, 2, "Another customer")
+
+	// A value without a mapping holds only its field, and syncs once the saved file maps it.
+	const file = "bindings/globex-jsm.yaml"
+	globex := p.Terminal("globex")
+	strict := strings.ReplaceAll(globex.Read(file), "unmapped: category", "unmapped: hold")
+	globex.Write(file, strings.Replace(strict, "[Low, Lowest]", "Low", 1))
+	globex.Run("entente agent reload")
+	desk.Edit(desk.Await(title), page.Fields{"priority": "Lowest", "comment": "Waiting for the carrier"})
+	serviceNow.Await("Waiting for the carrier", `"priority":"1 - Critical"`)
+	desk.Await(`Lowest[^}]*"Internal":true`)
+	globex.Await("entente holds", `value.unmapped +priority .* HELP-2 +no mapping for priority "Lowest"`)
+	globex.Write(file, strict)
+	serviceNow.Await(title, `"priority":"4 - Low"`)
+	globex.Await("entente holds", "no holds")
 }
 
 func TestProviderToCustomers(t *testing.T) {
@@ -102,45 +77,39 @@ func TestProviderToCustomers(t *testing.T) {
 			jira.Edit(jira.Await("Replace the firewall"), page.Fields{"status": "Done", "comment": "It is installed"})
 			serviceNow.Await(`"status":"Resolved"`, "It is installed")
 		},
-		"a customer edits": func() {
-			serviceNow.Edit(serviceNow.Await("Replace the firewall"), page.Fields{"title": "Replace both firewalls", "comment": "Hurry up"})
-			jira.Edit(jira.Await("Replace the firewall"), page.Fields{"title": "Replace the old firewall"})
-			serviceNow.Await("Replace the old firewall", "Hurry up")
+		"the customers edit": func() {
+			initech.Edit(initech.Await("Restore the mailbox"), page.Fields{"title": "Restore both mailboxes", "comment": "Hurry up"})
+			serviceNow.Edit(serviceNow.Await("Replace the firewall"), page.Fields{"comment": "Thank you"})
+			jira.Await("Replace the firewall", "Thank you")
+			jira.Edit(jira.Await("Restore the mailbox"), page.Fields{"title": "Restore the old mailbox"})
+			initech.Await("Restore the old mailbox", "Hurry up")
 		},
 	})
-	checkTickets(t, jira, 3, "both firewalls", "Hurry up", "own incident")
+	checkTickets(t, jira, 3, "both mailboxes", "Hurry up", "own incident")
 	checkTickets(t, serviceNow, 2, "mail", "certificates")
-	checkTickets(t, initech, 1, "firewall", "installed", "certificates")
+	checkTickets(t, initech, 1, "firewall", "installed", "Thank you", "certificates")
 }
 
 func TestHistoricalLoad(t *testing.T) {
 	t.Parallel()
 	p := page.New(t, "docs/tutorials/historical-load.md")
 	jira, serviceNow := p.System("7801"), p.System("7802")
-	p.Set("2027-03-01", time.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly)) // the test may run at midnight
-	const open, all = 8, 12
-	arrive := func(n int) {
-		for i := range n {
-			serviceNow.Await(fmt.Sprintf(`"Issue %d"`, i), "An old comment")
+	const all = 12
+	arrive := func(status string, n int) {
+		for _, issue := range jira.Tickets() {
+			if status == "" || issue.Fields["status"] == status {
+				serviceNow.Await(fmt.Sprintf("%q", issue.Fields["title"]))
+			}
 		}
 		checkTickets(t, serviceNow, n)
 	}
 	p.Run(page.Hooks{
-		"create the history": func() {
-			for i := range all {
-				jira.Create(page.Fields{"title": fmt.Sprint("Issue ", i), "comment": "An old comment"})
-			}
-			for _, issue := range jira.Tickets()[open:] {
-				jira.Edit(issue, page.Fields{"status": "Done"})
-			}
-		},
 		"nothing is copied": func() {
-			p.Terminal("acme").Await("entente status", " yes .* jira +0 +0 ")
-			p.Terminal("globex").Await("entente status", " yes .* servicenow +0 +0 ")
+			p.Terminal("main").Await("entente status", ` yes .* jira +0 +0 .*\s+servicenow +0 +0 `)
 			checkTickets(t, serviceNow, 0)
 		},
-		"the open issues arrive": func() { arrive(open) },
-		"all issues arrive":      func() { arrive(all) },
+		"the open issues arrive": func() { arrive("To Do", 1) },
+		"all issues arrive":      func() { arrive("", all) },
 	})
 	checkTickets(t, jira, all)
 }

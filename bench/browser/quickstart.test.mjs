@@ -1,0 +1,196 @@
+// Follows docs/quickstart.md and docs/questions.md. With SCREENSHOTS, it saves the pictures of docs/images/quickstart.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import test from 'node:test';
+import { connect, startSimulator, startUp, until } from './rig.mjs';
+
+const read = (name) => fs.readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
+
+// Reader collects what the screens of a page have shown.
+class Reader {
+  text = '';
+  pictures = [];
+
+  constructor(name) { this.source = read(name); }
+
+  // look notes the text of a screen. A name also takes its picture, of the elements that parts selects or else of the window.
+  async look({ page }, name, parts) {
+    await page.waitForLoadState();
+    this.text += await page.locator('body').textContent();
+    if (!name) return;
+    this.pictures.push(name);
+    if (!process.env.SCREENSHOTS) return;
+    await page.evaluate(() => document.activeElement.blur());
+    await page.evaluate(() => scrollTo(0, 0));
+    const clip = parts && await page.locator(parts).evaluateAll((all) => {
+      const boxes = all.map((e) => e.getBoundingClientRect()).filter((box) => box.height), margin = 10;
+      const edge = (pick, side) => pick(...boxes.map((box) => box[side]));
+      const x = edge(Math.min, 'left') - margin, y = edge(Math.min, 'top') - margin;
+      return { x, y, width: edge(Math.max, 'right') + margin - x, height: edge(Math.max, 'bottom') + margin - y };
+    });
+    await page.screenshot({ path: path.join(process.env.SCREENSHOTS, 'quickstart', `${name}.png`), fullPage: !!parts, clip });
+  }
+
+  // check compares the page with the screens. Bold text that is no sentence names something on a screen.
+  check() {
+    const labels = [...this.source.matchAll(/\*\*([^*]+)\*\*/g)].map((m) => m[1].replace(/\s+/g, ' ')).filter((text) => !/[.,]/.test(text));
+    assert.deepEqual(labels.filter((label) => !this.text.replace(/\s+/g, ' ').includes(label)), [], 'the page names what no screen has');
+    assert.deepEqual([...this.source.matchAll(/images\/quickstart\/(\w+)\.png/g)].map((m) => m[1]), this.pictures);
+  }
+}
+
+// Desk is the web page of a simulator.
+class Desk {
+  constructor(url) { this.url = url; }
+
+  async json() { return (await fetch(`${this.url}/_sim/tickets.json`)).text(); }
+  await(text) { return until(`${text} at ${this.url}`, async () => (await this.json()).includes(text)); }
+
+  async post(fields) {
+    const response = await fetch(`${this.url}/_sim/`, { method: 'POST', body: new URLSearchParams(fields) });
+    assert.ok(response.ok, await response.text());
+  }
+
+  async find(title) { return JSON.parse(await this.json()).find((ticket) => ticket.Fields.title === title); }
+  async edit(title, fields) { return this.post({ key: (await this.find(title)).Key, ...fields }); }
+}
+
+// editFile replaces a pattern in one of the agent's files, and has the agent load it.
+function editFile(up, name, pattern, replacement) {
+  const file = path.join(up.dir, name), temporary = path.join(up.dir, 'edited');
+  fs.writeFileSync(temporary, fs.readFileSync(file, 'utf8').replace(pattern, replacement), { mode: 0o600 });
+  fs.renameSync(temporary, file);
+  execFileSync(process.env.TEST_ENTENTE_BINARY, ['agent', 'reload'], { cwd: up.dir });
+}
+
+test('the quick start and the common questions can be followed', async (t) => {
+  const reader = new Reader('quickstart.md');
+  // The pictures show the page's ports. Other runs take free ones.
+  const [zendesk, jira] = await Promise.all([...reader.source.matchAll(/^entente dev system (.*)$/gm)].map(async (m) =>
+    new Desk(await startSimulator(t, ...(process.env.SCREENSHOTS ? m[1] : m[1].replace(/:\d+/, ':0')).split(' ')))));
+  const up = await startUp(t, ...reader.source.match(/^entente up (.*)$/m)[1].split(' ')), tab = await up.openLink();
+  const settled = () => tab.page.locator('form[data-draft]:not([data-pending])').waitFor();
+  const cells = (row) => [...reader.source.match(new RegExp(`^\\| \\*\\*${row}.*`, 'm'))[0].matchAll(/`(.*?)`/g)].map((m) => m[1]);
+  const [[clientID, username], [clientSecret, token]] = [cells('Client ID'), cells('Client secret')];
+  await tab.page.setViewportSize({ width: 1100, height: 840 });
+
+  await connect(tab, 'Zendesk', { url: zendesk.url, 'client-id': clientID, secret: clientSecret });
+  await connect(tab, 'Jira', { url: jira.url, username, secret: token });
+  await reader.look(tab, 'systems', 'main > *');
+  await tab.open(tab.button('Test and continue'));
+  editFile(up, 'agent.yaml', /^ {4}connector:/gm, '    poll: 1s\n    idle_poll: 1s\n$&'); // saves the waits of the default interval
+
+  await tab.select(tab.field(/^Project/), '(OPS)');
+  await reader.look(tab, 'records', 'main > *');
+  await tab.open(tab.button('Continue'));
+  await reader.look(tab, 'fields', 'main > *');
+  await tab.open(tab.button('Continue'));
+  await reader.look(tab);
+  await tab.press(tab.button('Run the trial'));
+  await tab.see('Trial in Jira');
+  await reader.look(tab, 'check', 'main > *');
+  await tab.open(tab.link(/^Continue$/));
+  await reader.look(tab, 'start', 'main > *');
+  await tab.open(tab.button('Start syncing'));
+  const syncPage = new URL(tab.page.url()).pathname, title = 'Export is slow';
+
+  await zendesk.post({ title: 'Reset my password' });
+  await zendesk.post({ title });
+  await zendesk.edit(title, { comment: 'May cancel the contract', internal: 'on' });
+  await zendesk.edit(title, { comment: 'It takes ten minutes' });
+  await zendesk.edit(title, { labels: 'escalate' });
+  await jira.await('It takes ten minutes');
+  assert.doesNotMatch(await jira.json(), /May cancel|Reset my password/);
+  await zendesk.await('kept in sync');
+  await jira.edit(title, { comment: 'Fixed in 2.1', status: 'Done' });
+  for (const text of ['Fixed in 2.1', 'has resolved this']) await zendesk.await(text);
+  const desk = await up.newTab(`${zendesk.url}/_sim/?key=${(await zendesk.find(title)).Key}`);
+  await reader.look(desk, 'ticket', 'blockquote');
+  await desk.page.close();
+
+  await tab.goto(syncPage);
+  await tab.see('Up to date');
+  await reader.look(tab, 'sync');
+
+  await t.test('the questions have answers', async () => {
+    const questions = new Reader('questions.md');
+    questions.text = reader.text; // of the setup
+    const apply = async () => {
+      await tab.see('Apply changes');
+      await questions.look(tab);
+      await tab.press(tab.button('Apply changes'));
+    };
+    const openOnSync = async (name) => {
+      await tab.goto(syncPage);
+      await questions.look(tab);
+      await tab.open(tab.link(name));
+    };
+    const search = async (text) => {
+      await tab.open(tab.link(/^Records/));
+      await tab.type(tab.field('Title'), text);
+      await tab.open(tab.button('Search'));
+      await questions.look(tab);
+    };
+    await tab.open(tab.link(/^Syncs/));
+    await questions.look(tab);
+    await search('1');
+    await tab.open(tab.link('Look it up in zendesk'));
+    await tab.see('"escalate" in it.tags');
+    await questions.look(tab);
+    await search('2');
+    await tab.open(tab.link(title));
+    await questions.look(tab);
+
+    editFile(up, 'bindings/acme-jira.yaml', /^ {2}scope: .*/m, questions.source.match(/^ {2}scope: .*/m)[0]);
+    await openOnSync('Edit Comments');
+    await questions.look(tab);
+    assert.equal(await tab.field('Add received entries as').evaluate((e) => e.selectedOptions[0].label), 'Internal notes, for staff only');
+    await tab.check(tab.field('Also send internal entries'));
+    await settled();
+    await tab.open(tab.button('Save'));
+    await apply();
+    await until('the internal note', async () => /May cancel the contract[^}]*"Internal":true/.test(await jira.json()));
+    await tab.see('Saved the change');
+
+    await openOnSync('Edit Comments');
+    await tab.type(tab.page.getByLabel('Do not send comments that begin with').last(), '#private'); // Jira's options come second
+    await tab.page.keyboard.press('Tab');
+    await settled();
+    await tab.open(tab.button('Save'));
+    await tab.see('Saved the change');
+    await jira.edit(title, { comment: '#private Our fault' });
+    await jira.edit(title, { comment: 'Released' });
+    await zendesk.await('Released');
+    assert.doesNotMatch(await zendesk.json(), /Our fault/);
+
+    await openOnSync('Rules of Jira');
+    await tab.press(tab.button('Routes'));
+    await tab.select(tab.field(/^Project$/), 'Support');
+    await settled();
+    await tab.select(tab.field('Route 1: Add a condition'), 'Priority');
+    await tab.select(tab.field('Route 1: Condition 1: value'), 'Urgent');
+    await settled();
+    await questions.look(tab);
+    await tab.open(tab.button('Review changes'));
+    await apply();
+    await tab.button('Apply changes').waitFor({ state: 'detached' });
+    await zendesk.post({ title: 'Nobody can pay', priority: 'urgent', labels: 'escalate' });
+    await zendesk.await('SUP-1');
+    questions.check();
+  });
+
+  await zendesk.edit(title, { status: 'closed' });
+  await jira.edit(title, { comment: 'Also fixed in 2.0.3' });
+  await tab.goto('/inbox');
+  await tab.see('rejected');
+  await tab.page.setViewportSize({ width: 1100, height: 460 });
+  await reader.look(tab, 'inbox');
+  await tab.open(tab.link(/rejected/));
+  await tab.see('closed prevents ticket update');
+  await reader.look(tab);
+  await tab.confirm(tab.button('Skip all'));
+  await tab.see('Nothing needs attention');
+  reader.check();
+});
