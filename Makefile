@@ -17,6 +17,8 @@ store = $(if $(PARTIAL),,-json $(RESULTS)/$(1).json -markdown $(TABLES))
 SUMMARY = $(if $(PARTIAL),,go run ./bench/perf/summary)
 # How long make fuzz-markup runs each reader.
 FUZZTIME ?= 5m
+# The parts that make test-long runs.
+PARTS ?= core e2e chaos race
 # Regular expression that selects the mutants for make mutants.
 MUTANT ?= .
 
@@ -96,8 +98,8 @@ test-hostile: ## every attack by a hostile member or hub, with one line for each
 test-move: ## move a pact between two hubs under load, with crashes, and count lost and duplicated edits
 	go test -count=1 -tags long -timeout 15m -v -run '^TestPactMovesUnderLoad$$' ./bench/deploy/hubs
 
-test-long: ## full seed counts, crash rounds, scale and timing-dependent tests (Debian, root, FUSE)
-	.ci/test long
+test-long: ## full seed counts, crash rounds, scale and timing-dependent tests (Debian, root, FUSE); PARTS="core e2e chaos race"
+	.ci/test $(addprefix long-,$(PARTS))
 
 check-deploy: ## check the release, packages, image, charts, alerts and docs with real tools (Debian, root)
 	.ci/test deploy
