@@ -30,6 +30,7 @@ kind: Pact
 metadata: {name: %s, version: 1}
 members: [%[1]s, %[2]s]
 delete: {grant: [%[1]s]}   # add %[2]s to let its deletes remove records here
+limits: {history_days: 30}   # for how long an edit can be undone
 `
 
 // longTextLength is the length in characters from which a text may not fit into an op.

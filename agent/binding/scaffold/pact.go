@@ -20,6 +20,7 @@ metadata: {name: %s, version: 1}
 members: [%s, %s]
 record: ticket
 delete: {grant: []}   # deletes are not synced
+limits: {history_days: 30}   # for how long an edit can be undone
 fields:
 `
 

@@ -6,6 +6,7 @@ metadata: {name: tickets, version: 1}
 members: [acme, initech]
 record: ticket
 delete: {grant: []}   # deletes are not synced
+limits: {history_days: 30}   # for how long an edit can be undone
 fields:
   title: {type: text, required: true}
   description: {type: richtext}
