@@ -33,6 +33,16 @@ func (d CADir) path(name string) string { return filepath.Join(string(d), name) 
 // Create generates a hub ID, a root and an intermediate, and writes them to the directory. It first
 // passes the root's key to saveRootKey, and keeps no copy.
 func (d CADir) Create(saveRootKey func(string) error) (hubID string, err error) {
+	return d.create(authority.IntermediateLifetime, saveRootKey)
+}
+
+// CreateUnattended is like Create for a hub that has no operator to renew its intermediate, which therefore
+// lasts as long as the root. Renew can still revoke it.
+func (d CADir) CreateUnattended(saveRootKey func(string) error) (hubID string, err error) {
+	return d.create(authority.RootLifetime, saveRootKey)
+}
+
+func (d CADir) create(issuerLifetime time.Duration, saveRootKey func(string) error) (hubID string, err error) {
 	for _, path := range d.Files() {
 		if _, err := os.Lstat(path); err == nil {
 			return "", adminrpc.Invalidf("%s exists, and a CA is never overwritten", path).WithHint("use that CA, or choose another directory with --dir")
@@ -48,7 +58,7 @@ func (d CADir) Create(saveRootKey func(string) error) (hubID string, err error) 
 	if err != nil {
 		return "", err
 	}
-	issuer, _, err := newIssuer(root, pkix.Name{}, false)
+	issuer, _, err := newIssuer(root, pkix.Name{}, false, issuerLifetime)
 	if err != nil {
 		return "", err
 	}
@@ -74,7 +84,7 @@ func (d CADir) Renew(rootKey string, revoke bool) (expires time.Time, err error)
 	if old, err := d.Load(); err == nil && old.Root().Equal(root.Root()) {
 		previous = old.Certificate().Subject
 	}
-	issuer, expires, err := newIssuer(root, previous, revoke)
+	issuer, expires, err := newIssuer(root, previous, revoke, authority.IntermediateLifetime)
 	if err != nil {
 		return expires, err
 	}
@@ -82,8 +92,8 @@ func (d CADir) Renew(rootKey string, revoke bool) (expires time.Time, err error)
 }
 
 // newIssuer returns the content of an IssuerFile with a new intermediate.
-func newIssuer(root *authority.Authority, previous pkix.Name, revoke bool) (text []byte, expires time.Time, err error) {
-	ca, err := root.NextIntermediate(previous, revoke)
+func newIssuer(root *authority.Authority, previous pkix.Name, revoke bool, lifetime time.Duration) (text []byte, expires time.Time, err error) {
+	ca, err := root.NextIntermediate(previous, revoke, lifetime)
 	if err != nil {
 		return nil, expires, err
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/hub/enroll"
 )
 
 func must(t testing.TB, err error) {
@@ -181,6 +182,11 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	recovery := filepath.Join(t.TempDir(), "recovery.txt")
 	must(t, os.Rename(only(t, dir, "entente-recovery-*"), recovery))
 	wantRefusal(t, binary, dir, "already running")
+	ca, err := enroll.CADir(filepath.Join(dir, "hub", "ca")).Load()
+	must(t, err)
+	if issuer, root := ca.Certificate().NotAfter, ca.Root().NotAfter; !issuer.Equal(root) {
+		t.Errorf("the intermediate expires on %v, before the root on %v, but no operator will renew it", issuer, root)
+	}
 
 	// Acme connects its system, and invites a partner to its hub.
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)

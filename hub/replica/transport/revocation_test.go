@@ -32,15 +32,15 @@ func TestHostileOpenConnectionEndsWithItsIntermediate(t *testing.T) {
 	check(err)
 	defer in.Close()
 
-	renewed, err := root.NextIntermediate(stolen.Certificate().Subject, false)
+	renewed, err := root.NextIntermediate(stolen.Certificate().Subject, false, authority.IntermediateLifetime)
 	check(err)
 	check(security.Revocations.Observe(renewed.Certificate().Subject))
 	_, err = io.WriteString(in, "a renewal revokes nothing")
 	check(err)
 
-	revoking, err := root.NextIntermediate(renewed.Certificate().Subject, true)
+	revoking, err := root.NextIntermediate(renewed.Certificate().Subject, true, authority.IntermediateLifetime)
 	check(err)
-	later, err := root.NextIntermediate(revoking.Certificate().Subject, false) // carries the revocation on
+	later, err := root.NextIntermediate(revoking.Certificate().Subject, false, authority.IntermediateLifetime) // carries the revocation on
 	check(err)
 	check(security.Revocations.Observe(later.Certificate().Subject))
 	check(security.Revocations.Check(revoking.Certificate().Subject))

@@ -82,13 +82,13 @@ func New(name string, now func() time.Time) (*Authority, error) {
 
 // NewIntermediate creates an intermediate with a new key. a must be a root.
 func (a *Authority) NewIntermediate() (*Authority, error) {
-	return a.NextIntermediate(pkix.Name{}, false)
+	return a.NextIntermediate(pkix.Name{}, false, IntermediateLifetime)
 }
 
 // NextIntermediate is like NewIntermediate for the successor of the intermediate with the subject
 // previous, which is zero if unknown. The result carries the revocation of previous or, with revoke, that
-// of all earlier intermediates; see Revocations.
-func (a *Authority) NextIntermediate(previous pkix.Name, revoke bool) (*Authority, error) {
+// of all earlier intermediates; see Revocations. It is valid for lifetime, or until the root expires.
+func (a *Authority) NextIntermediate(previous pkix.Name, revoke bool, lifetime time.Duration) (*Authority, error) {
 	if a.cert != a.root {
 		return nil, fmt.Errorf("%w: only the root can sign an intermediate", ErrMalformed)
 	}
@@ -103,7 +103,7 @@ func (a *Authority) NextIntermediate(previous pkix.Name, revoke bool) (*Authorit
 		minimum = generation
 	}
 	template.Subject.SerialNumber = fmt.Sprintf("%d-%d", generation, minimum)
-	cert, err := a.create(template, key.Public(), IntermediateLifetime)
+	cert, err := a.create(template, key.Public(), lifetime)
 	if err != nil {
 		return nil, err
 	}

@@ -67,7 +67,7 @@ const recoveryFormat = cmdutil.RecoveryFileHeader + `
 `
 
 const rootKeyFormat = `
-# The hub's root key. Within two years, run: entente hub cert renew --dir hub/ca --root-key-file THIS-FILE
+# The hub's root key. If the machine is stolen, run: entente hub cert revoke --dir hub/ca --root-key-file THIS-FILE
 %s
 `
 
@@ -188,7 +188,7 @@ func (u *up) create() (*enrollment, error) {
 	if err := atomicfile.MakePrivateDir(u.path(hubDir)); err != nil {
 		return nil, err
 	}
-	_, err = enroll.CADir(u.path(hubDir + "/ca")).Create(func(key string) error {
+	_, err = enroll.CADir(u.path(hubDir + "/ca")).CreateUnattended(func(key string) error {
 		e.rootKey = key
 		return nil
 	})
