@@ -190,6 +190,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 	}
 	req.SkipTest = true
 	must(f.save(req))
+	req.Secret = "another"
 	wantProblem(t, must(f.save(req)).Problems, "name", "another connection")
 	if resp := must(f.TestConnection(t.Context(), &adminv1.TestConnectionRequest{Name: "jira"})); !strings.Contains(resp.Test.Message, "does not accept the credentials") {
 		t.Errorf("test with a wrong secret: %v", resp)
