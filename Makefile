@@ -59,10 +59,10 @@ run-real: ## sync a real Redmine with a real Request Tracker (Debian, root)
 smoke: ## test the pair of make run automatically, and print a JSON report
 	go run ./cmd/entente dev --systems jira,servicenow --once
 
-test: ## fast tests of every package; needs only Go
+test: ## unit tests, and a few syncs through whole agents; needs only Go
 	.ci/test fast
 
-test-integration: ## race detector, clusters and CLI scripts that start servers
+test-integration: ## command line, clusters, end-to-end tests and the race detector
 	.ci/test integration
 
 test-system: ## real servers and external tools, installed where possible; SHORT=1 for the short pass
