@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"runtime"
 	"runtime/pprof"
 )
 
@@ -30,7 +31,10 @@ func WithDiagnostics(api, metrics http.Handler) http.Handler {
 	mux.Handle("/", api)
 	mux.Handle("GET "+PathMetrics, metrics)
 	mux.Handle("GET "+PathGoroutines, profile("goroutine", 1)) // level 2 prints arguments, which may be parts of keys
-	mux.Handle("GET "+PathHeap, profile("heap", 0))
+	mux.HandleFunc("GET "+PathHeap, func(w http.ResponseWriter, r *http.Request) {
+		runtime.GC() // the profile describes the heap at the last collection, which may be minutes old
+		profile("heap", 0)(w, r)
+	})
 	mux.Handle(NoTimeout("POST "+PathCPU, http.HandlerFunc(serveCPUProfile)))
 	return mux
 }
