@@ -47,7 +47,7 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	}
 	d.uplink = uplink.New(config)
 	d.presence = presence.New(presence.Config{
-		Addresses: h.Addresses, Dial: h.Dial, Partners: partners, Now: c.Now, Log: log,
+		Addresses: h.Addresses, Dial: h.Dial, CertificateExpiry: h.CertificateExpiry, Partners: partners, Now: c.Now, Log: log,
 		Syncing: func() map[crdt.Pact]bool { return a.status.Syncing(d.uplink.Status()) },
 	})
 	return d

@@ -29,10 +29,12 @@ const (
 	callTimeout   = 10 * time.Second
 )
 
-// Config configures a Loop. All fields are required.
+// Config configures a Loop. All fields but CertificateExpiry are required.
 type Config struct {
 	Addresses []string // of the hub's nodes
 	Dial      func(address string) (*grpc.ClientConn, error)
+	// CertificateExpiry returns when the certificate that Dial presents expires, and when the hub's root CA does.
+	CertificateExpiry func() (agent, root time.Time)
 	// Partners lists the other members of each pact. Whatever else the hub names is ignored.
 	Partners map[crdt.Pact][]crdt.Site
 	// Syncing returns the pacts for which the agent has a session with the hub, each with whether it
@@ -57,9 +59,11 @@ type Loop struct {
 	config Config
 
 	// Only Run uses these.
-	conn   *grpc.ClientConn // nil if there is none
-	next   int              // index of the address to dial next
-	leader string           // if set, dialed next instead
+	conn    *grpc.ClientConn // nil if there is none
+	next    int              // index of the address to dial next
+	leader  string           // if set, dialed next instead
+	address string           // of conn
+	expiry  time.Time        // of the certificate with which conn was made
 
 	mu       sync.Mutex
 	activity map[member]activity
@@ -114,6 +118,7 @@ func (l *Loop) Run(ctx context.Context) {
 }
 
 func (l *Loop) report(ctx context.Context, syncing map[crdt.Pact]bool) error {
+	l.redialAfterRenewal()
 	if l.conn == nil {
 		address := cmp.Or(l.leader, l.config.Addresses[l.next%len(l.config.Addresses)])
 		l.leader, l.next = "", l.next+1
@@ -121,7 +126,7 @@ func (l *Loop) report(ctx context.Context, syncing map[crdt.Pact]bool) error {
 		if err != nil {
 			return err
 		}
-		l.conn = conn
+		l.conn, l.address = conn, address
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -135,6 +140,20 @@ func (l *Loop) report(ctx context.Context, syncing map[crdt.Pact]bool) error {
 	}
 	l.record(answer)
 	return nil
+}
+
+// redialAfterRenewal closes a connection whose certificate has been replaced. The hub reports the expiry of that
+// connection's certificate as the agent's.
+func (l *Loop) redialAfterRenewal() {
+	if l.config.CertificateExpiry == nil {
+		return
+	}
+	expiry, _ := l.config.CertificateExpiry()
+	if l.conn != nil && !expiry.Equal(l.expiry) {
+		l.leader = l.address
+		l.disconnect()
+	}
+	l.expiry = expiry
 }
 
 func (l *Loop) disconnect() {

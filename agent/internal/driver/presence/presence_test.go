@@ -1,8 +1,14 @@
 package presence
 
 import (
+	"context"
+	"net"
+	"slices"
 	"testing"
 	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -42,5 +48,44 @@ func TestPartnerStateFollowsTheHubsAnswers(t *testing.T) {
 	now = now.Add(2 * time.Minute)
 	if got := l.Partners("tickets"); got != nil {
 		t.Errorf("without answers: got %+v, want nothing", got)
+	}
+}
+
+type emptyHub struct{}
+
+func (emptyHub) ReportPresence(context.Context, map[crdt.Pact]bool) ([]*wire.Presence, error) {
+	return nil, nil
+}
+
+// The hub would otherwise see the certificate of a healthy agent expire after a day.
+func TestRenewedCertificateReachesTheHub(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	wire.RegisterPresenceServer(server, emptyHub{})
+	go func() { _ = server.Serve(listener) }() // a failure fails the reports
+	defer server.Stop()
+
+	expiry := time.Unix(1e9, 0)
+	var dialed []string
+	l := New(Config{
+		Addresses: []string{"leader", "follower"}, Now: time.Now,
+		CertificateExpiry: func() (agent, root time.Time) { return expiry, time.Time{} },
+		Dial: func(address string) (*grpc.ClientConn, error) {
+			dialed = append(dialed, address)
+			return grpc.NewClient(listener.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))
+		},
+	})
+	defer l.disconnect()
+	for _, renewal := range []time.Duration{0, 0, 16 * time.Hour, 0} {
+		expiry = expiry.Add(renewal)
+		if err := l.report(t.Context(), map[crdt.Pact]bool{"tickets": true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := []string{"leader", "leader"}; !slices.Equal(dialed, want) {
+		t.Errorf("dialed %v, want %v", dialed, want)
 	}
 }
