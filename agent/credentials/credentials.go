@@ -207,15 +207,16 @@ func setUnused(dir string, unused bool) error {
 // Certificate returns the current certificate with its key and Leaf. The caller must not change it.
 func (c *Credentials) Certificate() *tls.Certificate { return c.current.Load() }
 
-// Expiry returns when the current certificate and the root CA that it chains to expire. root is zero
-// if the file of the CA has no certificate.
-func (c *Credentials) Expiry() (agent, root time.Time) {
+// Expiry returns when the current certificate and the root CA that it chains to expire, and the lifetime
+// of the former. root is zero if the file of the CA has no certificate.
+func (c *Credentials) Expiry() (agent, root time.Time, lifetime time.Duration) {
 	if block, _ := pem.Decode(c.files[rootFile]); block != nil {
 		if ca, err := x509.ParseCertificate(block.Bytes); err == nil {
 			root = ca.NotAfter
 		}
 	}
-	return c.Certificate().Leaf.NotAfter, root
+	leaf := c.Certificate().Leaf
+	return leaf.NotAfter, root, authority.Lifetime(leaf)
 }
 
 // HasRoot reports whether the hub's root certificate has the given SHA-256 hash, as in a token.

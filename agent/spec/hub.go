@@ -23,7 +23,7 @@ type Hub struct {
 	Addresses []string
 	Dial      uplink.Dialer
 	// CertificateExpiry is like that of Config. It may be nil.
-	CertificateExpiry func() (agent, root time.Time)
+	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 }
 
 // Hubs returns the first hub, the further ones, and one that cannot be dialed for each other name in
@@ -51,8 +51,8 @@ func (c *Config) PactsOn(hub string) (names []crdt.Pact) {
 }
 
 // FirstExpiry returns when the first of the agent's certificates expires, and likewise for the root CAs of
-// its hubs. Each is zero if it is unknown.
-func (c *Config) FirstExpiry() (agent, root time.Time) {
+// its hubs. lifetime is that of the first certificate. Each is zero if it is unknown.
+func (c *Config) FirstExpiry() (agent, root time.Time, lifetime time.Duration) {
 	lower := func(first *time.Time, t time.Time) {
 		if first.IsZero() || !t.IsZero() && t.Before(*first) {
 			*first = t
@@ -60,12 +60,14 @@ func (c *Config) FirstExpiry() (agent, root time.Time) {
 	}
 	for _, h := range c.Hubs() {
 		if h.CertificateExpiry != nil {
-			a, r := h.CertificateExpiry()
-			lower(&agent, a)
+			a, r, l := h.CertificateExpiry()
+			if lower(&agent, a); agent.Equal(a) {
+				lifetime = l
+			}
 			lower(&root, r)
 		}
 	}
-	return agent, root
+	return agent, root, lifetime
 }
 
 // CheckDocument verifies that the hub's pact equals the one that this site accepted.

@@ -111,9 +111,9 @@ type Config struct {
 	Now     func() time.Time      // nil means time.Now
 	Random  io.Reader             // nil means crypto/rand; read once
 
-	// CertificateExpiry returns when the agent's certificate and the hub's root CA expire, for the
-	// metrics. It may be nil.
-	CertificateExpiry func() (agent, root time.Time)
+	// CertificateExpiry returns when the agent's certificate and the hub's root CA expire, and the
+	// lifetime of the former. It may be nil.
+	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 
 	// Hooks are set by agent.Open or by a supervisor.
 	Hooks Hooks
@@ -203,7 +203,7 @@ func (c *Config) SetDefaults() {
 // Process returns the part of the metrics that follows from the configuration.
 func (c *Config) Process() monitor.Process {
 	p := monitor.Process{Site: c.Site, Agent: c.Name, Software: c.Software, Pacts: monitor.PactCounts{Active: len(c.Pacts)}}
-	p.CertificateExpiry, p.RootExpiry = c.FirstExpiry()
+	p.CertificateExpiry, p.RootExpiry, _ = c.FirstExpiry()
 	return p
 }
 

@@ -43,6 +43,8 @@ type Facts struct {
 	// facts than Reports.
 	Status *adminv1.AgentStatus
 	Engine Engine
+	// CertificateLifetime is that of the certificate that expires at Status.CertificateExpires, or 0 if it is unknown.
+	CertificateLifetime time.Duration
 	// Hubs is keyed by UplinkStatus.Name, and Systems by SystemStatus.System.
 	Hubs    map[string]uplink.Status
 	Systems map[string]System

@@ -280,3 +280,14 @@ func TestTheMostSevereProblemComesFirst(t *testing.T) {
 		t.Errorf("got %v", list)
 	}
 }
+
+func TestAShortCertificateWarnsOnlyWhenItsRenewalIsLate(t *testing.T) {
+	for left, want := range map[time.Duration]string{21 * time.Minute: "", 9 * time.Minute: "warning agent.certificate_expiring"} {
+		list := run(3*time.Minute, func(a *agent) {
+			a.CertificateLifetime, a.Status.CertificateExpires = time.Hour, timestamppb.New(a.Now.Add(left))
+		})
+		if got := summarize(list); got != want {
+			t.Errorf("with %s of an hour left: got %q, want %q", left, got, want)
+		}
+	}
+}

@@ -17,10 +17,9 @@ const (
 	maxHubSilence = time.Minute
 	// refusalMemory is how long a node's refusal explains an outage. The agent dials the nodes in turn, and
 	// only those that run can tell that the hub has no leader.
-	refusalMemory = 2 * time.Minute
-	// By default, an agent's certificate is renewed eight hours before it expires.
-	certificateWarning = 4 * time.Hour
-	rootWarning        = 30 * 24 * time.Hour
+	refusalMemory              = 2 * time.Minute
+	defaultCertificateLifetime = 24 * time.Hour
+	rootWarning                = 30 * 24 * time.Hour
 )
 
 func (l *list) addHubs() {
@@ -92,6 +91,8 @@ func (l *list) addSkew(subject, label string, ahead time.Duration, pacts []strin
 }
 
 func (l *list) addCertificates() {
+	// A certificate is renewed when a third of its lifetime is left. Half of that may pass without a warning.
+	certificateWarning := cmp.Or(l.CertificateLifetime, defaultCertificateLifetime) / 6
 	if at := l.Status.CertificateExpires; at != nil && at.AsTime().Sub(l.Now) < certificateWarning {
 		l.addExpiry("the agent's certificate", at.AsTime(), "The agent renews it as soon as the hub allows. Its log tells why the renewal fails.")
 	}

@@ -33,8 +33,8 @@ const (
 type Config struct {
 	Addresses []string // of the hub's nodes
 	Dial      func(address string) (*grpc.ClientConn, error)
-	// CertificateExpiry returns when the certificate that Dial presents expires, and when the hub's root CA does.
-	CertificateExpiry func() (agent, root time.Time)
+	// CertificateExpiry is like that of spec.Hub, for the certificate that Dial presents.
+	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 	// Partners lists the other members of each pact. Whatever else the hub names is ignored.
 	Partners map[crdt.Pact][]crdt.Site
 	// Syncing returns the pacts for which the agent has a session with the hub, each with whether it
@@ -148,7 +148,7 @@ func (l *Loop) redialAfterRenewal() {
 	if l.config.CertificateExpiry == nil {
 		return
 	}
-	expiry, _ := l.config.CertificateExpiry()
+	expiry, _, _ := l.config.CertificateExpiry()
 	if l.conn != nil && !expiry.Equal(l.expiry) {
 		l.leader = l.address
 		l.disconnect()

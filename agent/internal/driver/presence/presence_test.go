@@ -72,7 +72,7 @@ func TestRenewedCertificateReachesTheHub(t *testing.T) {
 	var dialed []string
 	l := New(Config{
 		Addresses: []string{"leader", "follower"}, Now: time.Now,
-		CertificateExpiry: func() (agent, root time.Time) { return expiry, time.Time{} },
+		CertificateExpiry: func() (agent, root time.Time, lifetime time.Duration) { return expiry, time.Time{}, 0 },
 		Dial: func(address string) (*grpc.ClientConn, error) {
 			dialed = append(dialed, address)
 			return grpc.NewClient(listener.Addr().String(), grpc.WithTransportCredentials(insecure.NewCredentials()))

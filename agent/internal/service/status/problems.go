@@ -45,6 +45,9 @@ func (s *Service) facts(tx store.Tx, status *adminv1.AgentStatus) (f *health.Fac
 		Now: s.Env.Now(), Status: status, Engine: s.engineFacts(),
 		Hubs: map[string]uplink.Status{}, Systems: map[string]health.System{},
 	}
+	if s.CertificateExpiry != nil {
+		_, _, f.CertificateLifetime = s.CertificateExpiry()
+	}
 	for _, h := range s.Hubs {
 		f.Hubs[h.Name] = h.Uplink.Status()
 	}

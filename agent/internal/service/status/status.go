@@ -63,8 +63,8 @@ type Service struct {
 	}
 	Summaries *summary.Service
 	Activity  *activity.Counts
-	// CertificateExpiry, if not nil, returns when the agent's certificate and the hub's root CA expire.
-	CertificateExpiry func() (agent, root time.Time)
+	// CertificateExpiry, if not nil, is like spec.Config.FirstExpiry.
+	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 	Connections       []Connection
 	Systems           []*System
 	// StoppedSystems is AgentStatus.StoppedSystems.
@@ -131,7 +131,7 @@ func (s *Service) Status() (*adminv1.AgentStatus, error) {
 		status.FurtherHubs = append(status.FurtherHubs, h.status())
 	}
 	if s.CertificateExpiry != nil {
-		agent, root := s.CertificateExpiry()
+		agent, root, _ := s.CertificateExpiry()
 		status.CertificateExpires, status.RootExpires = service.Time(max(agent.UnixMilli(), 0)), service.Time(max(root.UnixMilli(), 0))
 	}
 	steps, _ := s.Engine.Progress()
