@@ -3,7 +3,7 @@
 version: "2"
 run:
   timeout: 10m
-  build-tags: [integration, system, long, deploy, browser]
+  build-tags: [integration, system, long, deploy, browser, soak]
 linters:
   default: none
   enable:

@@ -1,6 +1,6 @@
 # Run make to list the targets. .ci/tool builds the development tools at pinned versions.
 .DEFAULT_GOAL := help
-.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-verify test-hostile test-move test-requests test-long check-deploy lint freeze generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql bench-verify fuzz-markup peers verify
+.PHONY: certify help build release image docs docs-serve run run-real smoke test test-integration test-system test-browser test-data test-day test-verify test-hostile test-move test-requests test-soak test-long check-deploy lint freeze generate sim crash crash-agent crash-sql crash-store mutants bench bench-api bench-caldav bench-console bench-encryption bench-markup bench-scale bench-sql bench-verify fuzz-markup peers verify
 
 # The number of seeds for make sim, and the number of rounds and the random seed for
 # make crash and make crash-agent.
@@ -97,6 +97,9 @@ test-hostile: ## every attack by a hostile member or hub, with one line for each
 
 test-move: ## move a pact between two hubs under load, with crashes, and count lost and duplicated edits
 	go test -count=1 -tags long -timeout 15m -v -run '^TestPactMovesUnderLoad$$' ./bench/deploy/hubs
+
+test-soak: ## an hour of the ordinary day with faults and short lifetimes, which must leak nothing; ARGS="-duration 5m"
+	go test -count=1 -tags soak -timeout 100m -v -run '^TestSoak$$' ./bench/e2e/soak $(ARGS)
 
 test-long: ## full seed counts, crash rounds, scale and timing-dependent tests (Debian, root, FUSE); PARTS="core e2e chaos race"
 	.ci/test $(addprefix long-,$(PARTS))

@@ -2,6 +2,7 @@ package day
 
 import (
 	"fmt"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -23,6 +24,8 @@ type Company struct {
 	Connect           []string // flags of "agent init"
 	Scope             map[string]string
 	Template          string // or "" for the default
+	// Prepare, unless it is nil, is called between "agent init" and the agent's start.
+	Prepare func()
 
 	// One of these three is set.
 	Sim     *simkit.Server
@@ -38,12 +41,18 @@ type Company struct {
 // agent gets the token of the person who does all the work, as in a trial.
 func Simulate(t *testing.T, name string, personal bool) *Company {
 	t.Helper()
+	return SimulateWith(t, name, personal, simkit.Config{Quota: -1}, func(sim http.Handler) http.Handler { return sim })
+}
+
+// SimulateWith is like Simulate for a simulator with the given configuration, in front of which wrap puts a handler.
+func SimulateWith(t *testing.T, name string, personal bool, config simkit.Config, wrap func(sim http.Handler) http.Handler) *Company {
+	t.Helper()
 	d, ok := simulators.Lookup(name)
 	if !ok {
 		t.Fatalf("no simulator %q", name)
 	}
-	sim := simkit.New(d, simkit.Config{Quota: -1})
-	server := httptest.NewServer(sim)
+	sim := simkit.New(d, config)
+	server := httptest.NewServer(wrap(sim))
 	t.Cleanup(sim.Close)
 	t.Cleanup(server.Close)
 	sim.Use(func(t simkit.Tracker) {
@@ -77,6 +86,9 @@ func (c *Company) Join(t *testing.T, hub *deploytest.Server, site string) {
 	c.Agent = deploytest.NewServer(t, hub.Command[0], "agent")
 	c.Agent.Entente(append([]string{"agent", "init", hub.Token(site), "--connector", c.Connector, "--metrics", c.Agent.Metrics}, c.Connect...)...)
 	deploytest.WriteFile(t, filepath.Join(c.Agent.Dir, "secrets", c.Connector), c.Secret)
+	if c.Prepare != nil {
+		c.Prepare()
+	}
 	c.Agent.Start()
 	c.API = admin.NewClient(filepath.Join(c.Agent.Dir, "data", "admin.sock"))
 	deploytest.Eventually(t, "the admin API", func() error {

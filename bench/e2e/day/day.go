@@ -26,6 +26,8 @@ type Day struct {
 	Actions map[string]int
 	// Paired is false until the companies have a pact. Until then, the people work on tickets of their own.
 	Paired bool
+	// EditsOnly makes the people edit fields, and add no tickets, comments or files.
+	EditsOnly bool
 
 	oracle
 	sites   [2]Site
@@ -116,6 +118,8 @@ func (d *Day) try(ctx context.Context) (name string, err error) {
 	}
 	site := d.random.IntN(2)
 	switch {
+	case chosen.name == "create" && d.EditsOnly:
+		return "", errNotNow
 	case chosen.name == "create":
 		return chosen.name, d.create(ctx, site)
 	case chosen.do == nil && d.Paired:
@@ -289,7 +293,7 @@ func (a *actor) resolve(ctx context.Context) error {
 	if a.stage() == Done || a.moved[a.story] || !a.claim(fieldStatus) {
 		return errNotNow
 	}
-	if a.random.IntN(2) == 0 {
+	if !a.EditsOnly && a.random.IntN(2) == 0 {
 		if err := a.comment(ctx, false); err != nil {
 			return err
 		}
@@ -314,7 +318,7 @@ func (a *actor) move(ctx context.Context, status string, from ...Stage) error {
 // addEntry adds a comment or a file. People at both sites may do so at once, unless that can change the status.
 func (a *actor) addEntry(ctx context.Context, e entry, add func() error) error {
 	movesStatus := !e.internal && slices.ContainsFunc(slices.Concat(a.profiles[0].Rules, a.profiles[1].Rules), func(r Rule) bool { return r.On == OnComment })
-	if movesStatus && !a.claim(fieldStatus) {
+	if a.EditsOnly || movesStatus && !a.claim(fieldStatus) {
 		return errNotNow
 	}
 	if err := add(); err != nil {

@@ -1,0 +1,105 @@
+package soak
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+)
+
+// shortening replaces the value of a constant that no setting changes.
+type shortening struct {
+	file, name string
+	old, new   string
+}
+
+// shortenings lists all differences between the program under test and a release.
+func shortenings() []shortening {
+	return []shortening{
+		// Retention. The built-in pact keeps its history for 30 days, which become a minute.
+		{"hub/state/history.go", "DayMillis int64", "24 * 60 * 60 * 1000", "2000"},
+		{"agent/spec/spec.go", "DefaultJournalRetention", "30 * 24 * time.Hour", "time.Minute"},
+		{"agent/internal/core/intents/unconfirmed.go", "UnconfirmedRetention", "24 * time.Hour", "time.Minute"},
+		{"agent/internal/core/queue/tombstone.go", "unlinkedTombstoneTTL", "24 * time.Hour", "time.Minute"},
+		{"agent/internal/driver/transfer/spool/spool.go", "MaxIdle", "time.Hour", "time.Minute"},
+		{"agent/internal/driver/transfer/spool/spool.go", "MaxReplacedAge", "30 * 24 * time.Hour", "time.Minute"},
+
+		// Certificates, keys, sessions and subscriptions.
+		{"proto/identity/authority/authority.go", "IntermediateLifetime", "2 * 365 * 24 * time.Hour", "3 * time.Minute"},
+		{"proto/identity/authority/authority.go", "LeafLifetime", "365 * 24 * time.Hour", "90 * time.Second"},
+		{"hub/internal/cluster/issuer.go", "renewInterval", "time.Minute", "time.Second"},
+		{"agent/pacts/keys.go", "keyLifetime", "90 * 24 * time.Hour", "time.Minute"},
+		{"cmd/entente/internal/console/access/access.go", "sessionLifetime", "12 * time.Hour", "time.Minute"},
+		{"agent/driver/webhook/register.go", "maxRenewDelay", "24 * time.Hour", "time.Minute"},
+
+		// The sizes at which the stores reclaim space, which the day's writes would not reach in an hour.
+		{"agent/store/badger.go", "logFileBytes int64", "32 << 20", "128 << 10"},
+		{"agent/store/badger.go", "memTableBytes", "8 << 20", "256 << 10"},
+		{"agent/store/badger.go", "levelZeroTables", "4", "1"},
+		{"agent/store/checkpoint.go", "indexCommitBytes", "512 << 10", "16 << 10"},
+		{"hub/store/database.go", "levelZeroTables", "8", "1"},
+		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
+	}
+}
+
+// apply returns source with the new value. The old declaration must occur exactly once.
+func (s shortening) apply(source string) (string, error) {
+	declaration := regexp.MustCompile(`(?m)(\b` + regexp.QuoteMeta(s.name) + ` += )` + regexp.QuoteMeta(s.old) + `( +//.*)?$`)
+	if n := len(declaration.FindAllString(source, -1)); n != 1 {
+		return "", fmt.Errorf("%s has %d declarations %s = %s, want 1; update the list of shortenings", s.file, n, s.name, s.old)
+	}
+	return declaration.ReplaceAllString(source, "${1}"+s.new), nil
+}
+
+// shortenedSources returns the content of each changed file of the module at root, by its path.
+func shortenedSources(root string) (map[string]string, error) {
+	sources := map[string]string{}
+	for _, s := range shortenings() {
+		path := filepath.Join(root, s.file)
+		if sources[path] == "" {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				return nil, err
+			}
+			sources[path] = string(text)
+		}
+		var err error
+		if sources[path], err = s.apply(sources[path]); err != nil {
+			return nil, err
+		}
+	}
+	return sources, nil
+}
+
+// Build compiles the module at root with short lifetimes, and returns the path of the program in dir. Both paths
+// must be absolute. The module's files do not change.
+func Build(ctx context.Context, root, dir string) (string, error) {
+	sources, err := shortenedSources(root)
+	if err != nil {
+		return "", err
+	}
+	replace := map[string]string{}
+	for path, text := range sources {
+		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		if err := os.WriteFile(replace[path], []byte(text), 0o600); err != nil {
+			return "", err
+		}
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	overlayFile, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "entente")
+	if err := os.WriteFile(overlayFile, overlay, 0o600); err != nil {
+		return "", err
+	}
+	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=false", "-overlay", overlayFile, "-o", binary, "./cmd/entente")
+	cmd.Dir = root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("build entente: %w: %s", err, out)
+	}
+	return binary, nil
+}

@@ -1,0 +1,31 @@
+//go:build soak
+
+package soak
+
+import (
+	"flag"
+	"os"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/internal/deploytest"
+)
+
+var (
+	duration = flag.Duration("duration", FullDuration, "how long the people work; a shorter run is a trial, which judges neither leaks nor expiries")
+	seed     = flag.Uint64("seed", 1, "seed of the actions")
+	keep     = flag.String("keep", "", "directory in which to keep the samples, logs, profiles and traces of failed tickets")
+	binary   = flag.String("binary", "", "absolute path of a program that Build has made, instead of building one")
+)
+
+func TestSoak(t *testing.T) {
+	o := Options{Binary: *binary, Duration: *duration, Seed: *seed, Keep: *keep}
+	if o.Keep != "" {
+		must(t, os.MkdirAll(o.Keep, 0o700))
+	}
+	if o.Binary == "" {
+		var err error
+		o.Binary, err = Build(t.Context(), deploytest.Root(t), t.TempDir())
+		must(t, err)
+	}
+	Run(t, o)
+}
