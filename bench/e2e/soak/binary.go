@@ -42,9 +42,6 @@ func shortenings() []shortening {
 		{"agent/store/checkpoint.go", "indexCommitBytes", "512 << 10", "16 << 10"},
 		{"hub/store/database.go", "levelZeroTables", "8", "1"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
-
-		// The heap profiles of Options.Keep must show a leak of a megabyte.
-		{"cmd/entente/main.go", "runtime.MemProfileRate", "4 << 20", "64 << 10"},
 	}
 }
 

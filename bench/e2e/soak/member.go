@@ -70,7 +70,7 @@ func (m *member) measure(ctx context.Context) (metrics map[string]float64, use m
 		return nil, nil, err
 	}
 	use = map[resource]float64{
-		heap: metrics["go_memstats_heap_alloc_bytes"] / mib, resident: metrics["process_resident_memory_bytes"] / mib,
+		heap: metrics["go_gc_heap_live_bytes"] / mib, resident: metrics["process_resident_memory_bytes"] / mib,
 		goroutines: metrics["go_goroutines"], openFiles: metrics["process_open_fds"],
 		disk: float64(stored) / 1024 / float64(max(m.records.Load(), 1)),
 	}
