@@ -31,7 +31,8 @@ func shortenings() []shortening {
 		{"proto/identity/authority/authority.go", "IntermediateLifetime", "2 * 365 * 24 * time.Hour", "3 * time.Minute"},
 		{"proto/identity/authority/authority.go", "LeafLifetime", "365 * 24 * time.Hour", "90 * time.Second"},
 		{"hub/internal/cluster/issuer.go", "renewInterval", "time.Minute", "time.Second"},
-		{"agent/pacts/keys.go", "keyLifetime", "90 * 24 * time.Hour", "time.Minute"},
+		// A ledger keeps every key, at 6 KiB of memory each. A key a minute would be those of 15 years.
+		{"agent/pacts/keys.go", "keyLifetime", "90 * 24 * time.Hour", "10 * time.Minute"},
 		{"cmd/entente/internal/console/access/access.go", "sessionLifetime", "12 * time.Hour", "time.Minute"},
 		{"agent/driver/webhook/register.go", "maxRenewDelay", "24 * time.Hour", "time.Minute"},
 
@@ -42,6 +43,11 @@ func shortenings() []shortening {
 		{"agent/store/checkpoint.go", "indexCommitBytes", "512 << 10", "16 << 10"},
 		{"hub/store/database.go", "levelZeroTables", "8", "1"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
+
+		// The limits of caches, which would otherwise fill throughout the hour.
+		{"crdt/sign/cache.go", "cacheGeneration", "4 << 20", "16 << 10"},
+		{"connectors/servicenow/write.go", "maxSnapshots", "1000", "16"},
+		{"connectors/zendesk/zendesk.go", "maxSnapshots", "256", "16"},
 	}
 }
 

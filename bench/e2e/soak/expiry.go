@@ -18,7 +18,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -104,6 +103,9 @@ func (r *run) observeExpiries() {
 	}
 }
 
+// The prefixes of tables in the agent's store, which are part of its format.
+const journalPages, tombstones, unconfirmedIntents = 'J', 't', '~'
+
 // observeRows looks for deleted rows in a copy of an agent's store, which is taken while the agent is suspended.
 func (r *run) observeRows(s *site) {
 	dir, err := os.MkdirTemp("", "store")
@@ -115,21 +117,21 @@ func (r *run) observeRows(s *site) {
 	db, err := store.Open(filepath.Join(dir, "copy"))
 	must(r.T, err)
 	defer func() { must(r.T, db.Close()) }()
-	keys := func(scan func(store.Tx, func(table.Key) error) error) (all []string) {
+	keys := func(table byte) (all []string) {
 		must(r.T, db.View(func(tx store.Tx) error {
-			return scan(tx, func(key table.Key) error {
+			return tx.Scan([]byte{table}, nil, func(key, _ []byte) error {
 				all = append(all, string(key))
 				return nil
 			})
 		}))
 		return all
 	}
-	r.expiries.observe("journal", s.name, keys(table.JournalPages.Range().Keys)...)
+	r.expiries.observe("journal", s.name, keys(journalPages)...)
 	if s.webhooks {
-		r.expiries.observe("tombstone", s.name, keys(table.Tombstones.Range().Keys)...)
+		r.expiries.observe("tombstone", s.name, keys(tombstones)...)
 	}
 	const unconfirmed = "unconfirmed write" // too rare to expect at each agent
-	r.expiries.add(unconfirmed, "all agents", count(r.expiries.replaceSeen(unconfirmed, s.name, keys(table.UnconfirmedIntents.Range().Keys))))
+	r.expiries.add(unconfirmed, "all agents", count(r.expiries.replaceSeen(unconfirmed, s.name, keys(unconfirmedIntents))))
 }
 
 func (r *run) observeKeys(s *site) {
@@ -221,7 +223,7 @@ func (r *run) countAtEnd() {
 	}
 }
 
-// fewest returns the lowest count of each kind, and the process that has it.
+// fewest returns the lowest count of a kind, and the process that has it.
 func (t *tally) fewest(kind string) (n int, process string) {
 	counts := t.counts[kind]
 	process = slices.MinFunc(slices.Sorted(maps.Keys(counts)), func(a, b string) int { return counts[a] - counts[b] })

@@ -73,6 +73,10 @@ func startHub(t *testing.T, binary string) *hub {
 
 func (h *hub) victim() *node { return h.nodes[len(h.nodes)-1] }
 
+// leaderOf returns the node that leads during a fault, by the fault's index. The victim leads most often, so that
+// the levels of the other nodes are those of a follower.
+func (h *hub) leaderOf(fault int) *node { return h.nodes[(fault+len(h.nodes)-1)%len(h.nodes)] }
+
 // renewIssuer does what an operator must do before the intermediate CA expires.
 func (h *hub) renewIssuer(t *testing.T) {
 	if out, err := deploytest.Try(t, h.dir, h.nodes[0].Command[0], "hub", "cert", "renew", "--root-key-file", "root.key"); err != nil {

@@ -59,31 +59,34 @@ func (m *member) metrics(ctx context.Context) (map[string]float64, error) {
 
 // measure returns the process's metrics after a garbage collection, and its use of each resource.
 func (m *member) measure(ctx context.Context) (metrics map[string]float64, use map[resource]float64, err error) {
-	if _, err := m.admin.Get(ctx, adminrpc.PathHeap); err != nil { // collects garbage
-		return nil, nil, err
+	for range 2 { // each profile collects garbage, and it takes two collections to empty a sync.Pool
+		if _, err := m.admin.Get(ctx, adminrpc.PathHeap); err != nil {
+			return nil, nil, err
+		}
 	}
 	if metrics, err = m.metrics(ctx); err != nil {
 		return nil, nil, err
 	}
-	stored, err := allocatedBytes(m.dataDir())
+	stored, dataFiles, err := diskUse(m.dataDir())
 	if err != nil {
 		return nil, nil, err
 	}
 	use = map[resource]float64{
 		heap: metrics["go_gc_heap_live_bytes"] / mib, resident: metrics["process_resident_memory_bytes"] / mib,
-		goroutines: metrics["go_goroutines"], openFiles: metrics["process_open_fds"],
+		goroutines: metrics["go_goroutines"], openFiles: metrics["process_open_fds"] - float64(dataFiles),
 		disk: float64(stored) / 1024 / float64(max(m.records.Load(), 1)),
 	}
 	for r, value := range use {
-		if value == 0 {
+		if value <= 0 {
 			return nil, nil, errors.New("no value for " + r.name)
 		}
 	}
 	return metrics, use, nil
 }
 
-// allocatedBytes returns the disk space of the files in dir, which may be sparse.
-func allocatedBytes(dir string) (total int64, _ error) {
+// diskUse returns the disk space of the files in dir, which may be sparse, and the number of a store's data files.
+// A store keeps these open. They grow with the records, and so are judged by their size.
+func diskUse(dir string) (total int64, dataFiles int, _ error) {
 	err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
 		var stat syscall.Stat_t
 		if err == nil {
@@ -93,7 +96,10 @@ func allocatedBytes(dir string) (total int64, _ error) {
 			return nil
 		}
 		total += stat.Blocks * 512
+		if ext := filepath.Ext(path); ext == ".rows" || ext == ".sst" {
+			dataFiles++
+		}
 		return err
 	})
-	return total, err
+	return total, dataFiles, err
 }

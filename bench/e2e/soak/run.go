@@ -73,7 +73,7 @@ func Run(t *testing.T, o Options) {
 	defer stopSampling()
 	for round, faults := 0, r.faults(); r.window() < windows; round++ {
 		began, f := time.Now(), faults[round%len(faults)]
-		r.hub.lead(t, r.hub.nodes[round%len(faults)%len(r.hub.nodes)]) // each cycle of faults has the same leaders
+		r.hub.lead(t, r.hub.leaderOf(round%len(faults)))
 		desk.deleteSpam(t)
 		r.work(f)
 		r.settle()
