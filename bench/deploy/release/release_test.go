@@ -4,7 +4,6 @@ package release
 
 import (
 	"archive/zip"
-	"cmp"
 	"debug/buildinfo"
 	"debug/elf"
 	"debug/macho"
@@ -23,22 +22,11 @@ import (
 	"github.com/entente-sync/entente/bench/internal/deploytest"
 )
 
-const version = "1.2.3-rc.1"
+const version = deploytest.Version
 
-var (
-	platforms = strings.Fields(strings.ReplaceAll(cmp.Or(os.Getenv("PLATFORMS"), "linux/amd64 windows/amd64"), ",", " "))
-	shared    string // a directory that outlives each test
-	built     bool
-)
+var platforms = deploytest.Platforms()
 
-func TestMain(m *testing.M) {
-	var err error
-	if shared, err = os.MkdirTemp("", "release-*"); err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(shared)
-	m.Run()
-}
+func TestMain(m *testing.M) { deploytest.RunWithReleases(m) }
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -63,34 +51,15 @@ func wantText(t *testing.T, text string, parts ...string) {
 	}
 }
 
-// checkout copies the repository, with its uncommitted changes, into a new directory. The copy
-// shares the pinned tools.
-func checkout(t *testing.T, dir, umask string) string {
-	t.Helper()
-	deploytest.Run(t, deploytest.Root(t), "bash", "-euo", "pipefail", "-c", `umask "$2"
-		git clone -q --shared --no-checkout . "$1"
-		git -C "$1" reset -q "$(git rev-parse HEAD)"
-		git ls-files -z --cached --others --exclude-standard | tar -c --null --ignore-failed-read -T - | tar -xm --no-same-permissions -C "$1"
-		mkdir -p .cache/bin "$1/.cache"
-		ln -s "$PWD/.cache/bin" "$1/.cache/bin"`, "bash", dir, umask)
-	return dir
-}
-
 // dist returns the output directory of make release, which runs once for all tests.
 func dist(t *testing.T) string {
 	t.Helper()
-	dir := filepath.Join(shared, "first")
-	if !built {
-		must(t, os.RemoveAll(dir))
-		deploytest.Run(t, checkout(t, dir, "022"), "make", "release", "VERSION=v"+version, "PLATFORMS="+strings.Join(platforms, " "))
-		built = true
-	}
-	return filepath.Join(dir, "dist")
+	return deploytest.CurrentRelease(t).Dist()
 }
 
 func artifact(t *testing.T, suffix string) string {
 	t.Helper()
-	return filepath.Join(dist(t), "entente_"+version+"_"+suffix)
+	return deploytest.CurrentRelease(t).File(suffix)
 }
 
 // versionLine returns the start of what entente --version must print.
@@ -105,7 +74,7 @@ func versionLine(t *testing.T) string {
 func TestReleaseIsReproducible(t *testing.T) {
 	first := read(t, dist(t), "SHA256SUMS")
 	deploytest.Run(t, dist(t), "sha256sum", "--check", "--strict", "SHA256SUMS")
-	dir := checkout(t, filepath.Join(t.TempDir(), "second"), "077")
+	dir := deploytest.Checkout(t, filepath.Join(t.TempDir(), "second"), "077")
 	t.Setenv("TZ", "Asia/Kolkata")
 	if !testing.Short() {
 		t.Setenv("GOCACHE", t.TempDir())
@@ -236,7 +205,7 @@ func checkExecutable(t *testing.T, path, goos, arch string) {
 func TestGoInstall(t *testing.T) {
 	mod := module.Version{Path: "github.com/entente-sync/entente", Version: "v0.0.0-20260102030405-0123456789ab"}
 	dir := t.TempDir()
-	source := checkout(t, filepath.Join(dir, "source"), "022")
+	source := deploytest.Checkout(t, filepath.Join(dir, "source"), "022")
 	var archive strings.Builder
 	must(t, modzip.CreateFromDir(&archive, mod, source))
 	for name, content := range map[string]string{

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -57,8 +58,13 @@ func (objects Objects) Find(tb testing.TB, kind, name string) Object {
 	return nil
 }
 
-// Chart returns the directory of a chart in deploy/helm.
-func Chart(tb testing.TB, name string) string { return Root(tb, "deploy", "helm", name) }
+// Chart returns the directory of a chart in deploy/helm. An absolute path is returned as it is.
+func Chart(tb testing.TB, name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return Root(tb, "deploy", "helm", name)
+}
 
 // RenderChart runs "helm template" with further arguments, and fails the test if that fails.
 func RenderChart(tb testing.TB, chart, release string, args ...string) Objects {
