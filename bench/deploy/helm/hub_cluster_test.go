@@ -74,13 +74,15 @@ func underLoad(t *testing.T, p *deploytest.Pair, what string, change func(*deplo
 	load.Verify()
 }
 
-// TestHubChartAsProcesses runs what the chart renders as local processes. No pod runs.
+// TestHubChartAsProcesses runs what the chart renders as local processes. No pod runs. It begins with the earlier
+// release, and upgrades that.
 func TestHubChartAsProcesses(t *testing.T) {
-	t.Parallel()
+	earlier, current := buildOf(t, deploytest.EarlierRelease(t)), buildOf(t, deploytest.CurrentRelease(t))
+	t.Parallel() // after the builds, which would starve the other tests
 	if !inPrivateNetwork(t) {
 		return
 	}
-	h := newLocalHub(t, "--set=service.type=LoadBalancer,service.port=443,publicAddresses={"+balancerHost+":443}")
+	h := newLocalHub(t, earlier, "--set=service.type=LoadBalancer,service.port=443,publicAddresses={"+balancerHost+":443}")
 	h.start("hub-1", "hub-0", "hub-2") // the first two start while the others' names do not resolve
 	founders := h.awaitVoters()
 	if out := h.runToEnd(nil, h.objects.Find(t, "Pod", "hub-test"), "spec"); strings.Count(out, "accepts connections") != 3 {
@@ -88,18 +90,11 @@ func TestHubChartAsProcesses(t *testing.T) {
 	}
 	agents := h.startAgents()
 
-	underLoad(t, agents, "rolling restart with new IP addresses", func(load *deploytest.Load) {
-		h.upgrade("--set=config.limits.pact_ops_per_second=500000")
-		for _, name := range []string{"hub-2", "hub-1", "hub-0"} {
-			h.exec(name, "hub", "transfer", founders[name]) // the worst case: each pod is the leader when it stops
-			h.stop(name)
-			h.start(name)
-			if got := h.awaitVoters()[name]; got != founders[name] {
-				t.Errorf("%s came back as %s", founders[name], got)
-			}
-			load.AwaitProgress(10)
-		}
+	underLoad(t, agents, "upgrade of the nodes, with one rollback, and then of the agents", func(load *deploytest.Load) {
+		h.upgradeAll(load, agents, current)
 	})
+	agents.Acme.Agent.CheckInSync()
+	agents.Globex.Agent.CheckInSync()
 
 	underLoad(t, agents, "loss of the first pod's volume", func(*deploytest.Load) {
 		h.destroy("hub-0")
@@ -130,7 +125,8 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 		return
 	}
 	// Acme's agent uses the Service behind the Ingress, without the Ingress's TLS.
-	h := newLocalHub(t, "--set=ingress.enabled=true,ingress.webSocketHost="+balancerHost+",publicAddresses={ws://"+balancerHost+":7480/entente}",
+	h := newLocalHub(t, build{binary: deploytest.Binary(t), chart: hubChart},
+		"--set=ingress.enabled=true,ingress.webSocketHost="+balancerHost+",publicAddresses={ws://"+balancerHost+":7480/entente}",
 		"--set=backup.enabled=true,backup.plain=true,backup.every=1m,backup.existingClaim=backups")
 	h.upgrade("--set=replicas=1")
 	h.start("hub-0")

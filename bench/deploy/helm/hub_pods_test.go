@@ -133,13 +133,17 @@ func (p *localPod) probe(probe hubProbe) error {
 	return err
 }
 
+// build is a program, and the hub's chart that belongs to it.
+type build struct{ binary, chart, version string }
+
 // localHub runs the objects of the release "hub".
 type localHub struct {
-	t           *testing.T
-	dir, binary string
-	values      []string // Helm arguments for every upgrade
-	objects     deploytest.Objects
-	created     int // pods, each of which gets a new IP address
+	t       *testing.T
+	dir     string
+	build            // of the pods that start from now on
+	values  []string // Helm arguments for every upgrade
+	objects deploytest.Objects
+	created int // pods, each of which gets a new IP address
 
 	mu   sync.Mutex
 	pods map[string]*localPod // the running nodes
@@ -147,8 +151,8 @@ type localHub struct {
 
 // newLocalHub creates the Secret hub-ca and starts the load balancer. This process can resolve only
 // the load balancer's name, like a machine outside the cluster.
-func newLocalHub(t *testing.T, values ...string) *localHub {
-	h := &localHub{t: t, values: values, dir: deploytest.Dir(t), binary: deploytest.Binary(t), pods: map[string]*localPod{}}
+func newLocalHub(t *testing.T, b build, values ...string) *localHub {
+	h := &localHub{t: t, values: values, dir: deploytest.Dir(t), build: b, pods: map[string]*localPod{}}
 	deploytest.Run(t, h.dir, h.binary, "hub", "cert", "init", "--dir", "secrets/hub-ca", "--root-key-file", "root.key")
 	shell(t, `cd $1; echo "$2" > outside-hosts; mount --bind outside-hosts /etc/hosts; touch hosts; chmod 644 hosts`, h.dir, bridgeIP+" "+balancerHost)
 	h.upgrade()
@@ -201,7 +205,7 @@ func (h *localHub) balance(client net.Conn, port string, turn int) {
 
 // upgrade renders the chart again. Pods that start afterward use the result.
 func (h *localHub) upgrade(values ...string) {
-	h.objects = renderHub(h.t, slices.Concat(h.values, values)...)
+	h.objects = renderHubChart(h.t, h.chart, slices.Concat(h.values, values)...)
 }
 
 // setPod adds or removes a node, and updates the DNS records of the headless Service.

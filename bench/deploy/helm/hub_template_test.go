@@ -19,10 +19,15 @@ func allHubValues(t *testing.T) string {
 	return "--values=" + deploytest.Root(t, "bench", "deploy", "helm", "testdata", "hub-all.yaml")
 }
 
-// renderHub renders the release "hub" in the namespace "entente".
 func renderHub(t *testing.T, args ...string) deploytest.Objects {
 	t.Helper()
-	return deploytest.RenderChart(t, hubChart, "hub", append([]string{"--namespace=entente", "--set=ca.existingSecret=hub-ca"}, args...)...)
+	return renderHubChart(t, hubChart, args...)
+}
+
+// renderHubChart renders the release "hub" in the namespace "entente".
+func renderHubChart(t *testing.T, chart string, args ...string) deploytest.Objects {
+	t.Helper()
+	return deploytest.RenderChart(t, chart, "hub", append([]string{"--namespace=entente", "--set=ca.existingSecret=hub-ca"}, args...)...)
 }
 
 func TestHubChartLint(t *testing.T) {
