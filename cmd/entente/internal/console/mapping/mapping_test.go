@@ -122,6 +122,10 @@ func (f *fake) GetPlan(context.Context, *adminv1.GetPlanRequest) (*adminv1.GetPl
 	return &adminv1.GetPlanResponse{Plan: f.plan}, nil
 }
 
+func (*fake) CancelPlan(context.Context, *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
+	return &adminv1.CancelPlanResponse{}, nil
+}
+
 func (*fake) ListBindings(context.Context, *adminv1.ListBindingsRequest) (*adminv1.ListBindingsResponse, error) {
 	return &adminv1.ListBindingsResponse{Versions: []*adminv1.BindingVersion{
 		{System: "desk", Number: 1, Source: "first\n"}, {System: "desk", Number: 2, Active: true, Source: hostile, By: hostile, Reason: hostile},
@@ -248,6 +252,29 @@ func TestReviewOfSeveralSystems(t *testing.T) {
 		t.Errorf("the next plan is %v", next)
 	}
 	poll().Follow().Want("Saved the change")
+}
+
+// Systems are changed one after the other, so each step must say which of them still have their old rules.
+func TestReviewNamesUnchangedSystems(t *testing.T) {
+	c, f := serve(t)
+	f.mappings[0].Scope = nil // it would be part of the title
+	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
+	post := func(system string, pairs ...string) *webtest.Result {
+		return c.Post("/mappings/"+system+"/review", append(pairs, "source", "my draft\n", "hash", "h", "done", "/mappings/desk")...)
+	}
+	first := func(pairs ...string) *webtest.Result {
+		return post("desk", append(pairs, "then.system", "jira", "then.source", "other\n", "then.hash", "h")...)
+	}
+	first().Want("not yet in effect in desk and jira")
+	first("step", "leave").Follow().Want("The change was not made in desk and jira.")
+	first("hash", "older").Follow().Want("The change was not made in desk and jira:", "changed while you were editing it")
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED}
+	first("step", "status").Want("is saved in desk, but is not yet in effect in jira", `name="saved" value="desk"`)
+
+	// A record that is being written, as after the first system's change, makes the second wait for the user.
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_DONE, Outcome: &adminv1.PlanOutcome{Busy: 1}}
+	post("jira", "step", "status", "saved", "desk").Want("is saved in desk, but is not yet in effect in jira", "Apply changes").WantNot("notice ok")
+	post("jira", "step", "leave", "saved", "desk").Follow().Want("The change is saved in desk, but was not made in jira.", "notice warn")
 }
 
 func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {

@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -22,6 +23,9 @@ type review struct {
 	// Done is the page to return to if the review did not begin in the editor. Then has the drafts of further systems.
 	Done string
 	Then []Draft
+	// Saved has the titles of the systems that have the change already. Unfinished warns that others lack it.
+	Saved      []string
+	Unfinished string
 	// Comparisons is empty in the answer to a poll, which needs only the plan.
 	Comparisons   []*comparison
 	before, after string
@@ -40,12 +44,12 @@ type review struct {
 func (p *pages) review(r *http.Request, system string, form *web.Form) (web.Response, error) {
 	ctx, step := r.Context(), form.Get("step")
 	v := &review{System: system, Reason: form.Get("reason"), Applying: step == "apply" || step == "status" && form.Get("applying") != ""}
-	if v.Then = readDrafts(form); web.IsLocalPath(form.Get("done")) {
+	if v.Then, v.Saved = readDrafts(form), form.Values["saved"]; web.IsLocalPath(form.Get("done")) {
 		v.Done = form.Get("done")
 	}
 	if step == "leave" {
 		_, _ = p.api.CancelPlan(ctx, &adminv1.CancelPlanRequest{Id: form.Get("plan")}) // a plan that is gone needs no canceling
-		return web.RedirectWith(v.Done, web.ToneInfo, p.locate(ctx, system).Title+" was not changed."), nil
+		return web.RedirectWith(v.Done, web.ToneWarn, p.progress(ctx, v, "was not made")+"."), nil
 	}
 	if step == "status" { // before the draft is loaded, because applying it changes the file
 		resp, err := p.api.GetPlan(ctx, &adminv1.GetPlanRequest{Id: form.Get("plan")})
@@ -54,7 +58,7 @@ func (p *pages) review(r *http.Request, system string, form *web.Form) (web.Resp
 		}
 		switch applied := v.Plan.GetState() == adminv1.Plan_STATE_APPLIED; {
 		case applied && len(v.Then) > 0:
-			return p.reviewDrafts(r, v.Then, v.Done, v.Reason)
+			return p.reviewDrafts(r, v.Then, append(v.Saved, p.locate(ctx, system).Title), v.Done, v.Reason)
 		case applied && v.Done != "":
 			return web.Redirect(v.Done, "Saved the change."), nil
 		case applied:
@@ -92,10 +96,23 @@ func changesNothing(plan *adminv1.Plan) bool {
 		outcome.GetBusy() == 0 && outcome.GetCounts().GetFailed() == 0
 }
 
+// progress says which systems have the change, and says missing about the reviewed system and those after it.
+func (p *pages) progress(ctx context.Context, v *review, missing string) string {
+	titles := []string{p.locate(ctx, v.System).Title}
+	for _, d := range v.Then {
+		titles = append(titles, p.locate(ctx, d.Mapping.System).Title)
+	}
+	text := "The change "
+	if len(v.Saved) > 0 {
+		text += "is saved in " + strings.Join(v.Saved, " and ") + ", but "
+	}
+	return text + missing + " in " + strings.Join(titles, " and ")
+}
+
 // refuse shows why a draft cannot be reviewed.
 func (p *pages) refuse(r *http.Request, v *review, problem error) web.Response {
 	if v.Done != "" {
-		return web.RedirectError(v.Done, fmt.Errorf("%s: %w", p.locate(r.Context(), v.System).Title, problem))
+		return web.RedirectError(v.Done, fmt.Errorf("%s: %w", p.progress(r.Context(), v, "was not made"), problem))
 	}
 	return p.show(r, v.Draft, problem)
 }
@@ -124,6 +141,10 @@ func (p *pages) showReview(r *http.Request, v *review) (web.Response, error) {
 	}
 	if v.State == "failed" {
 		v.Problem = "Nothing was changed. " + v.Plan.Error
+	}
+	if len(v.Saved)+len(v.Then) > 0 {
+		v.Unfinished = p.progress(ctx, v, "is not yet in effect") + ". Each system is checked and applied separately, so you may have to confirm each. " +
+			"If you leave this page earlier, the rest of the change is lost."
 	}
 	page := p.views.Page("review.html", "Review the change", v)
 	if r.Header.Get("HX-Request") != "" {

@@ -26,22 +26,27 @@ type Draft struct {
 // other, and the user confirms each one that alters existing records.
 func (s *Saver) Save(r *http.Request, drafts []Draft, done string) (web.Response, error) {
 	var planned []Draft
+	var saved []string
 	for _, d := range drafts {
 		if d.Mapping.NeedsPlan {
 			planned = append(planned, d)
-		} else if _, err := s.pages.api.SaveDraft(r.Context(), &adminv1.SaveDraftRequest{System: d.Mapping.System, Source: d.Source, FileHash: d.Hash}); err != nil {
+			continue
+		}
+		if _, err := s.pages.api.SaveDraft(r.Context(), &adminv1.SaveDraftRequest{System: d.Mapping.System, Source: d.Source, FileHash: d.Hash}); err != nil {
 			return nil, err
 		}
+		saved = append(saved, s.pages.locate(r.Context(), d.Mapping.System).Title)
 	}
 	if len(planned) == 0 {
 		return web.Redirect(done, "Saved the change."), nil
 	}
-	return s.pages.reviewDrafts(r, planned, done, "")
+	return s.pages.reviewDrafts(r, planned, saved, done, "")
 }
 
-// reviewDrafts begins the review of the first draft, whose form carries the others.
-func (p *pages) reviewDrafts(r *http.Request, drafts []Draft, done, reason string) (web.Response, error) {
-	values := url.Values{"source": {drafts[0].Source}, "hash": {drafts[0].Hash}, "done": {done}, "reason": {reason}}
+// reviewDrafts begins the review of the first draft, whose form carries the others, and the titles of the systems
+// that have the change already.
+func (p *pages) reviewDrafts(r *http.Request, drafts []Draft, saved []string, done, reason string) (web.Response, error) {
+	values := url.Values{"source": {drafts[0].Source}, "hash": {drafts[0].Hash}, "saved": saved, "done": {done}, "reason": {reason}}
 	for _, d := range drafts[1:] {
 		values.Add("then.system", d.Mapping.System)
 		values.Add("then.source", d.Source)
