@@ -39,6 +39,8 @@ spec:
           stdinOnce: {{ .stdin }}
           env:
             - {name: ENTENTE_CLUSTER_NAME, value: {{ $pod }}}
+            {{- /* A restore builds the state in a temporary directory, and /tmp is read-only. */}}
+            - {name: TMPDIR, value: /var/lib/entente}
             {{- include "hub.env" $ | nindent 12 }}
           resources: {{ toJson $.Values.resources }}
           volumeMounts:
