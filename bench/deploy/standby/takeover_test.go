@@ -67,12 +67,12 @@ func TestBrakeStaysEngagedAfterTakeover(t *testing.T) {
 		s.Acme.System.Create(fmt.Sprint("ticket ", i))
 	}
 	active, standby := s.roles()
-	s.await(active, "3 holds waiting", "status")
+	s.await(active, "3 so far", "status")
 	s.awaitTickets(s.Globex.System, 3)
 	s.await(active, "paused", "agent", "pause", "tracker") // returns when the hub has the state
 	s.await(active, "resumed", "agent", "resume", "tracker")
 	must(t, active.Kill())
-	s.await(standby, "3 holds waiting", "status")
+	s.await(standby, "3 so far", "status")
 	s.awaitTickets(s.Globex.System, 3)
 }
 
