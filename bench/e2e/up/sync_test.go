@@ -118,7 +118,7 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
 	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
 	args := []string{"sync", "create", "jira:" + team.Scope["project"], "zendesk"}
-	in.wantFailure("add --url jira=ADDRESS", args...)
+	in.wantFailure("run entente sync connect jira --url ADDRESS", args...)
 	for _, c := range []*day.Company{desk, team} {
 		deploytest.WriteFile(t, filepath.Join(in.dir, c.Connector+".txt"), c.Secret)
 		args = append(args, "--url", c.Connector+"="+c.Connect[1], c.Connect[4], c.Connector+"="+c.Connect[5], "--secret-file", c.Connector+"="+c.Connector+".txt")
