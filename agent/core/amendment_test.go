@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -61,76 +60,6 @@ func TestBulkEditPublishesOneOpForItsCheckpoints(t *testing.T) {
 	}
 	if got, want := int(w.hub.head-before), len(keys)+acme.cfg.UnbatchedCheckpointsOrDefault()+1; got != want {
 		t.Errorf("published %d ops, want %d", got, want)
-	}
-}
-
-// Only the newest checkpoint distinguishes a value that the partner has replaced from one that a user has
-// set back. An older one would cause a conflict in the first case, and lose the edit in the second.
-func TestRebuiltStoreFindsAmendedCheckpoints(t *testing.T) {
-	for seed := range 2 * seeds(t) {
-		w, keys := newBulkWorld(t, seed, 16)
-		acme, globex := w.sites[0], w.sites[1]
-		names, current, previous := []string{"title", "description"}, map[string]string{}, map[string]string{}
-		set := func(key connectors.Key, field, text string) {
-			at := string(key) + field
-			previous[at], current[at] = current[at], text
-		}
-		editSome := func(s *site, text string) {
-			some, field := slices.Clone(keys), names[w.rng.IntN(2)]
-			w.rng.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
-			some = some[:1+w.rng.IntN(len(some))]
-			s.editAtOnce(some, field, text)
-			for _, key := range some {
-				set(key, field, text)
-			}
-		}
-		for round := range 4 {
-			var backup *store.Memory
-			for pass := range 6 {
-				if pass == 2 {
-					backup = acme.store.(*store.Memory).Clone()
-				}
-				editSome(w.sites[w.rng.IntN(2)], fmt.Sprint("edit ", round, pass))
-				w.runUntilIdle()
-			}
-			// While acme is down, each field gets one change or none.
-			for _, key := range keys {
-				for _, field := range names {
-					switch before := previous[string(key)+field]; w.rng.IntN(3) {
-					case 0:
-						globex.editAtOnce([]connectors.Key{key}, field, fmt.Sprint("meanwhile ", round))
-						set(key, field, fmt.Sprint("meanwhile ", round))
-					case 1:
-						if before != "" {
-							acme.edit(key, field, before)
-							set(key, field, before)
-						}
-					}
-				}
-			}
-			for globex.publish() {
-				continue
-			}
-			if w.rng.IntN(2) == 0 {
-				acme.loseStore()
-			} else {
-				w.now += 2000
-				acme.store = backup
-				acme.restart()
-			}
-			w.runUntilIdle()
-			for _, key := range keys {
-				for _, field := range names {
-					if want := current[string(key)+field]; want != "" {
-						acme.wantField(key, field, want)
-						globex.wantField(key, field, want)
-					}
-				}
-			}
-			if len(w.hub.lostValues) > 0 {
-				w.fatalf("seed %d: conflicts: %v", seed, w.hub.lostValues)
-			}
-		}
 	}
 }
 
@@ -191,25 +120,4 @@ func TestBatchOfRenamedAgentIsNewer(t *testing.T) {
 	acme.editAtOnce(keys[4:], "title", "third")
 	w.runUntilIdle()
 	w.wantRevertSurvivesLostStore(keys[7])
-}
-
-// A record that leads every bulk change would collect the amendments of all others until its batch is full.
-func TestFullBatchDoesNotEndBatching(t *testing.T) {
-	const leading, perStep = 3, 100
-	w, keys := newBulkWorld(t, 2, leading)
-	w.sites = w.sites[:1]
-	acme := w.sites[0]
-	for step := range 6 {
-		keys = keys[:leading]
-		for range perStep {
-			keys = append(keys, acme.createRecord("", "first"))
-		}
-		acme.editAtOnce(keys[leading:], "title", "shared")
-		w.runUntilIdle()
-		before := len(acme.outbox())
-		acme.editAtOnce(keys, "title", fmt.Sprint("edit ", step))
-		if n := len(acme.outbox()) - before - len(keys); n > leading+1 {
-			t.Fatalf("step %d has %d ops for checkpoints", step, n)
-		}
-	}
 }

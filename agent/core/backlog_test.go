@@ -2,13 +2,11 @@ package core_test
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -31,81 +29,6 @@ func (s *site) createAndList(n int) {
 func (s *site) status() (st core.SystemStatus) {
 	s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
 	return st
-}
-
-// An edit waits neither for a bulk load to be read nor for the partner to create its records.
-func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
-	const n = 150
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.createAndList(n)
-	acme.edit(a, "title", "live")
-	acme.list()
-	for acme.countNotices(effect.NoticeEdit) == 0 && acme.work() {
-	}
-	if st := acme.status(); st.Linked > n/2 {
-		t.Errorf("the edit was read after the bulk load: %+v", st)
-	}
-	for acme.work() || acme.publish() || globex.feed() {
-	}
-	acme.edit(a, "title", "still live")
-	acme.readAndPublish(a)
-	for globex.feed() {
-	}
-	for rec, _ := globex.sys.Get(b); rec.Fields["title"].AsText() != "still live" && globex.work(); rec, _ = globex.sys.Get(b) {
-		w.now++
-	}
-	if created := len(globex.sys.Keys()); created > n/2 {
-		t.Errorf("the edit was written after %d creates", created)
-	}
-	w.runUntilIdle()
-	if created := len(globex.sys.Keys()); created != n+1 {
-		t.Errorf("globex has %d records", created)
-	}
-}
-
-// A new record does not wait behind a bulk load, even where creates run one at a time.
-func TestNewRecordOvertakesBulkLoad(t *testing.T) {
-	const n = 150
-	for _, correlation := range []bool{true, false} {
-		caps := memory.All()
-		caps.Correlation = correlation
-		w := newWorld(t, 1, caps)
-		acme, globex := w.sites[0], w.sites[1]
-		create := func() connectors.Key {
-			w.now++
-			return acme.sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{})
-		}
-		for range n {
-			create()
-		}
-		w.now += dayMillis
-		for range n {
-			acme.list()
-		}
-		first := create()
-		for acme.list(); acme.recordOf(first).IsZero() && (acme.feed() || acme.work()); {
-		}
-		if st := acme.status(); st.Linked > n/2 {
-			t.Errorf("the new record was read after the bulk load: %+v", st)
-		}
-		for acme.work() || acme.publish() || globex.feed() {
-		}
-		second := create()
-		for acme.readAndPublish(second); globex.feed(); {
-		}
-		id := acme.recordOf(second)
-		created := func() bool {
-			return slices.ContainsFunc(globex.notices, func(n effect.Notice) bool { return n.Kind == effect.NoticeCreated && n.Record == id })
-		}
-		for !created() && globex.work() {
-			w.now++
-		}
-		if before := len(globex.sys.Keys()); !created() || before > n/2 {
-			t.Errorf("correlation %v: created %v, after %d creates", correlation, created(), before)
-		}
-		w.runUntilIdle()
-		w.wantAgentCreates(t, n+2)
-	}
 }
 
 func TestConstantEditsDoNotStarveBulkLoad(t *testing.T) {

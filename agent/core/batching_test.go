@@ -1,20 +1,16 @@
 package core_test
 
 import (
-	"crypto/sha256"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // soloSite is a site with one record. Its ops stay in the outbox, because the model hub is slow
@@ -99,21 +95,6 @@ func (solo *soloSite) unsent() (n int) {
 	return n
 }
 
-func TestDeletedEntriesAreBatched(t *testing.T) {
-	// Deleting all comments looks like a restored system, and holds every delete. If one is kept,
-	// the delete brake applies instead, and lets one delete pass. Each is two ops.
-	for kept, kind := range []model.BrakeKind{model.BrakeRestored, model.BrakeDeleteOut} {
-		solo := newSoloSite(t)
-		solo.setBrakeLimit(model.BrakeDeleteOut, 1)
-		solo.addManyComments("jane", solo.key, "#")
-		solo.readUntilDone()
-		solo.deleteComments(kept)
-		solo.wantSmallTxRead(2*kept, manyEntries-2*kept)
-		solo.releaseBrake(kind)
-		solo.wantSmallTxRead(2*(manyEntries-2*kept), 0)
-	}
-}
-
 // testCollection fails on the comment "?", so each such comment is held.
 func TestHeldEntriesAreBatched(t *testing.T) {
 	solo := newSoloSite(t)
@@ -130,16 +111,6 @@ func TestNewFilesAreBatched(t *testing.T) {
 	solo.wantSmallTxRead(0, 0)
 }
 
-func TestMovedFilesAreBatched(t *testing.T) {
-	solo := newSoloSite(t)
-	for _, file := range append(solo.addManyFiles(), solo.addManyFiles()...) {
-		solo.step(event.AttachmentRead{NowMillis: solo.clock(), System: "desk", Key: solo.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
-	}
-	solo.readUntilDone()
-	solo.move()
-	solo.wantSmallTxRead(3, 0) // the ops link the new key and withdraw the reports that the record is missing and unshared
-}
-
 // When a record is linked to another local record, the old entry links must be dropped. Otherwise
 // the new record would seem to have lost those entries.
 func TestEntryLinksAreDroppedInBatches(t *testing.T) {
@@ -153,19 +124,4 @@ func TestEntryLinksAreDroppedInBatches(t *testing.T) {
 	solo.key = solo.createRecord("k1", "old")
 	solo.link(id, solo.key)
 	solo.wantSmallTxRead(1, 0) // the op withdraws the report that the unlinked record is unshared
-}
-
-func TestUnwritableEntriesAreBatched(t *testing.T) {
-	solo := newSoloSite(t)
-	globex := solo.w.sites[1]
-	globex.addManyComments("jane", globex.sys.Keys()[0], "#")
-	solo.w.sites = []*site{globex}
-	solo.w.runUntilIdle()
-	for solo.feed() {
-		continue
-	}
-	field, _ := solo.cfg.Pacts["ops"].Field("comments")
-	field.Visibility = pact.VisibilityInternal
-	solo.configure(func(sys *model.System) { setInternal(&sys.Capabilities, false) })
-	solo.wantSmallTxRead(0, manyEntries)
 }

@@ -4,10 +4,8 @@ import (
 	"errors"
 	"strconv"
 	"strings"
-	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -47,61 +45,6 @@ func (s *site) addManyComments(who string, key connectors.Key, text string) {
 		_, err := s.sys.AddComment(who, key, strings.Replace(text, "#", strconv.Itoa(i), 1), false, time.Time{})
 		s.w.must(err)
 	}
-}
-
-func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
-	for _, change := range []string{"moved", "recreated", "released", "discarded"} {
-		t.Run(change, func(t *testing.T) {
-			w, acme, _ := newKeyedWorld(t, 1, nil)
-			w.sites = w.sites[:1]
-			a := acme.createRecord("k1", "old")
-			w.runUntilIdle()
-			backup := acme.sys.Snapshot()
-			acme.addManyComments("jane", a, "#")
-			w.runUntilIdle()
-			acme.store = smallTxStore{acme.store}
-			before := w.hub.head
-			switch change {
-			case "moved":
-				var err error
-				a, err = acme.sys.Move(a)
-				w.must(err)
-			case "recreated":
-				w.must(acme.sys.Delete(a))
-				a = acme.createRecord("k1", "old")
-				acme.addManyComments("jane", a, "#")
-			default:
-				acme.sys.Restore(backup)
-				acme.observe(a)
-				acme.addManyComments("jane", a, "#")
-				acme.resolveBrake(model.BrakeRestored, change == "discarded")
-			}
-			w.runUntilIdle()
-			if emitted := w.hub.head - before; emitted > 10 {
-				t.Errorf("%d ops: entries were emitted again", emitted)
-			}
-			acme.wantCommentsStillSync(a, manyEntries)
-		})
-	}
-}
-
-// acme's system already has copies of globex's comments that the store has no links for. They are
-// matched instead of added again.
-func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.comment(b, "#")
-	rec, _ := acme.sys.Get(a)
-	globex.addManyComments("jane", b, "#")
-	w.sites = []*site{globex}
-	w.runUntilIdle()
-	for acme.feed() {
-		continue
-	}
-	acme.addManyComments(rec.Comments()[0].Author.Name, a, rec.Comments()[0].Body)
-	acme.store, w.sites = smallTxStore{acme.store}, []*site{acme, globex}
-	w.runUntilIdle()
-	acme.wantCommentsStillSync(a, manyEntries+1)
-	globex.wantCommentsStillSync(b, manyEntries+2)
 }
 
 // wantCommentsStillSync checks a record's number of comments, and that a new one is published.

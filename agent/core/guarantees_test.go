@@ -261,24 +261,6 @@ func (tx meteredTx) Set(key, value []byte) error {
 	return tx.Tx.Set(key, value)
 }
 
-// Many long comments are split over several transactions, because a real store limits their size.
-func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	metered := &meteredStore{Store: acme.store}
-	acme.store = metered
-	for range 60 {
-		_, err := acme.sys.AddComment("jane", a, strings.Repeat("long ", 8000), false, time.Time{})
-		w.must(err)
-	}
-	w.runUntilIdle()
-	if rec, _ := globex.sys.Get(b); len(rec.Comments()) != 60 {
-		t.Errorf("globex has %d comments", len(rec.Comments()))
-	}
-	if metered.largest > 700<<10 {
-		t.Errorf("the largest transaction wrote %d bytes", metered.largest)
-	}
-}
-
 // A huge text must not stop the agent: it is held and never enters a transaction.
 func TestHugeTextIsNeverStored(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)

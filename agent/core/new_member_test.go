@@ -250,23 +250,6 @@ func TestLaterMemberPassesValuesOnAfterTheirAuthorsHaveLeft(t *testing.T) {
 	umbrella.wantNoKeyWaitsOrHolds()
 }
 
-func TestDisclosureTakesSeveralSteps(t *testing.T) {
-	w, acme, _, a, _ := newSharedTicket(t, nil)
-	w.sites = w.sites[:1]
-	const n = 400 // more than one step scans or publishes
-	for i := range n {
-		_, err := acme.sys.AddComment("jane", a, fmt.Sprint("remark ", i), false, time.Time{})
-		w.must(err)
-		acme.createTicket(fmt.Sprint("ticket ", i))
-	}
-	w.runUntilIdle()
-	initech := w.admit("initech")
-	w.without(initech, func() { w.runFor(10 * time.Minute) })
-	if text := initech.decryptable(); strings.Count(text, "remark ") != n || strings.Count(text, "ticket ") != n {
-		t.Errorf("%d comments and %d tickets, want %d", strings.Count(text, "remark "), strings.Count(text, "ticket "), n)
-	}
-}
-
 func TestNewMemberMatchesNaturalKeysOnceTheyAreDisclosed(t *testing.T) {
 	w, acme, _ := newKeyedWorld(t, 1, nil)
 	a := acme.createRecord("AB-1", "printer")

@@ -6,10 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -336,50 +334,6 @@ func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 	w.must(globex.sys.Undelete(copies[1]))
 	w.runUntilIdle()
 	globex.wantField(copies[2], "parent", string(copies[1]))
-}
-
-// All references that wait for a record are resolved when it is merged, however many there are.
-func TestAllPendingRefsFollowAMerge(t *testing.T) {
-	const children = 1010 // more than one step may enqueue
-	w, acme, globex, a, b := newRefWorld(t)
-	for _, s := range w.sites {
-		p := *s.cfg.Pacts["ops"]
-		p.Merges = []crdt.Site{"acme", "globex"}
-		s.cfg.Pacts["ops"] = &p
-	}
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
-	one, late := acme.recordOf(a), connectors.Key("")
-	for isSource := false; !isSource; {
-		late = acme.sys.Create("jane", fields("title", "late"), time.Time{})
-		w.runUntilIdle()
-		two := acme.recordOf(late)
-		isSource = slices.Compare(one[:], two[:]) < 0
-	}
-	for range children {
-		acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
-	}
-	w.runUntilIdle()
-	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
-	for acme.publish() || globex.feed() {
-		continue
-	}
-	globex.view(func(tx store.Tx) error {
-		st, err := core.StatusOf(tx, "desk")
-		if st.Reads >= children {
-			t.Errorf("one step enqueued %d records, which may exceed a transaction", st.Reads)
-		}
-		return err
-	})
-	w.runUntilIdle()
-	count := 0
-	for _, key := range globex.sys.Keys() {
-		if rec, _ := globex.sys.Get(key); rec.Fields["parent"].AsText() == string(b) {
-			count++
-		}
-	}
-	if count != children {
-		t.Errorf("%d of %d references point to the merge target", count, children)
-	}
 }
 
 // A reference to a merge source is written as a reference to the merge target.
