@@ -425,6 +425,25 @@ func TestCounterInitialSync(t *testing.T) {
 	}
 }
 
+// A site's delete has seen the current baseline, although the site itself sent an earlier one.
+func TestDeleteAfterBaselineWasReplacedIsNotHeld(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["deltas"])
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme", "globex")
+	acme.setStock(a, 8)
+	acme.observe(a)
+	globex.setStock(b, 10)
+	globex.observe(b)
+	w.runUntilIdle()
+	acme.wantStock(a, 10)
+
+	w.must(acme.sys.Delete(a))
+	w.runUntilIdle()
+	globex.wantHoldCodes()
+	if keys := globex.sys.Keys(); len(keys) > 0 {
+		t.Errorf("globex still has %v", keys)
+	}
+}
+
 // A counter is not written to a system that has no history, conditional writes or deltas.
 func TestCountersAreNeverWrittenBlindly(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.Conditional, c.WriteRevision = false, false, false })

@@ -252,7 +252,8 @@ func AdoptCreated(s State, in *Intent) Plan {
 func SeenVersions(s State) (map[crdt.Field]crdt.Base, Plan) {
 	p, seen := &planner{State: s}, map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {
-		if sh.Version.ID.IsZero() {
+		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
+		if _, added := seen[f]; added || sh.Version.ID.IsZero() {
 			continue
 		}
 		KindOf(p.Pact, f).addSeen(p, f, seen)
