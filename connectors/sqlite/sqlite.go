@@ -57,7 +57,10 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, connectors.BadSetting(env.Name, "options.time_zone", "%v", err)
 	}
 	// With mode=rw a missing file is an error, and not a new, empty database. See https://sqlite.org/uri.html.
-	u.RawQuery = fmt.Sprintf("mode=rw&_txlock=immediate&_pragma=busy_timeout(%d)&_pragma=foreign_keys(1)", busyTimeout.Milliseconds())
+	// Outside WAL mode, only EXTRA keeps a power cut from rolling back the last commit, which would look like a user's edit.
+	// See https://sqlite.org/pragma.html#pragma_synchronous.
+	u.RawQuery = fmt.Sprintf("mode=rw&_txlock=immediate&_pragma=busy_timeout(%d)&_pragma=foreign_keys(1)&_pragma=synchronous(EXTRA)",
+		busyTimeout.Milliseconds())
 	pool := sql.OpenDB(file{u})
 	// SQLite has one writer at a time, and waiting for the pool is cheaper than its busy loop. The short
 	// lifetime makes the connector notice a file that was replaced.
