@@ -293,6 +293,9 @@ func (h *Hub) Ledgers() *ledgers.Service { return h.ledgers }
 // Backup writes the node's current state to w as an unencrypted backup.
 func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.Stream(ctx, w) }
 
+// MakeExtraBackup stores a backup at the destination of the scheduled ones, if there is one.
+func (h *Hub) MakeExtraBackup(ctx context.Context) error { return h.backups.RunExtra(ctx) }
+
 // TransferLeadership makes another node the leader, if this one is the leader.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }
 

@@ -32,6 +32,8 @@ type Runner struct {
 	Now                 func() time.Time
 	Log                 *slog.Logger
 
+	writing sync.Mutex // held while the destination is changed
+
 	mu       sync.Mutex
 	newest   Info
 	failures uint64
@@ -125,10 +127,27 @@ func (r *Runner) runOnce(ctx context.Context, scheduler *Scheduler) (*Info, erro
 		}
 		cancel(replica.ErrNotLeader)
 	})
+	r.writing.Lock()
+	defer r.writing.Unlock()
 	return scheduler.RunOnce(ctx, r.Now())
 }
 
-// record stores the outcome of runOnce and reports whether the newest backup changed.
+// RunExtra adds a backup of the current state to those of the schedule. The retention counts it like
+// them. Without a schedule it does nothing.
+func (r *Runner) RunExtra(ctx context.Context) error {
+	if r.Schedule == nil {
+		return nil
+	}
+	r.writing.Lock()
+	defer r.writing.Unlock()
+	s, now := &Scheduler{Schedule: *r.Schedule, Source: r.export}, r.Now()
+	s.Hub, _ = r.Replica.State().Hub() // without an ID, the export fails
+	created, err := s.create(ctx, s.name(now), now)
+	r.record(created, err)
+	return err
+}
+
+// record stores the outcome of an attempt and reports whether the newest backup changed.
 func (r *Runner) record(newest *Info, err error) (changed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

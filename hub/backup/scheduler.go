@@ -85,7 +85,7 @@ func (s *Scheduler) RunOnce(ctx context.Context, now time.Time) (newest *Info, e
 		return nil, err
 	}
 	existing := s.parseListing(names)
-	due := s.name(now)
+	due := s.name(now.Truncate(s.Interval))
 	if i := slices.IndexFunc(existing, func(e listEntry) bool { return e.verified }); i >= 0 {
 		if newest, err = s.readReceipt(ctx, &existing[i]); err != nil {
 			return nil, err
@@ -235,15 +235,15 @@ func (r Retention) keeps(nth int, age time.Duration) bool {
 	return r == Retention{} || nth <= r.Count || age < r.Age
 }
 
-// A backup's name is the hub ID, the start of its period, and a suffix. Names sort by time.
+// A backup's name is the hub ID, the start of its period or the time of an extra backup, and a suffix. Names sort by time.
 const (
 	nameTime      = "20060102T150405Z"
 	nameSuffix    = ".backup"
 	receiptSuffix = ".verified"
 )
 
-func (s *Scheduler) name(now time.Time) string {
-	return s.Hub.String() + "-" + now.UTC().Truncate(s.Interval).Format(nameTime) + nameSuffix
+func (s *Scheduler) name(at time.Time) string {
+	return s.Hub.String() + "-" + at.UTC().Format(nameTime) + nameSuffix
 }
 
 // listEntry describes the files of one period at the destination.

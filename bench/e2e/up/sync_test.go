@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	_ "modernc.org/sqlite" // the application's driver
 
@@ -111,6 +112,33 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	}
 	wantText(t, in.entente("sync", "ls"), "there are no syncs")
 	shop.await("1:Zoë:urgent 9:Anna:new")
+}
+
+// An administrator tries the backup right after the setup, within the hour of the hub's first backup.
+func TestNewSyncIsInTheBackup(t *testing.T) {
+	t.Parallel()
+	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
+	shop.run(shopSchema)
+	in := start(t, binary, dir, "--hub-port", freePort(t))
+	awaitBackup(t, dir)
+	in.entente("sync", "create", "shop.db", "copy.db", "--yes")
+	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
+	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
+	must(t, in.Stop(time.Minute))
+
+	in = start(t, binary, deploytest.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	wantText(t, in.read("up.log"), "entente binding plan --system NAME", "entente agent resume --all")
+	deploytest.Eventually(t, "the plan", func() error {
+		status, err := in.api().Status(t.Context())
+		if err != nil || len(status.Systems) < 4 {
+			return errors.Join(err, errors.New("systems are missing"))
+		}
+		_, err = deploytest.Try(t, in.dir, binary, "binding", "plan", "--system", status.Systems[0].System)
+		return err
+	})
+	in.entente("agent", "resume", "--all")
+	editBoth(shop, copied)
 }
 
 func TestSyncCreateConnectsBothSystems(t *testing.T) {

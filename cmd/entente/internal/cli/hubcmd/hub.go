@@ -128,6 +128,9 @@ func (n *Node) Client() *admin.Client { return n.client }
 // Problems returns the node's problems. The caller must not change them.
 func (n *Node) Problems() []*adminv1.Problem { return n.hub.Problems() }
 
+// MakeExtraBackup calls [hub.Hub.MakeExtraBackup].
+func (n *Node) MakeExtraBackup(ctx context.Context) error { return n.hub.MakeExtraBackup(ctx) }
+
 // PublicAddresses returns cluster.public_addresses as it was at the node's start.
 func (n *Node) PublicAddresses() []string { return n.loaded.Config.PublicAddresses }
 

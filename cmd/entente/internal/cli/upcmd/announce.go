@@ -31,8 +31,8 @@ func (u *up) announce(ctx context.Context) error {
 		fmt.Fprintf(u.out, "Move %s off this machine, such as into a password manager.\nWithout it, the backups cannot be restored.\n\n", files[0])
 	}
 	if u.restoreFrom != "" {
-		fmt.Fprint(u.out, "The backup is restored, and all systems are paused. Check what would be written with entente binding plan,\n"+
-			"and then run entente agent resume.\n\n")
+		fmt.Fprint(u.out, "The backup is restored, and all systems are paused. For each system that entente status lists, check what\n"+
+			"would be written with entente binding plan --system NAME. Then run entente agent resume --all.\n\n")
 	}
 	if u.codeText != "" {
 		u.openInvitation(ctx, api)

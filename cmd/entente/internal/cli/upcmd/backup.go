@@ -35,6 +35,8 @@ const (
 	// settingsFile is a ZIP archive, encrypted with age.
 	settingsFile     = "settings.zip.age"
 	settingsInterval = time.Minute
+	// lastBackupTimeout limits how long a backup of the hub delays the stop.
+	lastBackupTimeout = 20 * time.Second
 )
 
 // backUpSettings keeps the backup of the settings up to date until ctx ends. A failure does not stop the sync.
@@ -47,6 +49,9 @@ func (u *up) backUpSettings(ctx context.Context) error {
 		archive, err := u.archiveSettings()
 		if err == nil && !bytes.Equal(archive, saved) {
 			err = u.writeSettings(archive)
+			if err == nil && saved != nil {
+				err = u.backUpHub(ctx)
+			}
 		}
 		if err != nil {
 			u.log.Warn("cannot back up the settings; trying again in a minute", "error", err)
@@ -57,6 +62,19 @@ func (u *up) backUpSettings(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// backUpHub follows a change of the settings. The files of a new sync cannot be used without its pacts, which are in the hub.
+func (u *up) backUpHub(ctx context.Context) error {
+	if u.node == nil {
+		return nil
+	}
+	if ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lastBackupTimeout)
+		defer cancel()
+	}
+	return u.node.MakeExtraBackup(ctx)
 }
 
 // archiveSettings returns a ZIP archive that is the same as long as the files' contents are.

@@ -67,6 +67,7 @@ type up struct {
 	out    io.Writer
 	log    *slog.Logger
 	record cmdutil.RecordFlag
+	node   *hubcmd.Node // nil if the agent uses another hub
 }
 
 // New returns "entente up".
@@ -104,7 +105,7 @@ this one is lost, pass the copy and the recovery file to --restore and --recover
 	c.Flags().StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
 	c.Flags().IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
 	c.Flags().BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
-	c.Flags().BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume")
+	c.Flags().BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
 	c.Flags().BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
 	c.Flags().StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
 	c.Flags().StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
@@ -176,6 +177,7 @@ func (u *up) run(c *cobra.Command, agent func(context.Context, agentproc.OwnHub)
 	if err != nil {
 		return err
 	}
+	u.node = node
 	// The hub stops last, so that the agent can finish its writes.
 	group, ctx := errgroup.WithContext(c.Context())
 	hubCtx, stopHub := context.WithCancel(context.WithoutCancel(ctx))
