@@ -125,3 +125,25 @@ func TestUpMovesToACluster(t *testing.T) {
 	awaitTitles(t, globex, "second")
 	awaitTitles(t, acme, "second")
 }
+
+// A command under sudo must leave no file that the directory's owner cannot use.
+func TestSudoLeavesNoFilesOfRoot(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("needs root")
+	}
+	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	openSQLite(t, filepath.Join(dir, "shop.db")).run(shopSchema)
+	in := start(t, binary, dir, "--hub-port", freePort(t))
+	deploytest.Run(t, dir, "chown", "nobody", "agent.yaml")
+	in.entente("sync", "create", "shop.db", "copy.db", "--yes")
+	if files := deploytest.Run(t, dir, "find", "agent.yaml", "copy.db", "!", "-user", "nobody"); files != "" {
+		t.Errorf("sync create has given these to root:\n%s", files)
+	}
+	must(t, in.Stop(time.Minute))
+
+	deploytest.Run(t, dir, "chown", "-R", "nobody", ".")
+	wantRefusal(t, binary, dir, "run it as that user")
+	if files := deploytest.Run(t, dir, "find", ".", "!", "-user", "nobody"); files != "" {
+		t.Errorf("the refused start has left:\n%s", files)
+	}
+}

@@ -2,6 +2,7 @@ package cliconfig
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"net"
 	"os"
@@ -101,7 +102,30 @@ func (s *startup) checkDir(at, dir string, subdirs ...string) bool {
 			return false
 		}
 	}
+	for _, sub := range subdirs {
+		if owner, ok := otherOwner(filepath.Join(dir, sub)); ok {
+			s.fail("start.directory", at, fmt.Sprintf("run it as that user, as with sudo -u '#%d'", owner),
+				"%s belongs to the user with ID %d, who could not use the files that root would add", dir, owner)
+			return false
+		}
+	}
 	return true
+}
+
+// otherOwner returns the owner of dir if this process is root's, and a new file would belong to another user than dir
+// does. It tries that, because some file systems give all files the same owner.
+func otherOwner(dir string) (owner int, ok bool) {
+	info, err := os.Stat(dir)
+	if err != nil || os.Geteuid() != 0 || atomicfile.Owner(info) == 0 {
+		return 0, false
+	}
+	probe, err := os.CreateTemp(dir, ".probe-*")
+	if err != nil {
+		return 0, false
+	}
+	created, err := probe.Stat()
+	_, _ = probe.Close(), os.Remove(probe.Name()) // CheckWritable has shown that both work
+	return atomicfile.Owner(info), err == nil && atomicfile.Owner(created) != atomicfile.Owner(info)
 }
 
 func (s *startup) checkSocket(path, process string) {

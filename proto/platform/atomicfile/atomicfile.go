@@ -38,7 +38,7 @@ func WriteFile(path string, content []byte) error {
 }
 
 // Rewrite is like WriteFile for an existing file that a user manages. It preserves the file's mode
-// and follows symbolic links. A crash may leave a hidden temporary file next to it.
+// and owner, and follows symbolic links. A crash may leave a hidden temporary file next to it.
 func Rewrite(path string, content []byte) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -54,6 +54,7 @@ func Rewrite(path string, content []byte) error {
 	}
 	err = Fill(f, func(w io.Writer) error {
 		_, err := w.Write(content)
+		CopyOwner(f, info)
 		return errors.Join(err, f.Chmod(info.Mode().Perm()))
 	})
 	if err != nil {

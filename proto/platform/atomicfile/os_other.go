@@ -4,7 +4,9 @@ package atomicfile
 
 import (
 	"errors"
+	"io/fs"
 	"os"
+	"syscall"
 )
 
 // SyncDir makes the creations, renames and removals in a directory durable.
@@ -22,3 +24,19 @@ func Rename(from, to string) error { return os.Rename(from, to) }
 // MakePrivateDir creates a directory that only this user can use, and its parents. On Windows it also
 // restricts an existing one.
 func MakePrivateDir(path string) error { return MakeDirs(path) }
+
+// Owner returns the ID of a file's owner, or -1 if the system has none.
+func Owner(info fs.FileInfo) int {
+	if st, ok := info.Sys().(*syscall.Stat_t); ok {
+		return int(st.Uid)
+	}
+	return -1
+}
+
+// CopyOwner gives f the owner and the group of like, as far as the process may.
+func CopyOwner(f *os.File, like fs.FileInfo) {
+	if st, ok := like.Sys().(*syscall.Stat_t); ok {
+		_ = f.Chown(-1, int(st.Gid))
+		_ = f.Chown(int(st.Uid), -1)
+	}
+}

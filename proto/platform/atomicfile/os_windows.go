@@ -2,6 +2,7 @@ package atomicfile
 
 import (
 	"errors"
+	"io/fs"
 	"os"
 	"time"
 
@@ -70,3 +71,9 @@ func restrict(path string) error {
 	return windows.SetNamedSecurityInfo(path, windows.SE_FILE_OBJECT,
 		windows.DACL_SECURITY_INFORMATION|windows.PROTECTED_DACL_SECURITY_INFORMATION, nil, nil, list, nil)
 }
+
+// Owner returns -1, because Windows has no numeric user IDs.
+func Owner(fs.FileInfo) int { return -1 }
+
+// CopyOwner does nothing: a new file inherits the access list of its directory.
+func CopyOwner(*os.File, fs.FileInfo) {}

@@ -244,7 +244,7 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 	}
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) && mayCreate {
-		err = os.WriteFile(path, nil, 0o600) // an empty file is a database without tables
+		err = createDatabase(path, list.File)
 	}
 	if err != nil {
 		return "", false, render.UsageError(err)
@@ -274,4 +274,19 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 		err = errors.Join(render.Usagef("%s:%d: %s", resp.Findings[0].File, resp.Findings[0].Line, resp.Findings[0].Message), atomicfile.Rewrite(list.File, old))
 	}
 	return name, isEmpty, err
+}
+
+// createDatabase creates an SQLite database without tables, which is an empty file. Under sudo, it belongs to the owner
+// of the agent's file.
+func createDatabase(path, agentFile string) error {
+	info, err := os.Stat(agentFile)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	atomicfile.CopyOwner(f, info)
+	return f.Close()
 }
