@@ -188,6 +188,19 @@ func (s *slot) drop(ctx context.Context) error {
 	return err
 }
 
+// ReleaseLog implements sqlschema.LogKeeper. It drops the replication slot.
+func (c *connection) ReleaseLog(ctx context.Context) error {
+	if c.options.Mode == ModePoll {
+		return nil
+	}
+	if err := c.slot.exclusively(ctx, c.slot.drop); err != nil {
+		e := classify(err)
+		e.Message = "cannot drop replication slot " + c.slot.name + ": " + e.Message
+		return e
+	}
+	return nil
+}
+
 // ensure returns the position of the slot, and creates the slot if it is missing or lost. The caller has a claim.
 func (s *slot) ensure(ctx context.Context) (lsn pglogrepl.LSN, err error) {
 	err = s.exclusively(ctx, func(ctx context.Context) error {

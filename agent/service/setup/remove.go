@@ -2,6 +2,7 @@ package setup
 
 import (
 	"context"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -46,7 +48,46 @@ func (s *Service) RemoveSync(ctx context.Context, req *adminv1.RemoveSyncRequest
 	if _, err := s.config.Pacts.ErasePact(ctx, &adminv1.ErasePactRequest{Pact: req.Pact, Local: true, Reason: req.Reason}); err != nil {
 		s.config.Runtime.Log.Warn("the sync is removed, but the agent still has its data; run entente pact erase --local", "pact", req.Pact, "error", err)
 	}
-	return &adminv1.RemoveSyncResponse{}, nil
+	return &adminv1.RemoveSyncResponse{}, s.releaseLogs(ctx, files.Bindings, headers)
+}
+
+// releaseLogs keeps the databases that only the removed bindings used from retaining their change logs forever.
+func (s *Service) releaseLogs(ctx context.Context, all, removed []*binding.Header) error {
+	unused := map[string]bool{}
+	for _, h := range removed {
+		unused[h.Connection()] = true
+	}
+	for _, h := range all {
+		if !slices.Contains(removed, h) {
+			delete(unused, h.Connection())
+		}
+	}
+	var failures []string
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		if err := s.releaseLog(ctx, name); err != nil {
+			failures = append(failures, name+": "+detailOf(err))
+		}
+	}
+	if len(failures) == 0 {
+		return nil
+	}
+	return adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "the sync is removed, but a database may keep its change log for it: %s", strings.Join(failures, "; ")).
+		WithHint("this is not retried; ask the database's administrator to drop the replication slot")
+}
+
+func (s *Service) releaseLog(ctx context.Context, connection string) error {
+	c, err := config.OpenConnection(s.config.File, connection, s.runtime())
+	if err != nil {
+		return nil // a connection that cannot be opened has not been syncing
+	}
+	defer c.Close()
+	keeper, ok := c.Connection.(sqlschema.LogKeeper)
+	if !ok {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), systemTimeout)
+	defer cancel()
+	return keeper.ReleaseLog(ctx)
 }
 
 // checkRemovable fails if the file of one of headers has other bindings too.

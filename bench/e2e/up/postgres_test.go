@@ -47,4 +47,12 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 		db.await("1:Zoë:urgent 4:Zoë:eu 9:Anna:new 1000000000:Zoë:us")
 	}
 	wantText(t, in.entente("sync", "ls"), "syncing")
+
+	// A slot that nobody reads would make the server keep its WAL.
+	in.entente("sync", "rm", "eu-us", "--yes")
+	var slots int
+	must(t, databases["eu"].QueryRowContext(t.Context(), "SELECT count(*) FROM pg_replication_slots").Scan(&slots))
+	if slots > 0 {
+		t.Errorf("the removed sync has left %d replication slots", slots)
+	}
 }

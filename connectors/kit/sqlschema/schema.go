@@ -25,6 +25,13 @@ type Database interface {
 	Exec(ctx context.Context, statements []string) error
 }
 
+// LogKeeper is a [Database] whose server keeps its change log for the connection, even while that is closed.
+type LogKeeper interface {
+	// ReleaseLog lets the server discard the log, once no binding uses the connection. It is idempotent.
+	// Afterward, the cursors of the connection's objects have expired.
+	ReleaseLog(ctx context.Context) error
+}
+
 // Use is a table that is to be synced.
 type Use struct {
 	Table *Table
