@@ -39,7 +39,7 @@ func (a *Agent) buildServices() {
 		a.status.Hubs = append(a.status.Hubs, status.Hub{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
 	}
 	a.status.StoppedSystems = a.systems.Stopped()
-	a.status.Reports, a.status.Health = a.reports, c.Hooks.Health
+	a.status.Reports, a.status.Health, a.status.ResumedAll = a.reports, c.Hooks.Health, c.Hooks.ResumedAll
 	a.status.Activity, a.status.CertificateExpiry = a.activity, c.FirstExpiry
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {

@@ -140,6 +140,8 @@ type Hooks struct {
 	AwaitKeys func(ctx context.Context, hub string) error
 	// Rebuild asks the supervisor to replace the agent. It does not block, and may be nil.
 	Rebuild func()
+	// ResumedAll is called after an operator has resumed all systems. It may be nil.
+	ResumedAll func()
 	// Terms is supervisor.PactSource.Terms. It may be nil.
 	Terms func(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
 	// HasStandby reports whether another copy may take over. It may be nil.

@@ -94,7 +94,7 @@ type Setup struct {
 // Config configures a [Supervisor]. Setup and Pacts are required.
 type Config struct {
 	// Setup is the first configuration. Its Log, Metrics, TakeOver and PausedBy apply to all later
-	// ones. PausedBy pauses each system when this process first starts it.
+	// ones. PausedBy pauses each system when this process first starts it, until all are resumed.
 	Setup Setup
 	// StartedBy names the user who started the process, for the audit log.
 	StartedBy string
@@ -136,6 +136,7 @@ type Supervisor struct {
 	current atomic.Pointer[spec.Config] // that of setup
 	// rejected is the status line for the last reload if it failed, or else nil.
 	rejected atomic.Pointer[string]
+	resumed  atomic.Bool // whether an operator has resumed all systems, which ends PausedBy
 	health   health.Tracker
 	metrics  *monitor.Metrics
 	// metricsErr is why metrics could not be registered.
@@ -381,6 +382,9 @@ func (s *Supervisor) agentConfig() spec.Config {
 	c.Pacts, c.Keyring = s.config.Pacts.Active()
 	c.PactHubs = c.Keyring.Hubs()
 	c.Log, c.Metrics, c.PausedBy, c.TakeOver = first.Log, first.Metrics, first.PausedBy, first.TakeOver && s.agent == nil
+	if c.Hooks.ResumedAll = func() { s.resumed.Store(true) }; s.resumed.Load() {
+		c.PausedBy = ""
+	}
 	c.AdminSocket, c.Hooks.Reports, c.Hooks.IsOver, c.Hooks.AwaitKeys = "", s.reports, s.config.Pacts.IsOver, s.awaitKeys
 	c.Hooks.Health, c.Hooks.Metrics = &s.health, s.metrics
 	c.Systems, c.Hooks.Terms = c.Hooks.Saved.Apply(c.Systems), s.config.Pacts.Terms

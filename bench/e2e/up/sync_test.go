@@ -139,6 +139,11 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 	})
 	in.entente("agent", "resume", "--all")
 	editBoth(shop, copied)
+
+	// The pause of the restore has ended, also for later syncs.
+	openSQLite(t, filepath.Join(in.dir, "north.db")).run(shopSchema)
+	in.entente("sync", "create", "north.db", "south.db", "--yes")
+	openSQLite(t, filepath.Join(in.dir, "south.db")).await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 }
 
 func TestSyncCreateConnectsBothSystems(t *testing.T) {

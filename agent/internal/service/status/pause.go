@@ -44,6 +44,9 @@ func (s *Service) ResumeSystems(ctx context.Context, req *adminv1.ResumeSystemsR
 	all, err := s.sendToSystems(ctx, req.Name, "system resumed", req.Reason, func(now int64, system string) event.Event {
 		return event.ResumeCommand{NowMillis: now, System: system}
 	})
+	if err == nil && req.Name == "" && s.ResumedAll != nil {
+		s.ResumedAll()
+	}
 	return &adminv1.ResumeSystemsResponse{Pauses: all}, err
 }
 

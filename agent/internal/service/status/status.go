@@ -67,6 +67,7 @@ type Service struct {
 	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
 	Connections       []Connection
 	Systems           []*System
+	ResumedAll        func() // see spec.Hooks
 	// StoppedSystems is AgentStatus.StoppedSystems.
 	StoppedSystems []*adminv1.SystemStatus
 	// Reports returns health.Facts.Reports.
