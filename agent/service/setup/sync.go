@@ -164,7 +164,9 @@ func (c *creation) draftTerms(ctx context.Context) error {
 func (c *creation) freeName(ctx context.Context) crdt.Pact {
 	isFree := func(name string) bool {
 		_, err := c.config.Pacts.GetPact(ctx, &adminv1.GetPactRequest{Pact: name})
-		return err != nil && builtin.ValidName(name) == name
+		// Bindings can outlive their pact, as after a restore. They would count as the first side of the new one.
+		isBound := slices.ContainsFunc(c.files.Bindings, func(h *binding.Header) bool { return string(h.Pact()) == name })
+		return err != nil && !isBound && builtin.ValidName(name) == name
 	}
 	if c.req.Name != "" && isFree(c.req.Name) {
 		return crdt.Pact(c.req.Name)
