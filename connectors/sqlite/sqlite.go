@@ -66,7 +66,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 	// lifetime makes the connector notice a file that was replaced.
 	pool.SetMaxOpenConns(1)
 	pool.SetConnMaxLifetime(sqlkit.LayoutTTL)
-	return connection{sqltable.NewDB(env, pool, dialect{zone})}, nil
+	return connection{sqltable.NewDB(env, pool, dialect{zone, u.Path})}, nil
 }
 
 // Object implements connectors.Connection.

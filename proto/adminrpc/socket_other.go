@@ -26,6 +26,9 @@ func listenSocket(path string) (net.Listener, error) {
 
 // Dial connects to the admin socket at path.
 func Dial(ctx context.Context, path string) (net.Conn, error) {
+	if err := checkLength(path); err != nil {
+		return nil, err
+	}
 	return new(net.Dialer).DialContext(ctx, "unix", path)
 }
 

@@ -134,7 +134,7 @@ func (t *Table) checkKey(l *Layout) error {
 		err = json.Unmarshal(stored, &old)
 	}
 	if err != nil {
-		return sqlkit.Misconfigured("cannot read the table's key from the agent's directory: %v", err)
+		return sqlkit.Misconfigured("cannot read the table's key from the file %s below connections in the agent's directory: %v", t.stateKey, err)
 	}
 	current := l.keyColumns()
 	if old == nil || slices.EqualFunc(old, current, func(a, b keyColumn) bool { return a.Name == b.Name || a.Ordinal == b.Ordinal && !l.Has(a.Name) }) {

@@ -109,8 +109,13 @@ func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h holds.Hol
 	if more := len(differing) - len(names); more > 0 {
 		names = append(names, fmt.Sprintf("%d more", more))
 	}
-	h.Message = fmt.Sprintf("site %s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, run "+
-		"entente holds choose mine (or theirs) with --record KEY or --all; otherwise give one of them another key", h.Version.Author.Site, rc.Pact.Record, strings.Join(names, ", "))
+	other := "site " + string(h.Version.Author.Site)
+	if h.Version.Author.Site == t.Config.Site {
+		other = "another of your systems"
+	}
+	h.Message = fmt.Sprintf("%s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, run "+
+		"entente holds choose mine (keeps the values of %s) or theirs, with --record KEY or --all; otherwise give one of them another key",
+		other, rc.Pact.Record, strings.Join(names, ", "), rc.System)
 	if err := links.IndexUnlinked(t, rc, false); err != nil {
 		return err
 	}

@@ -84,7 +84,7 @@ var explanations = map[string]explanation{
 	"held":             {"", "", "retry; a person must act if the hold stays"},
 	"key_missing":      {"the key of the shared value has not arrived", "See entente explain key.missing.", "nothing until the key arrives"},
 	"stalled":          {"syncing the record keeps failing, and is retried", "See the system's error in entente status.", "nothing until the system recovers"},
-	"paused":           {"the change waits, because the system is paused", "Resume the system with entente agent resume.", "nothing until the system is resumed"},
+	"paused":           {"the change waits, because the system is paused", "Resume the system with entente agent resume SYSTEM.", "nothing until the system is resumed"},
 	"sending":          {"a change here is on its way to the other sites", remedyWait, ""},
 	"writing":          {"another site's change is on its way here", remedyWait, ""},
 	"waiting":          {"", remedyWait, ""},
