@@ -69,7 +69,7 @@ var testedPages = map[string]string{
 	"docs/tutorials/pair-with-a-partner.md":         "bench/e2e/docs/tutorials: TestPairWithAPartner",
 	"docs/tutorials/sales-and-marketing.md":         "bench/e2e/docs/tutorials: TestSalesAndMarketing",
 	"docs/tutorials/store-and-warehouse.md":         "bench/e2e/store: TestStoreAndWarehouseTutorial",
-	"docs/operate/install.md":                       "bench/deploy/release: TestPackages runs the setup; other tests there do the equivalent of the rest",
+	"docs/operate/install.md":                       "bench/deploy/guest runs the setup under systemd; bench/deploy/release does the equivalent of the rest",
 	"docs/operate/kubernetes.md":                    "bench/deploy/helm: TestKubernetesPage",
 	"docs/operate/compose.md":                       "bench/deploy/compose: TestComposeStack does the same with processes in place of containers",
 	"docs/operate/monitoring.md":                    "bench/deploy/monitoring: TestMonitoringPage",
