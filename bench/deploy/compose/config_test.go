@@ -15,22 +15,17 @@ import (
 // service is a service in the output of "docker-compose config".
 type service struct {
 	Image, User string
-	Command     []string
-	Environment map[string]string
 	ReadOnly    bool     `json:"read_only"`
 	CapDrop     []string `json:"cap_drop"`
 	SecurityOpt []string `json:"security_opt"`
 	Ports       []struct {
 		HostIP    string `json:"host_ip"`
 		Published string
-		Target    int
 	}
 	Volumes []struct {
-		Type, Source, Target string
-		ReadOnly             bool `json:"read_only"`
+		Type, Source string
+		ReadOnly     bool `json:"read_only"`
 	}
-	Healthcheck struct{ Test []string }
-	DependsOn   map[string]struct{ Condition string } `json:"depends_on"`
 }
 
 func loadServices(t *testing.T) map[string]service {

@@ -1,3 +1,2 @@
-// Package compose tests deploy/compose. No container engine and no Grafana run: docker-compose only
-// parses the file, and the tests run its services as local processes in namespaces.
+// Package compose runs the image and deploy/compose with Docker, in a Debian that QEMU boots. Grafana does not run.
 package compose

@@ -3,12 +3,12 @@
 package compose
 
 import (
-	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -23,13 +23,82 @@ const (
 	prometheus = "9090"
 )
 
-// TestComposeStack follows docs/operate/compose.md.
-func TestComposeStack(t *testing.T) {
-	services := loadServices(t)
-	delete(services, "grafana") // no package provides it
-	e := newEngine(t, services)
+func TestMain(m *testing.M) { deploytest.RunWithReleases(m) }
+
+// engine is a guest that runs Docker.
+type engine struct {
+	*deploytest.Guest
+	t *testing.T
+}
+
+const (
+	compose  = "cd ~/deploy/compose; docker compose "
+	diagnose = "docker ps --all; docker logs --tail 40 sync; " + compose + "logs --tail 20"
+)
+
+func TestImageAndComposeOnDocker(t *testing.T) {
+	release, services := deploytest.CurrentRelease(t), loadServices(t)
+	e := &engine{deploytest.StartGuest(t, diagnose), t}
+	t.Log(e.Sh("sudo systemctl enable --now docker; docker --version; docker compose version"))
+	e.buildImage(release)
+	e.runContainer()
+	e.buildPrometheusImage(services["prometheus"].Image)
+	e.runStack(release)
+}
+
+// buildImage runs make image on the host, because the guest has no Go, and the build that it asks for in the guest.
+func (e *engine) buildImage(release deploytest.Release) {
+	dir := e.t.TempDir()
+	deploytest.WriteFile(e.t, filepath.Join(dir, "engine"), `cd "${0%/*}"; printf '%q ' "$@" >arguments; tar -cPI "gzip -1" -f context "${@: -1}"`)
+	deploytest.Run(e.t, release.Source, "make", "image", "VERSION="+release.Version, "IMAGE=entente:latest", "ENGINE=bash "+dir+"/engine")
+	e.Upload(filepath.Join(dir, "context"), "context")
+	arguments, err := os.ReadFile(filepath.Join(dir, "arguments"))
+	e.must(err)
+	e.Sh("sudo tar -xzPf context; sudo docker " + string(arguments))
+}
+
+// runContainer follows "Run it in a container" in docs/guides/one-machine.md, and then replaces the container.
+func (e *engine) runContainer() {
+	const run = `cd ~/sync; docker run --detach --name sync --user "$(id -u)" -v "$PWD:/var/lib/entente" -p 127.0.0.1:7490:7490 entente:latest`
+	awaitNames := func(want string) {
+		e.Await(`test "$(sqlite3 -readonly sync/copy.db 'SELECT group_concat(name) FROM customers')" = ` + want)
+	}
+	e.Sh(`mkdir sync; sqlite3 sync/shop.db "CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO customers VALUES (1, 'Ana')"; ` + run)
+	deploytest.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login; docker exec sync entente agent console >/dev/null"))
+	e.Sh("docker exec sync entente sync create shop.db copy.db --yes")
+	awaitNames("Ana")
+	const stop = `docker stop sync; test "$(docker wait sync)" = 0; docker rm sync; `
+	e.Sh(stop + `sqlite3 sync/shop.db "INSERT INTO customers VALUES (2, 'Ben')"; ` + run)
+	awaitNames("Ana,Ben")
+	e.Sh(stop)
+}
+
+// buildPrometheusImage stands in for a pull, with Debian's Prometheus at the paths of the official image.
+func (e *engine) buildPrometheusImage(name string) {
+	e.Sh(`mkdir -p prometheus/bin prometheus/prometheus; cd prometheus
+		cp /usr/bin/prometheus bin/
+		cp --parents $(ldd bin/prometheus | grep -o '/[^ ]*') .
+		tar -c --owner=65534 --group=65534 . | docker import --change 'ENTRYPOINT ["/bin/prometheus"]' - ` + name)
+}
+
+// override has all that differs from compose.yaml. No package provides Grafana, and a service with a profile does not
+// start. Under emulation, a health check takes longer than the file's interval.
+const override = `services:
+  grafana: {profiles: [unavailable]}
+  hub1: &slow {healthcheck: {interval: 1m, timeout: 2m, start_period: 10m, start_interval: 10s}}
+  hub2: *slow
+  hub3: *slow
+  acme: *slow
+  globex: *slow
+`
+
+// runStack follows docs/operate/compose.md.
+func (e *engine) runStack(release deploytest.Release) {
+	t := e.t
+	e.Pipe(strings.NewReader(deploytest.Run(t, release.Source, "tar", "-c", "deploy/compose", "deploy/prometheus", "deploy/grafana")), "tar -x")
+	e.Pipe(strings.NewReader(override), "cat >deploy/compose/compose.override.yaml")
 	start := time.Now()
-	e.up()
+	e.Sh(compose + "up --detach")
 	e.submit(acme, "/tickets", url.Values{"as": {"ana@acme.example"}, "f-title": {"Export is slow"}})
 	e.await(globex, "/", "Export is slow", 1)
 	t.Logf("the first ticket was synced %s after up", time.Since(start).Round(time.Second))
@@ -39,26 +108,18 @@ func TestComposeStack(t *testing.T) {
 			t.Errorf("Prometheus has no rules from %s", file)
 		}
 	}
-	for service, args := range map[string]string{"acme": "status", "hub1": "hub members"} {
-		out, err := e.exec(service, strings.Fields("/usr/bin/entente "+args)...)
-		if t.Logf("%s:\n%s", args, out); err != nil {
-			t.Error(err)
-		}
-	}
-
+	t.Log(e.Sh(compose + "exec acme entente status; docker compose exec hub1 entente hub members"))
 	for site, system := range map[string]string{"acme": "tracker", "globex": "desk"} {
-		link, err := e.exec(site, "/usr/bin/entente", "agent", "console")
-		e.must(err)
-		deploytest.CheckConsoleCanEdit(t, e.hostClient(), link, system)
+		deploytest.CheckConsoleCanEdit(t, e.Client(), e.Sh(compose+"exec "+site+" entente agent console"), system)
 	}
 
-	e.stop("hub1")
+	e.Sh(compose + "stop hub1")
 	e.submit(globex, "/tickets", url.Values{"as": {"kim@globex.example"}, "f-subject": {"Without one node"}})
 	e.await(acme, "/", "Without one node", 1)
-	e.up() // repeats the setup while the servers run
+	e.await(prometheus, "/api/v1/targets", `"health":"down"`, 1)
+	e.Sh(compose + "up --detach") // repeats the setup while the servers run
 
-	e.down()
-	e.up()
+	e.Sh(compose + "down; docker compose up --detach")
 	ticket := e.ticketPath(acme, "Export is slow")
 	e.submit(acme, ticket+"/comments", url.Values{"as": {"ana@acme.example"}, "body": {"After the restart"}})
 	e.submit(acme, "/tickets", url.Values{"as": {"ana@acme.example"}, "f-title": {"Login fails"}})
@@ -70,26 +131,22 @@ func TestComposeStack(t *testing.T) {
 	e.await(prometheus, "/api/v1/targets", `"health":"up"`, 5)
 }
 
-// hostClient returns a client that reaches the published ports, as a browser on the host does.
-func (e *engine) hostClient() *http.Client {
-	client := e.network.Client()
-	transport := client.Transport.(*http.Transport)
-	dial := transport.DialContext
-	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		return dial(ctx, network, strings.TrimPrefix(e.url(strings.TrimPrefix(address, "127.0.0.1:")), "http://"))
+func (e *engine) must(err error) {
+	e.t.Helper()
+	if err != nil {
+		e.t.Fatal(err)
 	}
-	return client
 }
 
 // request gets a page, or posts a form to it as a browser does.
 func (e *engine) request(port, path string, form url.Values) (page string, err error) {
-	client := e.network.Client()
+	client := e.Client()
 	defer client.CloseIdleConnections()
 	var resp *http.Response
 	if form == nil {
-		resp, err = client.Get(e.url(port) + path)
+		resp, err = client.Get("http://127.0.0.1:" + port + path)
 	} else {
-		resp, err = client.PostForm(e.url(port)+path, form)
+		resp, err = client.PostForm("http://127.0.0.1:"+port+path, form)
 	}
 	if err != nil {
 		return "", err

@@ -71,7 +71,7 @@ var testedPages = map[string]string{
 	"docs/tutorials/store-and-warehouse.md":         "bench/e2e/store: TestStoreAndWarehouseTutorial",
 	"docs/operate/install.md":                       "bench/deploy/guest runs the setup under systemd; bench/deploy/release does the equivalent of the rest",
 	"docs/operate/kubernetes.md":                    "bench/deploy/helm: TestKubernetesPage",
-	"docs/operate/compose.md":                       "bench/deploy/compose: TestComposeStack does the same with processes in place of containers",
+	"docs/operate/compose.md":                       "bench/deploy/compose: TestImageAndComposeOnDocker",
 	"docs/operate/monitoring.md":                    "bench/deploy/monitoring: TestMonitoringPage",
 
 	"docs/operate/one-machine.md": "bench/e2e/up runs the same commands",
