@@ -57,7 +57,7 @@ func (e *engine) buildImage(release deploytest.Release) {
 	e.Sh("sudo tar -xzPf context; sudo docker " + string(arguments))
 }
 
-// runContainer follows "Run it in a container" in docs/guides/one-machine.md, and then replaces the container.
+// runContainer follows "Run it in a container" in docs/operate/one-machine.md, and then replaces the container.
 func (e *engine) runContainer() {
 	const run = `cd ~/sync; docker run --detach --name sync --user "$(id -u)" -v "$PWD:/var/lib/entente" -p 127.0.0.1:7490:7490 entente:latest`
 	awaitNames := func(want string) {
@@ -169,7 +169,7 @@ func (e *engine) submit(port, path string, form url.Values) string {
 // await waits until a page has a text exactly n times.
 func (e *engine) await(port, path, text string, n int) {
 	e.t.Helper()
-	deploytest.Eventually(e.t, text+" at port "+port, func() error {
+	e.Eventually(text+" at port "+port, func() error {
 		page, err := e.request(port, path, nil)
 		if got := strings.Count(page, text); err == nil && got != n {
 			err = fmt.Errorf("found it %d times, want %d:\n%s", got, n, page)

@@ -152,7 +152,7 @@ func (u *users) work() error {
 func (u *users) awaitProgress() {
 	u.t.Helper()
 	want := u.finished.Load() + 10
-	deploytest.Eventually(u.t, u.name+" to sync", func() error {
+	u.guest.Eventually(u.name+" to sync", func() error {
 		if err := u.failure.Load(); err != nil {
 			u.t.Fatal(*err)
 		}
@@ -166,7 +166,7 @@ func (u *users) awaitProgress() {
 // awaitAllEdits waits until both databases have exactly the rows that the edits must lead to. The users must have stopped.
 func (u *users) awaitAllEdits() {
 	u.t.Helper()
-	deploytest.Eventually(u.t, "all edits in "+u.name, func() error {
+	u.guest.Eventually("all edits in "+u.name, func() error {
 		time.Sleep(time.Second)
 		must(u.t, u.work())
 		return u.compare()

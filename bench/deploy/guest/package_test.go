@@ -38,7 +38,7 @@ type machine struct {
 	users []*users
 }
 
-// TestPackageSurvivesPowerCutsAndAnUpgrade follows docs/operate/install.md, docs/guides/one-machine.md and
+// TestPackageSurvivesPowerCutsAndAnUpgrade follows docs/operate/install.md, docs/operate/one-machine.md and
 // docs/operate/upgrade.md, with default settings.
 func TestPackageSurvivesPowerCutsAndAnUpgrade(t *testing.T) {
 	earlier, current := deploytest.EarlierRelease(t), deploytest.CurrentRelease(t)

@@ -29,9 +29,12 @@ type Guest struct {
 
 // kernelOptions boot from NVMe, for which the kernel needs no initrd. The other lines leave out work that is slow under
 // emulation, and give the rest more time.
-const kernelOptions = "root=/dev/nvme0n1 rw console=ttyS0 quiet panic=-1 " +
+const kernelOptions = "root=/dev/nvme0n1 rw console=ttyS0 quiet systemd.show_status=yes panic=-1 " +
 	"mitigations=off nowatchdog cryptomgr.notests systemd.ssh_auto=no systemd.condition_needs_update=no " +
 	"systemd.default_timeout_start_sec=900 nvme_core.io_timeout=900"
+
+// guestTimeout takes the place of Timeout, because software emulation is many times slower than the host.
+const guestTimeout = 5 * Timeout
 
 func guestFile(name string) string { return filepath.Join(ToolsDir(), "guest", name) }
 
@@ -68,7 +71,7 @@ func (g *Guest) Boot() {
 		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+g.address+"-:22")
 	must(g.tb, err)
 	config := g.sshConfig()
-	Eventually(g.tb, "the guest's SSH server", func() error {
+	g.Eventually("the guest's SSH server", func() error {
 		if code := g.qemu.ExitCode(); code >= 0 {
 			g.tb.Fatalf("QEMU exited with %d", code)
 		}
@@ -149,10 +152,16 @@ func (g *Guest) Pipe(stdin io.Reader, script string) string {
 	return out
 }
 
+// Eventually is like the function of that name, for a condition that depends on the guest.
+func (g *Guest) Eventually(what string, check func() error) {
+	g.tb.Helper()
+	within(g.tb, guestTimeout, what, check)
+}
+
 // Await repeats a script until it succeeds, and returns its output.
 func (g *Guest) Await(script string) (out string) {
 	g.tb.Helper()
-	Eventually(g.tb, script, func() (err error) {
+	g.Eventually(script, func() (err error) {
 		if out, err = g.Try(script); err != nil {
 			time.Sleep(time.Second) // each attempt takes processor time from what it waits for
 			return fmt.Errorf("%w\n%s", err, out)
@@ -168,7 +177,7 @@ func (g *Guest) run(script string, stdin io.Reader) (string, error) {
 		return "", err
 	}
 	defer session.Close()
-	timeout := time.AfterFunc(5*Timeout, func() { session.Close() })
+	timeout := time.AfterFunc(guestTimeout, func() { session.Close() })
 	defer timeout.Stop()
 	session.Stdin = stdin
 	out, err := session.CombinedOutput("set -eo pipefail; " + script)

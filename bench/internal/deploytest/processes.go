@@ -21,7 +21,12 @@ const Timeout = 3 * time.Minute
 // Eventually calls check until it returns nil, and fails the test after Timeout.
 func Eventually(tb testing.TB, what string, check func() error) {
 	tb.Helper()
-	for deadline := time.Now().Add(Timeout); ; time.Sleep(100 * time.Millisecond) {
+	within(tb, Timeout, what, check)
+}
+
+func within(tb testing.TB, limit time.Duration, what string, check func() error) {
+	tb.Helper()
+	for deadline := time.Now().Add(limit); ; time.Sleep(100 * time.Millisecond) {
 		err := check()
 		if err == nil {
 			return
