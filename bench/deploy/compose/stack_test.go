@@ -64,7 +64,7 @@ func (e *engine) runContainer() {
 		e.Await(`test "$(sqlite3 -readonly sync/copy.db 'SELECT group_concat(name) FROM customers')" = ` + want)
 	}
 	e.Sh(`mkdir sync; sqlite3 sync/shop.db "CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO customers VALUES (1, 'Ana')"; ` + run)
-	deploytest.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login; docker exec sync entente agent console >/dev/null"))
+	deploytest.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login >/dev/null; docker exec sync entente agent console"))
 	e.Sh("docker exec sync entente sync create shop.db copy.db --yes")
 	awaitNames("Ana")
 	const stop = `docker stop sync; test "$(docker wait sync)" = 0; docker rm sync; `
