@@ -361,18 +361,22 @@ func TestDroppedTableCountsAsRestored(t *testing.T) {
 	for _, c := range []struct {
 		name, statements string
 		look             func(*fixture)
-		want             bool
+		want, stableKeys bool
 	}{
-		{"a read overtakes the cursor", replace, read, true},
+		{"a read overtakes the cursor", replace, read, true, false},
+		{"a read with stable keys overtakes the cursor", replace, read, true, true},
 		{"a search for deleted rows overtakes the cursor", replace, func(f *fixture) {
 			_, err := f.Object.(connectors.AbsenceChecker).Absent(f.Context(), []connectors.Key{"2"})
 			f.Must(err)
-		}, true},
-		{"a new listing skips the statement", "OPTIMIZE TABLE items; " + replace, func(f *fixture) { f.AwaitRow("1") }, true},
-		{"a rewrite", "ALTER TABLE items FORCE", read, false},
+		}, true, false},
+		{"a new listing skips the statement", "OPTIMIZE TABLE items; " + replace, func(f *fixture) { f.AwaitRow("1") }, true, false},
+		{"a rewrite", "ALTER TABLE items FORCE", read, false, false},
+		{"a rewrite with stable keys", "ALTER TABLE items FORCE", read, false, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			onEachServer(t, binlogMode, create+", (2, 'new')", func(f *fixture) {
+				f.scope.StableKeys = c.stableKeys
+				f.reopen()
 				table := f.Object.(interface {
 					IsRestored(context.Context) (bool, error)
 					AcceptRestore() error

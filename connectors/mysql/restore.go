@@ -19,11 +19,16 @@ import (
 // dropTable matches DROP TABLE, whose text in the log the server generates.
 var dropTable = regexp.MustCompile(`^DROP TABLE `)
 
+// createdSQL returns a text that changes when a table is created again, and needs no privilege for that. The time has
+// whole seconds, so a table that was just created gets a new text at each call.
+const createdSQL = "SELECT IF(CREATE_TIME < NOW() - INTERVAL 2 SECOND, UNIX_TIMESTAMP(CREATE_TIME), RAND()) FROM information_schema.TABLES" + ofTable
+
 // dropSearch is how far the log has been searched for a DROP TABLE of one table.
 type dropSearch struct {
 	mu       sync.Mutex
 	through  position // zero until the table has a cursor
 	contents string   // Layout.Contents at that time
+	created  string   // the result of createdSQL before the last search; "" at first
 }
 
 // advance notes that the table's cursor, which stops at every statement that names the table, has reached a position.
@@ -42,19 +47,42 @@ func (s *dropSearch) advance(to position, l *sqltable.Layout) {
 // IsRestored is like the method of sqltable.Table, but also reports true if the table was dropped.
 func (t *binlogTable) IsRestored(ctx context.Context) (bool, error) {
 	const op = "look for a restore of"
-	l, err := t.Layout(ctx, nil) // a read of a replaced table has loaded it again
+	l, err := t.Layout(ctx, nil) // with a key space, a read of a replaced table has loaded it again
+	if err != nil {
+		return false, t.Fail(op, err)
+	}
+	created, err := t.creation(ctx, l)
 	if err != nil {
 		return false, t.Fail(op, err)
 	}
 	t.drops.mu.Lock()
-	replaced := l.Contents != t.drops.contents
+	replaced := l.Contents != t.drops.contents || t.drops.created != "" && created != t.drops.created
 	t.drops.mu.Unlock()
 	if replaced {
 		if err := t.searchDrop(ctx, l); err != nil {
 			return false, t.Fail(op, err)
 		}
 	}
+	t.drops.mu.Lock()
+	t.drops.created = created
+	t.drops.mu.Unlock()
 	return t.Table.IsRestored(ctx)
+}
+
+// creation returns the result of createdSQL if the layout does not show that the table was replaced, as with
+// scope.stable_keys. Otherwise it returns "".
+func (t *binlogTable) creation(ctx context.Context, l *sqltable.Layout) (string, error) {
+	if l.HasKeySpace() {
+		return "", nil
+	}
+	rows, err := t.conn.Query(ctx, createdSQL, l.Table)
+	if err != nil {
+		return "", err
+	}
+	if len(rows) == 0 {
+		return "missing", nil
+	}
+	return rows[0].Text(0), nil
 }
 
 // Absent implements connectors.AbsenceChecker.

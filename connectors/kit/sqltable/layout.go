@@ -30,6 +30,9 @@ type Layout struct {
 // errStaleLayout means that a query found another key space than its layout has.
 var errStaleLayout = sqlkit.Problem(connectors.ClassUnavailable, "", "the table was truncated or altered during the call")
 
+// HasKeySpace reports whether l.Contents changes when the table is created again with the same definition.
+func (l *Layout) HasKeySpace() bool { return l.keySpace != "" }
+
 // Family returns l and its ChildLayouts.
 func (l *Layout) Family() []*Layout { return append([]*Layout{l}, l.ChildLayouts...) }
 
