@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/builtin"
 	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/keyring"
 	"github.com/entente-sync/entente/agent/keyring/keyringtest"
@@ -309,11 +310,11 @@ func (a *Agent) checkIdle() error {
 	p, s := status.Pacts[0], status.Systems[0]
 	switch {
 	case status.Holds > 0:
-		holds, err := a.running.Admin().Holds(context.Background(), nil)
+		open, err := a.running.Admin().Holds(context.Background(), nil)
 		if err != nil {
 			return err
 		}
-		return fmt.Errorf("open holds: %+v", holds[:min(len(holds), 3)])
+		return fmt.Errorf("open holds: %+v", open[:min(len(open), 3)])
 	case !status.Ready:
 		return fmt.Errorf("not ready: %v", status.Problems)
 	case p.Outbox > 0 || p.Cursor != p.Head:
@@ -323,7 +324,12 @@ func (a *Agent) checkIdle() error {
 	case s.PendingReads+s.PendingWrites > 0:
 		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.PendingReads, s.PendingWrites, s.LastFailure)
 	}
-	return nil
+	// A write that has failed repeatedly waits for its retry in a quiet hold, which the status does not count.
+	failed, err := a.running.Admin().Holds(context.Background(), &adminv1.HoldFilter{Code: holds.CodeFailed})
+	if err == nil && len(failed) > 0 {
+		err = fmt.Errorf("%d failed writes wait for their retry", len(failed))
+	}
+	return err
 }
 
 func (a *Agent) verify(ctx context.Context) error {
