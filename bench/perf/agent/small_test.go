@@ -82,8 +82,10 @@ func TestSmallCost(t *testing.T) {
 	if err := json.Unmarshal(text, &r); err != nil {
 		t.Fatal(err)
 	}
-	if f := r.Figure("single edits: bytes per op at the hub, ratio"); f == nil || f.Median < 1.2 {
-		t.Errorf("encrypted and signed ops are not larger: %+v", f)
+	const size, signatureAndTag = "single edits: bytes per op at the hub", 64 + 16
+	plain, secured := r.Figure(size+suffixPlain), r.Figure(size+suffixSecured)
+	if plain == nil || secured == nil || secured.Median < plain.Median+signatureAndTag {
+		t.Errorf("an encrypted and signed op has %+v bytes, and a plain one %+v", secured, plain)
 	}
 	if err := run(t.Context(), append(args, "-limit", "1ms"), io.Discard); err == nil {
 		t.Error("a run without a complete round succeeded")
