@@ -82,14 +82,19 @@ func (e *engine) buildPrometheusImage(name string) {
 }
 
 // override has all that differs from compose.yaml. No package provides Grafana, and a service with a profile does not
-// start. Under emulation, a health check takes longer than the file's interval.
+// start. Under emulation, a health check takes longer than the file's interval, and Raft's messages between idle nodes
+// would take all processor time from the other programs.
 const override = `services:
   grafana: {profiles: [unavailable]}
-  hub1: &slow {healthcheck: {interval: 1m, timeout: 2m, start_period: 10m, start_interval: 10s}}
-  hub2: *slow
-  hub3: *slow
-  acme: *slow
-  globex: *slow
+  acme: &agent
+    healthcheck: &slow {interval: 2m, timeout: 2m, start_period: 10m, start_interval: 10s}
+  globex: *agent
+  hub1: &hub
+    healthcheck: *slow
+    cpu_shares: 512
+    environment: {ENTENTE_TIMING_HEARTBEAT_TIMEOUT: 10s}
+  hub2: *hub
+  hub3: *hub
 `
 
 // runStack follows docs/operate/compose.md.
