@@ -64,8 +64,9 @@ func (g *Guest) Boot() {
 	g.tb.Helper()
 	began := time.Now()
 	var err error
+	// With several emulated processors, the kernel can panic with "int3" while it patches its own code.
 	g.qemu, err = process.Start(g.dir, "console", Tool(g.tb, "qemu-system-x86_64"),
-		"-machine", "accel="+accelerators(), "-smp", "2", "-m", "3G", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
+		"-machine", "accel="+accelerators(), "-smp", "1", "-m", "3G", "-nodefaults", "-display", "none", "-serial", "stdio", "-no-reboot",
 		"-kernel", guestFile("kernel"), "-append", kernelOptions,
 		"-drive", "file=disk,format=raw,if=none,id=disk", "-device", "nvme,drive=disk,serial=guest",
 		"-nic", "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:"+g.address+"-:22")
