@@ -182,21 +182,30 @@ func (b *bench) measureEdits(ctx context.Context, webhooks bool) ([]usage, *late
 		}
 		b.source.ResetCounts()
 		b.target.ResetCounts()
+		var source, target int // without listings
+		var perSource, perTarget []int
 		for range b.Edits {
 			took, err := b.edit(ctx, kind, webhooks)
 			if err != nil {
 				return nil, nil, fmt.Errorf("%s: %w", kind.name, err)
 			}
 			times = append(times, took)
+			all, listings := b.source.calls()
+			perSource, source = append(perSource, all-listings-source), all-listings
+			all, listings = b.target.calls()
+			perTarget, target = append(perTarget, all-listings-target), all-listings
 		}
-		source, sourceListings := b.source.calls()
-		target, targetListings := b.target.calls()
-		usages = append(usages, b.usage(kind.name, source-sourceListings, target-targetListings, b.Edits))
+		u := b.usage(kind.name, source, target, b.Edits)
+		u.sourceMedian, u.targetMedian = median(perSource), median(perTarget)
+		usages = append(usages, u)
 	}
 	slices.Sort(times)
 	percentile := func(p int) float64 { return times[(len(times)*p+99)/100-1].Seconds() * 1000 }
 	return usages, &latency{Edits: len(times), P50Millis: percentile(50), P95Millis: percentile(95)}, nil
 }
+
+// median returns the middle one of counts, or the higher of two.
+func median(counts []int) int { return slices.Sorted(slices.Values(counts))[len(counts)/2] }
 
 // edit returns the time from an edit to the first write at the target. It returns
 // after all calls that the edit causes.

@@ -45,6 +45,8 @@ type usage struct {
 	Name   string  `json:"name"`
 	Source float64 `json:"source"`
 	Target float64 `json:"target"`
+	// sourceMedian and targetMedian are the calls of the typical edit, whereas Source and Target are means.
+	sourceMedian, targetMedian int
 	// SourceCalls and TargetCalls are totals by endpoint, including listings.
 	SourceCalls map[string]int `json:"sourceCalls"`
 	TargetCalls map[string]int `json:"targetCalls"`
