@@ -27,7 +27,7 @@ const (
 	single   = "cd ~/sync; entente "
 )
 
-const diagnose = packaged + "status; " + packaged + "holds; " + single + "status; entente holds; " +
+const diagnose = packaged + "status; " + packaged + "holds; " + single + "status; entente holds; entente conflicts; " +
 	"sudo journalctl --no-pager -n 120 _COMM=entente + UNIT=entente-agent.service + UNIT=entente-hub.service + USER_UNIT=entente.service"
 
 // machine has two independent installations. The package's hub and agent sync two PostgreSQL databases, and the service
@@ -173,7 +173,7 @@ func (m *machine) cutPower() {
 		_ = u.stop() // their clients have failed
 	}
 	m.Boot()
-	if got := m.Sh("cat unsynced"); got != "old\n" {
+	if got := m.Sh("cat unsynced"); strings.TrimRight(got, "\x00") != "old\n" { // the file's size may have been written
 		m.t.Fatalf("the power cut must lose exactly the write that was not synced, but the file has %q", got)
 	}
 	for _, u := range m.users {
