@@ -104,6 +104,31 @@ func TestRecordDeletedWhileItsCreateIsInDoubtStaysDeleted(t *testing.T) {
 	}
 }
 
+func TestColumnFilledWhileTheCreateIsInDoubtIsNoConflict(t *testing.T) {
+	w, acme, globex := newDatabases(t, 1, "order")
+	sys := globex.cfg.Systems["order"]
+	sys.Capabilities.Table = true
+	globex.cfg.Systems["order"] = sys
+	w.settle()
+	acme.put("order id=1 name=tea")
+	acme.listIn("order")
+	for acme.work() || acme.publish() {
+	}
+	acme.put("order id=1")
+	acme.listIn("order")
+	for acme.work() || acme.publish() || globex.feed() {
+	}
+	for len(globex.tables["order"].rows) == 0 && globex.work() {
+	}
+	globex.restart()
+	globex.put("order id=1 name=coffee")
+	w.settle()
+	wantSynced(acme, globex, "order id=1 name=coffee")
+	if len(w.hub.lostValues) > 0 {
+		t.Errorf("conflicts %v", w.hub.lostValues)
+	}
+}
+
 func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	w.runUntilIdle()

@@ -226,7 +226,7 @@ func confirmUnsetFields(p *planner, in *Intent) {
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost, unless a default would then count as a person's consent.
 				when := history.EstimateEditTime(&p.Sys.Capabilities, p.Rec, locals, observed, 0)
-				emitEdit(p, f, observed, val, editBase{}, when)
+				emitEdit(p, f, observed, val, baseOfUnsetField(p, f), when)
 				continue
 			}
 		}
@@ -236,6 +236,16 @@ func confirmUnsetFields(p *planner, in *Intent) {
 		}
 		setFirstValue(p, f, observed, why)
 	}
+}
+
+// baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
+// a column, so filling it is no conflict. Other systems may have shown a default.
+func baseOfUnsetField(p *planner, f crdt.Field) editBase {
+	r := p.register(f)
+	if v, ok := r.readable(); ok && v.IsNull() && !r.IsZero() && p.Sys.Capabilities.Table {
+		return editBase{version: p.versionOf(r)}
+	}
+	return editBase{}
 }
 
 // AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
