@@ -137,7 +137,7 @@ var rejections = map[int]string{
 // namedColumn matches a column in "UNIQUE constraint failed: items.a, items.b (2067)".
 var namedColumn = regexp.MustCompile(`\.([^.,]+?)(?:,| \(\d+\)$)`)
 
-func (d dialect) Classify(err error) *sqltable.Failure {
+func (dl dialect) Classify(err error) *sqltable.Failure {
 	e, ok := errors.AsType[*driver.Error](err)
 	if !ok {
 		return nil
@@ -156,7 +156,7 @@ func (d dialect) Classify(err error) *sqltable.Failure {
 		f.Err = sqlkit.Problem(connectors.ClassUnavailable, "", "another program has locked the database")
 		f.Err.Hint = "if this lasts, run PRAGMA journal_mode = WAL, so that readers and a writer do not block each other"
 	case primary == codes.SQLITE_CANTOPEN || primary == codes.SQLITE_READONLY || primary == codes.SQLITE_NOTADB:
-		f.Err = sqlkit.Misconfigured("%s: %v; check the connection's url, and that the agent may write to the file and its directory", d.path, e)
+		f.Err = sqlkit.Misconfigured("%s: %v; check the connection's url, and that the agent may write to the file and its directory", dl.path, e)
 	default:
 		f.Err = sqlkit.Problem(connectors.ClassUnavailable, "", "%v", e)
 	}
