@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keyring"
@@ -594,8 +595,11 @@ func (w *world) runUntilIdle() {
 func (s *site) hasPendingWork() bool {
 	return slices.ContainsFunc(s.systems(), func(system string) bool {
 		var st core.SystemStatus
+		var open []holds.Hold
 		s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, system); return err })
-		return st.Intents > 0 || st.Reads > 0
+		s.view(func(tx store.Tx) (err error) { open, err = holds.List(tx, system); return err })
+		// A failed write waits for its first retry in a quiet hold.
+		return st.Intents > 0 || st.Reads > 0 || slices.ContainsFunc(open, func(h holds.Hold) bool { return h.Code == holds.CodeFailed && h.Quiet })
 	})
 }
 
