@@ -185,13 +185,16 @@ func TestDiskFillsUp(t *testing.T) {
 	}
 }
 
-// Without a space reserve, the node stops itself when the log cannot create its next segment. No
-// acknowledged op is lost, and the node starts again once there is space.
+// If the log has a volume of its own, the space reserve does not cover it. The node then stops itself when
+// the log cannot create its next segment. No acknowledged op is lost, and the node starts again once there is space.
 func TestNodeStopsWhenLogHasNoSpace(t *testing.T) {
-	dir := smallVolume(t, 24<<20)
+	dir, data := smallVolume(t, 24<<20), t.TempDir()
+	if err := os.Symlink(dir, filepath.Join(data, disk.LogDir)); err != nil {
+		t.Fatal(err)
+	}
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
-		cfg.Dir = filepath.Join(dir, "hub")
-		cfg.Sizes.Checkpoint, cfg.Timing.CheckpointInterval = 1<<30, time.Hour // a checkpoint would make the store fail first
+		cfg.Dir = data
+		cfg.Sizes.Checkpoint, cfg.Timing.CheckpointInterval = 1<<30, time.Hour // a checkpoint would shorten the log
 	})
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
