@@ -133,10 +133,11 @@ func (c *pairCheck) changeLabels(ctx context.Context) (string, error) {
 		}
 	}
 	t := c.created[0]
-	if err := c.edit(t, [2]fieldMap{{"labels": "bug,backend"}, {"labels": "bug,ui,help wanted"}}); err != nil {
+	if err := c.edit(t, [2]fieldMap{{"labels": "bug,good first issue"}, {"labels": "bug,ui,help wanted"}}); err != nil {
 		return "", err
 	}
-	t.fields["labels"] = "backend,bug,help wanted"
+	// Some systems allow no space in a label. It is then shared in the spelling of the side that added it.
+	t.fields["labels"] = "bug," + c.sides[0].terms.Local("labels", "good first issue") + "," + c.sides[1].terms.Local("labels", "help wanted")
 	return "two concurrent additions and a removal were merged", c.converge(ctx)
 }
 

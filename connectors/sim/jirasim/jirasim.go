@@ -109,7 +109,7 @@ func definition(name, deployment, company string) simkit.Definition {
 			"status":   {"open": "To Do", "in_progress": "In Progress", "done": "Done"},
 			"priority": {"low": "Low", "normal": "Medium", "high": "High", "urgent": "Highest"},
 			"assignee": {simkit.Contractor.Email: simkit.Contractor.Login},
-			"labels":   {"help wanted": "help-wanted"},
+			"labels":   {"help wanted": "help-wanted", "good first issue": "good-first-issue"},
 		},
 		New: func(server *simkit.Server) simkit.Tracker { return newSite(server, cloud).addCertifyProject() },
 	}
