@@ -73,9 +73,11 @@ func (o *OneWay) create(title string) (err error) {
 	return err
 }
 
-func (o *OneWay) comment(t *expectedThread, text string) (err error) {
-	t.replies = append(t.replies, text)
-	o.source.server.Use(func(tracker simkit.Tracker) { err = tracker.Comment(t.key, text) })
+func (o *OneWay) comment(t *expectedThread, text string) error {
+	public, err := o.source.comment(t.key, text)
+	if public {
+		t.replies = append(t.replies, text)
+	}
 	return err
 }
 
@@ -137,7 +139,7 @@ func (o *OneWay) checkComments(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	return "each comment has one reply in its thread", o.converge(ctx)
+	return "each public comment has one reply in its thread", o.converge(ctx)
 }
 
 func (o *OneWay) checkQuiet(ctx context.Context) (string, error) {

@@ -72,15 +72,22 @@ func (p *Pair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
 
 // comment adds a comment as a user on one side. It is expected on the other side unless the system
 // has only internal comments.
-func (p *Pair) comment(side int, t *expectedTicket, text string) (err error) {
-	isNote := func(c simkit.Comment) bool { return c.Internal && c.Text == text }
-	p.sides[side].server.Use(func(tracker simkit.Tracker) {
-		err = tracker.Comment(t.keys[side], text)
-		if !slices.ContainsFunc(tracker.Tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) }) {
-			t.comments[side] = append(t.comments[side], text)
-		}
-	})
+func (p *Pair) comment(side int, t *expectedTicket, text string) error {
+	public, err := p.sides[side].comment(t.keys[side], text)
+	if public {
+		t.comments[side] = append(t.comments[side], text)
+	}
 	return err
+}
+
+// comment adds a comment as a user. public is false if the system has only internal comments.
+func (s *pairSide) comment(key connectors.Key, text string) (public bool, err error) {
+	isNote := func(c simkit.Comment) bool { return c.Internal && c.Text == text }
+	s.server.Use(func(tracker simkit.Tracker) {
+		err = tracker.Comment(key, text)
+		public = !slices.ContainsFunc(tracker.Tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) })
+	})
+	return public, err
 }
 
 // compare returns the first difference between the systems and the expected
