@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/internal/idle"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -19,65 +20,36 @@ func (p *Pair) WaitIdle(ctx context.Context) error { return p.WaitIdleFor(ctx, d
 
 // WaitIdleFor is like WaitIdle with a custom idle time. Callers that use a short one must allow for
 // late changes.
-func (p *Pair) WaitIdleFor(ctx context.Context, idle time.Duration) error {
-	var since time.Time
+func (p *Pair) WaitIdleFor(ctx context.Context, quiet time.Duration) error {
+	var watch idle.Watch
 	for {
-		busy := ""
-		listed := true // an agent also appears idle while it waits for a slow listing
-		for _, site := range []string{Acme, Globex} {
-			status, err := p.Agent(site).Status(ctx)
-			if err != nil {
-				busy = fmt.Sprintf("%s: %v", site, err)
-			} else if reason := pendingWork(status); reason != "" {
-				busy = site + ": " + reason
-			}
-			listed = listed && listedSince(status, since.Add(idle/2))
-		}
-		switch {
-		case busy != "":
-			since = time.Time{}
-		case since.IsZero():
-			since = time.Now()
-		case !listed:
-			busy = "a listing has not finished"
-		case time.Since(since) > idle:
+		statuses, busy := p.readyStatuses(ctx)
+		if busy != nil {
+			watch = idle.Watch{}
+		} else if busy = watch.Check(time.Now(), quiet, statuses...); busy == nil {
 			return nil
 		}
 		if err := sleep(ctx, 200*time.Millisecond); err != nil {
-			return fmt.Errorf("the agents did not become idle (%s): %w", busy, err)
+			return fmt.Errorf("the agents did not become idle (%w): %w", busy, err)
 		}
 	}
 }
 
-// listedSince reports whether every system has completed a listing since t, truncated to seconds.
-func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
-	for _, system := range s.GetSystems() {
-		if system.LastPoll == nil || system.LastPoll.Seconds < t.Unix() {
-			return false
+// readyStatuses returns the statuses of both agents, or an error unless they are ready and connected.
+func (p *Pair) readyStatuses(ctx context.Context) (all []*adminv1.AgentStatus, err error) {
+	for _, site := range []string{Acme, Globex} {
+		switch s, err := p.Agent(site).Status(ctx); {
+		case err != nil:
+			return nil, fmt.Errorf("%s: %w", site, err)
+		case !s.Ready:
+			return nil, fmt.Errorf("%s: %s", site, admin.ProblemText(s))
+		case !s.Hub.Connected:
+			return nil, fmt.Errorf("%s: not connected to the hub: %s", site, s.Hub.Error)
+		default:
+			all = append(all, s)
 		}
 	}
-	return true
-}
-
-// pendingWork describes an agent's remaining work, or returns "" if it is idle.
-func pendingWork(s *adminv1.AgentStatus) string {
-	switch {
-	case !s.Ready:
-		return admin.ProblemText(s)
-	case !s.Hub.Connected:
-		return "not connected to the hub: " + s.Hub.Error
-	}
-	for _, pact := range s.Pacts {
-		if pact.Cursor < pact.Head || pact.Outbox > 0 {
-			return fmt.Sprintf("feed %d of %d, outbox %d", pact.Cursor, pact.Head, pact.Outbox)
-		}
-	}
-	for _, system := range s.Systems {
-		if system.PendingReads+system.PendingWrites > 0 {
-			return fmt.Sprintf("%d reads, %d writes (%d in doubt)", system.PendingReads, system.PendingWrites, system.InDoubt)
-		}
-	}
-	return ""
+	return all, nil
 }
 
 // WaitLinked waits until a site has linked at least n records.

@@ -18,6 +18,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/internal/idle"
 	"github.com/entente-sync/entente/bench/internal/testbin"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -207,30 +208,13 @@ func mergeNodes(old, addition *yaml.Node) {
 // something did not happen.
 func (s *setup) settle() {
 	s.Helper()
-	const quiet = 4 * time.Second
-	since := time.Now()
+	var watch idle.Watch
 	deploytest.Eventually(s, "idle agents", func() error {
-		polled := true
-		for _, c := range []*site{s.acme, s.globex} {
-			status, err := c.API.Status(s.Context())
-			s.must(err)
-			busy := len(status.GetSystems()) == 0
-			for _, p := range status.GetPacts() {
-				busy = busy || p.GetCursor() < p.GetHead() || p.GetOutbox() > 0
-			}
-			for _, system := range status.GetSystems() {
-				busy = busy || system.GetPendingReads()+system.GetPendingWrites() > 0
-				polled = polled && system.GetLastPoll().AsTime().After(since.Add(quiet/2))
-			}
-			if busy {
-				since = time.Now()
-				return fmt.Errorf("%s has work: %v", c.name, status)
-			}
-		}
-		if !polled || time.Since(since) < quiet {
-			return fmt.Errorf("no polls in %s", time.Since(since))
-		}
-		return nil
+		acme, err := s.acme.API.Status(s.Context())
+		s.must(err)
+		globex, err := s.globex.API.Status(s.Context())
+		s.must(err)
+		return watch.Check(time.Now(), 4*time.Second, acme, globex)
 	})
 }
 
