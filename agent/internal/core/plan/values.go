@@ -159,7 +159,8 @@ func differsInSubstance(p *planner, f crdt.Field, a, b model.Tuple) bool {
 		return false
 	}
 	if field.Type == pact.TypeDate {
-		return !first.Equal(second)
+		// Only the database knows which date it makes of a literal, such as one with a time of day.
+		return !first.Equal(second) && !literal.Contains(first) && !literal.Contains(second)
 	}
 	return lettersOf(first.AsText()) != lettersOf(second.AsText())
 }
