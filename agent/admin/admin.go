@@ -22,8 +22,8 @@ import (
 
 const (
 	process = "agent"
-	// callTimeout limits every call except those of RecordService and PersonService, which may read all
-	// records of a system or wait for a sync.
+	// callTimeout limits the calls of all services except those that may read all records of a system, wait
+	// for a sync, or start work in hundreds of tables.
 	callTimeout = 30 * time.Second
 	// maxLargeRequestBytes limits the requests that carry a binding or a list of pairs.
 	maxLargeRequestBytes = 64 << 20
@@ -83,7 +83,7 @@ func Bind(c *adminrpc.Client) *API {
 		ErasureServiceClient:  adminrpc.Bind(c, adminv1.NewErasureServiceClient, timeout),
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
-		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient, timeout),
+		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient),
 		MappingServiceClient:  adminrpc.Bind(c, adminv1.NewMappingServiceClient, timeout),
 		OwnHubServiceClient:   adminrpc.Bind(c, adminv1.NewOwnHubServiceClient, timeout),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
@@ -91,7 +91,7 @@ func Bind(c *adminrpc.Client) *API {
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
 		SetupServiceClient:    adminrpc.Bind(c, adminv1.NewSetupServiceClient),
 		UndoServiceClient:     adminrpc.Bind(c, adminv1.NewUndoServiceClient, timeout),
-		VerifyServiceClient:   adminrpc.Bind(c, adminv1.NewVerifyServiceClient, timeout),
+		VerifyServiceClient:   adminrpc.Bind(c, adminv1.NewVerifyServiceClient),
 	}
 }
 
@@ -108,12 +108,12 @@ func Handler(api *API) http.Handler {
 	mux.Handle(adminv1.NewErasureServiceHandler(api, options))
 	mux.Handle(adminv1.NewHistoryServiceHandler(api, options))
 	mux.Handle(adminv1.NewHoldServiceHandler(api, options))
-	mux.Handle(adminv1.NewJobServiceHandler(api, options))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewJobServiceHandler(api, options)))
 	mux.Handle(adminv1.NewMappingServiceHandler(api, options, large))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewPersonServiceHandler(api, options)))
 	mux.Handle(adminv1.NewUndoServiceHandler(api, options))
-	mux.Handle(adminv1.NewVerifyServiceHandler(api, options))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewVerifyServiceHandler(api, options)))
 	return mux
 }
 

@@ -2,12 +2,15 @@ package admin
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -36,5 +39,41 @@ func TestLinkPairsAcceptsLargeRequest(t *testing.T) {
 	Handler(&API{RecordServiceClient: pairCounter{}}).ServeHTTP(w, req)
 	if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), "20000") {
 		t.Errorf("got %d %s", w.Code, w.Body)
+	}
+}
+
+// deadlineReporter fails a call that has a deadline.
+type deadlineReporter struct {
+	adminv1.UnimplementedJobServiceHandler
+	adminv1.UnimplementedVerifyServiceHandler
+}
+
+func refuseDeadline(ctx context.Context) error {
+	if _, ok := ctx.Deadline(); ok {
+		return errors.New("the call has a deadline")
+	}
+	return nil
+}
+
+func (deadlineReporter) StartJob(ctx context.Context, _ *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
+	return &adminv1.StartJobResponse{}, refuseDeadline(ctx)
+}
+
+func (deadlineReporter) StartVerification(ctx context.Context, _ *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
+	return &adminv1.StartVerificationResponse{}, refuseDeadline(ctx)
+}
+
+// Each table's start waits behind the work of the earlier ones, so the time grows with the database.
+func TestStartsForAllTablesHaveNoDeadline(t *testing.T) {
+	server := httptest.NewServer(Handler(&API{JobServiceClient: deadlineReporter{}, VerifyServiceClient: deadlineReporter{}}))
+	defer server.Close()
+	api := Bind(adminrpc.NewClientWithDialer(func(ctx context.Context) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, "tcp", server.Listener.Addr().String())
+	}))
+	if _, err := api.StartJob(t.Context(), &adminv1.StartJobRequest{}); err != nil {
+		t.Errorf("StartJob: %v", err)
+	}
+	if _, err := api.StartVerification(t.Context(), &adminv1.StartVerificationRequest{}); err != nil {
+		t.Errorf("StartVerification: %v", err)
 	}
 }
