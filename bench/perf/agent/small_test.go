@@ -70,7 +70,8 @@ func TestSmall(t *testing.T) {
 // TestSmallCost runs the comparison with few records. Only the sizes are meaningful.
 func TestSmallCost(t *testing.T) {
 	figures := filepath.Join(t.TempDir(), "figures.json")
-	args := []string{"-cost", "-dir", t.TempDir(), "-rounds", "1", "-records", "100", "-singles", "3", "-json", figures}
+	// With few edits, one small op that an agent sends on a timer would lower the mean size.
+	args := []string{"-cost", "-dir", t.TempDir(), "-rounds", "1", "-records", "100", "-singles", "200", "-json", figures}
 	if err := run(t.Context(), args, io.Discard); err != nil {
 		t.Fatal(err)
 	}
