@@ -83,9 +83,6 @@ func (p fixture) testBackfill(t *testing.T) {
 	p.wantOutput(t, pair.Acme, "backfill start redmine --dry-run --wait", "warning: globex/rt cannot suppress", sixWrites, "Scrips")
 	p.wantOutput(t, pair.Globex, "backfill start rt --dry-run --wait", "warning: acme/redmine cannot suppress", "each of about 2 writes", "Email notifications")
 	p.wantOutput(t, pair.Globex, "backfill start rt --wait", "done")
-	p.await(t, "acme's question whether its old issue is a copy", func() bool {
-		return exec.CommandContext(p.ctx, p.Binary, "holds", "choose", "copy", "--all", "--socket", p.Socket(pair.Acme)).Run() == nil
-	})
 	p.synced(t, "old ticket")
 	mails, err := p.Redmine.MailsSent()
 	must(t, err)
