@@ -21,6 +21,7 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -104,6 +105,15 @@ func fillVolume(t *testing.T, dir string, bytes int64) {
 	}
 }
 
+func freeBytes(t *testing.T, dir string) int64 {
+	t.Helper()
+	free, _, err := atomicfile.Space(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return free
+}
+
 func freeVolume(t *testing.T, dir string) {
 	t.Helper()
 	if err := os.Remove(filepath.Join(dir, "filler")); err != nil {
@@ -116,12 +126,12 @@ func freeVolume(t *testing.T, dir string) {
 // served throughout, writes resume once there is space, and no acknowledged op is lost, even across
 // a restart on the full disk.
 func TestDiskFillsUp(t *testing.T) {
-	dir := smallVolume(t, 80<<20)
+	dir := smallVolume(t, 116<<20)
 	fillVolume(t, dir, 16<<20)
 	ballast := filepath.Join(dir, "hub", "ballast")
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
-		cfg.Sizes.Reserve, cfg.Sizes.Ballast = 12<<20, 12<<20
+		cfg.Sizes.Reserve, cfg.Sizes.Ballast = 0, 12<<20 // the default reserve, about 46 MiB here, has room for a compaction
 		cfg.Sizes.Checkpoint, cfg.Sizes.TrailingLog = 2<<20, 4<<20
 		cfg.Timing.CheckpointInterval = time.Second
 	})
@@ -141,11 +151,16 @@ func TestDiskFillsUp(t *testing.T) {
 	}
 	b.checkNothingLost()
 
-	// Wait for a checkpoint that started earlier, because the next step takes all space, including
-	// the ballast's.
+	// Wait for a checkpoint or a compaction that started earlier, because the next step takes all space,
+	// including the ballast's.
 	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, disk.ErrLow) {
 		t.Fatal(err)
 	}
+	hubtest.Eventually(t, "the end of compactions", func() bool {
+		before := freeBytes(t, dir)
+		time.Sleep(time.Second)
+		return freeBytes(t, dir) == before
+	})
 	hubtest.Eventually(t, "full disk", func() bool {
 		fillVolume(t, dir, math.MaxInt64)
 		info, err := os.Stat(ballast)
