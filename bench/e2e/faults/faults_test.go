@@ -41,8 +41,9 @@ const (
 	actionPause = 200 * time.Millisecond
 	// beforeRetry and afterRetry are the delays of late writes. The rig's agents retry after 5 s.
 	beforeRetry, afterRetry = 2 * time.Second, 12 * time.Second
-	// testTimeout limits a whole test on a busy machine.
-	testTimeout = 15 * time.Minute
+	// stepTimeout limits the start, each round and the final check, each by itself. The real servers are bound
+	// by CPU time, so one limit for all rounds would fail on a machine that is only slow.
+	stepTimeout = 5 * time.Minute
 )
 
 func TestJiraWithRedmine(t *testing.T) {
@@ -109,8 +110,10 @@ func must(t *testing.T, what string, err error) {
 }
 
 func (p *pair) run(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	limit := time.AfterFunc(stepTimeout, func() { cancel(fmt.Errorf("a step took more than %s", stepTimeout)) })
+	defer limit.Stop()
 	p.sim = simkit.New(p.simulator, simkit.Config{Seed: *seed, Quota: -1, SearchLag: searchLag})
 	t.Cleanup(p.sim.Close)
 	w := &workload{trackers: [2]tracker{simulatedTracker{p.sim}, p.tracker}, choices: p.choices, commentsReopen: p.commentsReopen, actions: map[string]int{}}
@@ -127,6 +130,8 @@ func (p *pair) run(t *testing.T) {
 	p.sim.SetFaults(randomFaults()...)
 	p.proxy.lossy.Store(true)
 	for round := range rounds {
+		limit.Reset(stepTimeout)
+		began := time.Now()
 		var group errgroup.Group
 		for side, random := range randoms {
 			group.Go(func() error {
@@ -141,7 +146,9 @@ func (p *pair) run(t *testing.T) {
 		}
 		group.Go(func() error { return p.injectRoundFault(ctx, round) })
 		must(t, fmt.Sprint("round ", round), group.Wait())
+		t.Logf("round %d took %s", round, time.Since(began).Round(time.Second))
 	}
+	limit.Reset(stepTimeout)
 	p.sim.SetFaults()
 	p.proxy.lossy.Store(false)
 	t.Logf("seed %d; actions: %v", *seed, w.actions)
