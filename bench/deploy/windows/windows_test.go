@@ -87,7 +87,11 @@ func (w *wine) awaitEvent(pattern string) {
 func TestWindowsService(t *testing.T) {
 	w := startWine(t)
 	w.expect(".", 0, "windows/amd64", "--version")
-	w.expect(deploytest.Root(t), 0, "", `config lint docs\examples\...`)
+	pacts := deploytest.Dir(t)
+	for _, name := range []string{"catalog", "order"} {
+		w.expect(pacts, 0, "wrote pact", "pact init "+name+" --members shop,warehouse")
+	}
+	w.expect(deploytest.Root(t), 0, `\d\d documents: 0 errors`, `config lint docs\examples\... `+pacts)
 
 	// Without --dir, it fails at the end: Wine 8 lacks FileDispositionInformationEx, which os.RemoveAll uses.
 	w.expect(deploytest.Dir(t), 0, `"name": "idle"`, "dev --once --dir demo")

@@ -46,8 +46,10 @@ var coveredElsewhere = map[string]string{
 	"entente connector certify jira:ENTCERT --user jira-alice": "cmd/entente/cli: the certify tests, with a simulator's scope",
 	"(umask 077; openssl rand -hex 32 > hook.secret)":          "not one of our commands; no test runs it",
 
-	"entente config lint docs/examples/...":  "TestExamples",
-	"entente binding test docs/examples/...": "TestExamples",
+	"entente pact init catalog --members shop,warehouse":             "TestExamplesPage",
+	"entente pact init order --members shop,warehouse":               "TestExamplesPage",
+	"entente config lint docs/examples/... catalog.yaml order.yaml":  "TestExamplesPage",
+	"entente binding test docs/examples/... catalog.yaml order.yaml": "TestExamplesPage",
 }
 
 // testedPages maps pages to the tests that run them from start to end.
@@ -140,6 +142,25 @@ func TestExamples(t *testing.T) {
 		}
 		if verb == "binding test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
 			t.Errorf("too few cases ran:\n%s", out.String())
+		}
+	}
+}
+
+// TestExamplesPage runs the page's commands as they are written, with no other files than the documentation.
+func TestExamplesPage(t *testing.T) {
+	lines := commands(t, "docs/examples/README.md")
+	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, "docs", "examples"), os.DirFS(filepath.Join(root, "docs", "examples"))); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	for _, line := range lines {
+		if strings.HasPrefix(line, "entente config schema ") {
+			continue // needs a running agent; see coveredElsewhere
+		}
+		var out bytes.Buffer
+		if code := cli.Run(t.Context(), strings.Fields(line)[1:], cli.Streams{Out: &out, Err: &out}); code != 0 {
+			t.Errorf("%s exited with %d:\n%s", line, code, out.String())
 		}
 	}
 }
