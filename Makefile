@@ -62,7 +62,7 @@ smoke: ## test the pair of make run automatically, and print a JSON report
 test: ## unit tests, and a few syncs through whole agents; needs only Go
 	.ci/test fast
 
-test-integration: ## command line, clusters, end-to-end tests and the race detector
+test-integration: ## command line, vendors' connectors, clusters, end-to-end tests and the race detector
 	.ci/test integration
 
 test-system: ## real servers and external tools, installed where possible; SHORT=1 for the short pass

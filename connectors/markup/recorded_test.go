@@ -1,0 +1,53 @@
+//go:build integration
+
+package markup
+
+import (
+	"encoding/json"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors/kit/contract"
+)
+
+func TestEditKeepsEveryNodeOfRecordedComments(t *testing.T) {
+	data, err := os.ReadFile(contract.SharedPath(t, "fixtures", "jira-cloud-uma", "comments.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all any
+	if err := json.Unmarshal(data, &all); err != nil {
+		t.Fatal(err)
+	}
+	docs := adfDocuments(all)
+	if len(docs) == 0 {
+		t.Fatal("the fixture has no documents")
+	}
+	for _, doc := range docs {
+		word := regexp.MustCompile(`"text":"[^"@\\]*?\b([A-Za-z]{5,})\b`).FindStringSubmatch(doc)
+		if word == nil {
+			t.Fatalf("no word to edit in %s", doc)
+		}
+		checkADFEdits(t, doc, word[1:])
+	}
+}
+
+// adfDocuments finds the documents in a JSON value.
+func adfDocuments(v any) (docs []string) {
+	switch v := v.(type) {
+	case map[string]any:
+		if v["type"] == "doc" {
+			doc, _ := json.Marshal(v)
+			return []string{string(doc)}
+		}
+		for _, member := range v {
+			docs = append(docs, adfDocuments(member)...)
+		}
+	case []any:
+		for _, element := range v {
+			docs = append(docs, adfDocuments(element)...)
+		}
+	}
+	return docs
+}
