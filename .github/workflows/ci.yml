@@ -20,7 +20,7 @@ jobs:
       matrix:
         target: [verify, test-browser, check-deploy]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 120 # check-deploy takes 80 on two cores without KVM
     # The tests install Debian's builds of real servers as root, and mount file systems.
     container:
       image: golang:1.26-bookworm
