@@ -196,12 +196,16 @@ func (r *run) startFirst(kind string) *system {
 	return acme.connect(kind)
 }
 
-func (p pair) play(r *run) {
-	if first := r.startFirst(p.first); p.companies == 1 {
-		r.syncOwn(p.template, first, p.second)
-	} else {
-		r.syncPartner(p.template, first, "globex", p.second)
+func (p pair) setUp(r *run) [2]*system {
+	first := r.startFirst(p.first)
+	if p.companies == 1 {
+		return [2]*system{first, r.syncOwn(p.template, first, p.second)}
 	}
+	return [2]*system{first, r.syncPartner(p.template, first, "globex", p.second)}
+}
+
+func (p pair) play(r *run) {
+	p.setUp(r)
 	r.play(r.checkSetup, r.createRecords, r.work, r.followUp)
 	r.checkUnsent()
 	r.checkGreen()

@@ -169,6 +169,7 @@ func table(s *site, db *sql.DB, newID, counter string) *system {
 		return err
 	}
 	return &system{
+		exec: exec,
 		state: func() string {
 			return fmt.Sprint(query(s, db, "SELECT * FROM items ORDER BY id"), query(s, db, counter))
 		},

@@ -106,6 +106,8 @@ type system struct {
 	user connectors.Object
 	// state returns a text that changes with each write.
 	state func() string
+	// exec runs a statement in a database.
+	exec func(format string, args ...any) error
 
 	connector, secret string
 	settings, scope   map[string]string

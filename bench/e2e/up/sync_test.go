@@ -307,3 +307,44 @@ func (in *instance) awaitHold(code string) {
 		return nil
 	})
 }
+
+// The hold's advice is to give one of the rows another key.
+func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
+	t.Parallel()
+	binary := deploytest.Binary(t)
+	acme := start(t, binary, deploytest.Dir(t), "--site", "acme", "--hub-port", freePort(t))
+	first := openSQLite(t, filepath.Join(acme.dir, "shop.db"))
+	first.run(shopSchema)
+	acme.entente("sync", "connect", "shop.db")
+	acme.entente("binding", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
+	first.run(acme.entente("binding", "prepare", "--from", "shop", "--pact", "shop.yaml"))
+	globex := start(t, binary, deploytest.Dir(t), "--site", "globex", "--hub-port", freePort(t))
+	second := openSQLite(t, filepath.Join(globex.dir, "shop.db"))
+	second.run("VACUUM")
+	globex.entente("sync", "connect", "shop.db")
+	invitation := acme.entente("pact", "invite", "globex", "--pact", "shop.yaml")
+	if strings.Contains(invitation, "nothing syncs") {
+		t.Errorf("the binding is not recognized:\n%s", invitation)
+	}
+	globex.entente("pact", "accept", "--yes", day.InvitationCode(invitation))
+	second.run(globex.entente("binding", "prepare", "--from", "shop", "--pact", "shop"))
+	globex.entente("binding", "init", "--from", "shop", "--pact", "shop")
+	second.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
+
+	first.run("INSERT INTO orders (customer_id, note) VALUES (1, 'first')")
+	second.run("INSERT INTO orders (customer_id, note) VALUES (1, 'second')")
+	held, want := second, "4:Ana:first 5000:Ana:second"
+	deploytest.Eventually(t, "the hold", func() error {
+		if strings.Contains(acme.entente("holds", "ls"), "key.collision") { // Globex's row was faster
+			held, want = first, "4:Ana:second 5000:Ana:first"
+		} else if out := globex.entente("holds", "ls"); !strings.Contains(out, "key.collision") {
+			return errors.New(out)
+		}
+		return nil
+	})
+	held.run("UPDATE orders SET id = 5000 WHERE id = 4")
+	for _, db := range []database{first, second} {
+		db.await("1:Zoë:- 2:Ana:gift 3:Ana:late " + want)
+	}
+	wantText(t, acme.entente("holds", "ls")+globex.entente("holds", "ls"), "no holds\nno holds")
+}

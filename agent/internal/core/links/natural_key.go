@@ -247,7 +247,10 @@ func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crd
 	all, err := recordsWithKey(t, p, natural)
 	for i := 0; err == nil && i < len(all); i++ {
 		var sh *shadow.Record
-		if sh, err = t.LoadShadow(system, all[i]); err == nil && sh == nil {
+		if sh, err = t.LoadShadow(system, all[i]); err != nil || sh != nil {
+			continue
+		}
+		if err = queue.ResetBackoff(t, system, queue.RecordItem(all[i])); err == nil { // the key was its reason
 			err = queue.EnqueueNow(t, system, queue.RecordItem(all[i]))
 		}
 	}
@@ -313,7 +316,7 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 			return true, err // the read of a record that is out of scope opens the hold
 		}
 		if rc.Pact.PrimaryKey {
-			return true, awaitUnlinkedRow(t, rc.System, id, local)
+			return true, AwaitUnlinkedRow(t, rc.System, id)
 		}
 		return true, queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0)
 	}

@@ -1,7 +1,6 @@
 package links
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/holds"
@@ -164,15 +163,16 @@ func ReleaseRow(t *txn.Txn, system string, sh *shadow.Record, reason string) err
 	return queue.EnqueueItem(t, system, queue.KeyItem(sh.Key), t.Now, true, queue.CauseHint)
 }
 
-// awaitUnlinkedRow schedules the next attempt to create a record whose primary key an unlinked row has. While that
-// row is held, the attempts only detect that it is gone, and get rarer with the age of its hold.
-func awaitUnlinkedRow(t *txn.Txn, system string, id crdt.RecordID, local shadow.Unlinked) error {
-	h, _, err := holds.Load(t, system, t.RecordID(system, local.Key), "")
+// AwaitUnlinkedRow schedules the next attempt to create a record whose primary key an unlinked row has. Not every
+// table reports the deletion of such a row, so each attempt reads it. The wait grows with the queue, which limits
+// those reads to about ten a second.
+func AwaitUnlinkedRow(t *txn.Txn, system string, id crdt.RecordID) error {
+	st, err := queue.LoadSystemState(t.Tx, system)
 	if err != nil {
 		return err
 	}
-	age := t.Now - cmp.Or(h.SinceMillis, t.Now)
-	return queue.EnqueueAt(t, system, queue.RecordItem(id), t.Now+min(max(age, model.MinAmbiguousWait.Milliseconds()), t.Config.MaxRetryDelay().Milliseconds()))
+	wait := min(max(100*st.Items, model.MinAmbiguousWait.Milliseconds()), t.Config.MaxRetryDelay().Milliseconds())
+	return queue.EnqueueAt(t, system, queue.RecordItem(id), t.Now+wait)
 }
 
 // ReleasePrimaryKey enqueues the rows and records that wait for a record which will not be created.

@@ -126,7 +126,10 @@ func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h holds.Hol
 			return err
 		}
 	}
-	if err := queue.EnqueueAt(t, rc.System, queue.RecordItem(id), t.Now+t.Config.MaxRetryDelay().Milliseconds()); err != nil {
+	if err := queue.ResetBackoff(t, rc.System, queue.RecordItem(id)); err != nil {
+		return err
+	}
+	if err := links.AwaitUnlinkedRow(t, rc.System, id); err != nil {
 		return err
 	}
 	return holds.Open(t, h)
