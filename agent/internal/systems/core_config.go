@@ -87,6 +87,10 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 			b = candidate
 		}
 		b, schema := s.withSchema(b)
+		caps := s.Capabilities()
+		if schema != nil {
+			caps.Audience = connectors.AudienceOf(caps, *schema)
+		}
 		bound := set.neighborsOf(s)
 		b = binding.WithoutSharingLabels(b, bound)
 		limits := map[model.BrakeKind]int{}
@@ -96,7 +100,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 		targets, _ := b.Targets(active) // checked by stopUnresolved, or for a candidate by its plan
 		var neighbors []model.Neighbor
 		for _, n := range bound {
-			if caps := s.Capabilities(); n.Apart == "" || caps.Has(connectors.Comments) { // only a ticket keeps its key in a move
+			if n.Apart == "" || caps.Has(connectors.Comments) { // only a ticket keeps its key in a move
 				neighbors = append(neighbors, model.Neighbor{System: n.System(), Pact: n.Pact(), Role: n.Role(), Apart: n.Apart != "", Passes: n.PassesTo(&b.Header)})
 			}
 		}
@@ -106,7 +110,7 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 		}
 		peers := peersOf(b, byType[b.Record()], c.Connections)
 		var intake model.Intake
-		if caps := s.Capabilities(); binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
+		if binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
 			intake = binding.NewIntake(b, len(peers) > 0)
 		}
 		onExisting, linkBy := binding.OnExisting(b)
@@ -115,12 +119,12 @@ func (set *Set) CoreConfig(candidate *binding.Binding) *model.Config {
 			IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
 			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
 			Record: b.Record(), Targets: targets, Siblings: b.Siblings(byObject[objectOf(b)]), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
-			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
+			Capabilities: caps, Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
 			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
 			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
 			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
 			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
-			Commands: notes.TakesCommands(s.Capabilities(), b.Notes()),
+			Commands: notes.TakesCommands(caps, b.Notes()),
 			Role:     b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
 		}
 	}

@@ -112,11 +112,13 @@ func (f *fixture) Save(_ context.Context, file *bindingfile.File, _, _ string) (
 }
 
 func (*fixture) Capabilities() connectors.Capabilities {
-	return connectors.Capabilities{Conditional: true}
+	return connectors.Capabilities{
+		Conditional: true, Collections: map[connectors.Collection]connectors.CollectionCapabilities{connectors.Comments: {Add: true, Internal: true}},
+	}
 }
 
 func (*fixture) Discover(context.Context) (connectors.Schema, error) {
-	return connectors.Schema{Fields: []connectors.FieldSchema{
+	return connectors.Schema{Customers: true, Fields: []connectors.FieldSchema{
 		{Name: "assignee", Kind: connectors.FieldPerson},
 		{Name: "cost center", Kind: connectors.FieldNumber},
 		{Name: "labels", Kind: connectors.FieldSet},
@@ -161,6 +163,16 @@ func TestEditsChangeOnlyTheirLines(t *testing.T) {
 	resp := f.edit(nil, &adminv1.DraftEdit{Kind: receive, Field: "priority", Key: "low", Value: "High"})
 	if resp.Source != document || len(resp.RejectedEdits) != 1 {
 		t.Errorf("a mapping that a table cannot express: got %v\n%s", resp.RejectedEdits, resp.Source)
+	}
+}
+
+func TestCommentsShowAsInternalInAProjectWithCustomers(t *testing.T) {
+	f := newFixture(t)
+	f.system.Pact = secondVersion(t, "  comments: {type: collection<comment>}\n")
+	rules := f.edit(nil, bindEdit("comments", "comments")...).Rules
+	i := slices.IndexFunc(rules, func(r *adminv1.FieldRule) bool { return r.Field == "comments" })
+	if got := rules[i].Keys["receive_as"]; got != "internal" {
+		t.Errorf("receive_as is %q, want internal", got)
 	}
 }
 

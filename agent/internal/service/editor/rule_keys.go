@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/internal/service/history"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -194,7 +195,11 @@ func (d *draft) describeKeys(rule *adminv1.FieldRule, f *pact.Field, hasTable bo
 	}
 	if fitting["receive_as"] && f.Type == pact.TypeComments && rule.Keys["receive_as"] == "" {
 		rule.Keys["receive_as"] = string(mapping.Public)
-		if d.system.Object.Capabilities().IsHelpDesk() {
+		caps := d.system.Object.Capabilities()
+		if d.schema != nil {
+			caps.Audience = connectors.AudienceOf(caps, *d.schema)
+		}
+		if (mapping.CollectionRule{Local: connectors.Comments}).ForSystem(caps, "").Hides() {
 			rule.Keys["receive_as"] = string(mapping.Internal)
 		}
 	}
