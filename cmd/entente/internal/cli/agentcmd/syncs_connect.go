@@ -243,7 +243,10 @@ func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnection
 		return "", false, err
 	}
 	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) && mayCreate {
+	if errors.Is(err, fs.ErrNotExist) {
+		if !mayCreate {
+			return "", false, render.Usagef("%s: no such file; check the path, or create an empty file for a new database", path)
+		}
 		err = createDatabase(path, list.File)
 	}
 	if err != nil {

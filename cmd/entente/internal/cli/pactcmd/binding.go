@@ -112,7 +112,8 @@ func (s *session) bindingFiles() map[crdt.Pact][]string {
 // waiting for it.
 func (s *session) lacksBinding(name string) bool {
 	status, err := s.Status(s.ctx)
-	return err == nil && !slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == name }) &&
+	return err == nil && len(s.bindingFiles()[crdt.Pact(name)]) == 0 &&
+		!slices.ContainsFunc(status.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == name }) &&
 		!slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool { return p.Code == admin.CodeSystemStopped })
 }
 
