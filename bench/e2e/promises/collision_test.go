@@ -14,8 +14,11 @@ import (
 // Both sides insert a row with one id, and then the held one gets another, as the hold advises.
 func TestCollidingRowsArriveAfterOneGetsAnotherID(t *testing.T) {
 	for _, p := range []pair{
-		{mirrored, 1, "sqlite", "sqlite"}, {mirrored, 1, "postgres", "mysql"}, {mirrored, 1, "mysql", "postgres"},
-		{mirrored, 2, "postgres", "mysql"}, {mirrored, 2, "mysql", "postgres"},
+		{mirrored, 1, "sqlite", "sqlite"},
+		{mirrored, 1, "postgres", "mysql"},
+		{mirrored, 1, "mysql", "postgres"},
+		{mirrored, 2, "postgres", "mysql"},
+		{mirrored, 2, "mysql", "postgres"},
 	} {
 		t.Run(p.String(), func(t *testing.T) {
 			t.Parallel()
