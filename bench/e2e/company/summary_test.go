@@ -98,6 +98,8 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 			all := startSites(t, site{heads: fastHeads}, site{heads: fastHeads}, site{heads: fastHeads})
 			acme, globex, initech := all[0], all[1], all[2]
 			share(t, "Printer", all...)
+			globex.WaitIdle() // its link follows its copy
+			acme.WaitIdle()
 			company.Eventually(t, "globex reports that it has everything", func() bool {
 				p := acme.Status().Pacts[0]
 				return p.PartnerHeads[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil

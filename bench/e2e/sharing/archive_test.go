@@ -3,8 +3,10 @@
 package sharing
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/bench/internal/deploytest"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -41,6 +43,9 @@ func TestHostileErasureLeavesNoMemberInAnArchive(t *testing.T) {
 		return nil
 	})
 	at(globex, func(a *mailchimpsim.Account) error { return a.DeletePermanently(partners) })
-	globex.Entente("holds", "retry", "--code", "record.erased")
+	// The agent's own retry may close the hold first.
+	if out, err := deploytest.Try(t, globex.Dir, globex.Command[0], "holds", "retry", "--code", "record.erased"); err != nil && !strings.Contains(out, "hold.unknown") {
+		t.Fatal(out)
+	}
 	w.awaitReports(acme, copyDeleted, copyDeleted)
 }
