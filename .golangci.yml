@@ -1,9 +1,9 @@
 # The linters are listed explicitly, so that an upgrade of golangci-lint enables no new ones.
-# The tests in bench/checks/tidy check the project's own rules, such as import direction.
+# The tests in bench/repo/tidy check the project's own rules, such as import direction.
 version: "2"
 run:
   timeout: 10m
-  build-tags: [integration, system, long, deploy, browser, soak]
+  build-tags: [servers, contract, long, deploy]
 linters:
   default: none
   enable:

@@ -117,7 +117,7 @@ certify: ## the conformance suite for every connector, on simulators and real se
 	.ci/setup-real
 	.ci/setup-postgres
 	.ci/setup-servers caldav gitea mariadb mysql python-grpc sftp shopify-schema
-	go test -json -count=1 -p 2 -timeout 30m -tags system -run '^TestConformance$$' ./connectors/... ./bench/e2e/rest | go run ./bench/checks/certify
+	go test -json -count=1 -p 2 -timeout 30m -tags system -run '^TestConformance$$' ./connectors/... ./bench/e2e/rest | go run ./bench/repo/certify
 
 lint: ## run the linters and check the protobuf schemas
 	.ci/tool golangci-lint run ./...
@@ -133,11 +133,11 @@ freeze: ## at a release: record the data and interfaces that later versions must
 
 generate: ## regenerate the protobuf code, the JSON Schemas and the generated docs
 	.ci/tool buf generate
-	go run ./connectors/kit/recording/internal/scrub/generate
+	go run ./bench/repo/vocabulary
 	cd deploy/grafana/generate && go run . ..
-	go test ./cmd/entente/cli ./cmd/entente/internal/cli/authoring -run '^Test(Schemas|Reference|CommandReference|ErrorReference|ConnectorDocs)$$' -update
+	go test ./cmd/entente/cli ./cmd/entente/cli/authoring -run '^Test(Schemas|Reference|CommandReference|ErrorReference|ConnectorDocs)$$' -update
 	go test ./bench/deploy/helm -run '^Test(ChartCopies|AgentChartSchema|HubChartSchema)$$' -update
-	go test ./bench/checks/metricsdoc ./bench/e2e/promises -update
+	go test ./bench/repo/metricsdoc ./bench/e2e/promises -update
 	go test ./connectors/rest -run SettingsReference -update
 
 fuzz-markup: ## fuzz each rich text reader for FUZZTIME, checking for crashes and excessive memory use
@@ -168,7 +168,7 @@ crash-store: ## 1,000 sales in a simulated store and a PostgreSQL warehouse whil
 	SEED=$(SEED) go test -tags long -count=1 -v -timeout 60m -run '^TestCrashStore$$' ./bench/e2e/store
 
 mutants: ## inject one bug at a time and check that a test fails; MUTANT=regexp
-	MUTANT='$(MUTANT)' go test -tags long -count=1 -v -timeout 60m -run '^TestMutantsAreKilled$$' ./bench/checks/mutants
+	MUTANT='$(MUTANT)' go test -tags long -count=1 -v -timeout 60m -run '^TestMutantsAreKilled$$' ./bench/repo/mutants
 
 bench: ## benchmark merging, mapping, a hub and an agent
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding

@@ -6,6 +6,9 @@
 // [Supervisor], which also reloads the configuration, follows changes of the pacts and survives a
 // full disk. Package agent/config builds a
 // [Config] from YAML files.
+//
+// Within agent, it may import admin/..., core/..., driver/..., health/..., keys/..., run/..., service/... and
+// store/...
 package agent
 
 import (
@@ -23,24 +26,20 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/datadir"
+	"github.com/entente-sync/entente/agent/core/notemark"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/webhook"
-	"github.com/entente-sync/entente/agent/internal/activity"
-	"github.com/entente-sync/entente/agent/internal/driver/engine"
-	"github.com/entente-sync/entente/agent/internal/driver/queries"
-	"github.com/entente-sync/entente/agent/internal/driver/transfer"
-	"github.com/entente-sync/entente/agent/internal/driver/transfer/spool"
-	"github.com/entente-sync/entente/agent/internal/driver/writer"
-	"github.com/entente-sync/entente/agent/internal/health"
-	"github.com/entente-sync/entente/agent/internal/notemark"
-	"github.com/entente-sync/entente/agent/internal/service/editor"
-	"github.com/entente-sync/entente/agent/internal/service/records"
-	"github.com/entente-sync/entente/agent/internal/service/status"
-	"github.com/entente-sync/entente/agent/internal/systems"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/monitor"
-	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/health/metrics"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/run"
+	"github.com/entente-sync/entente/agent/run/datadir"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/connectors"
@@ -66,15 +65,15 @@ type Agent struct {
 	store     *store.Badger
 	engine    *engine.Engine
 	hubs      hubSet
-	spool     *spool.Spool
+	spool     *transfer.Spool
 	wakeTimer *engine.WakeTimer
 	webhooks  *webhook.Service
-	systems   *systems.Set
-	status    *status.Service
-	metrics   *monitor.Metrics
-	activity  *activity.Counts
+	systems   *run.Systems
+	status    *service.StatusService
+	metrics   *metrics.Metrics
+	activity  *health.Activity
 	api       *admin.API
-	records   *records.Service
+	records   *service.RecordService
 	editor    *editor.Service
 
 	// reload means that an earlier agent of this process has run the open store, and stopped in order.
@@ -99,7 +98,7 @@ func Open(c Config) (*Agent, error) {
 		return nil, datadir.AddAdvice(&c, err)
 	}
 	c.Hooks.Health = &health.Tracker{}
-	c.Hooks.Metrics = monitor.NewMetrics(c.Process, c.Hooks.Health.Last)
+	c.Hooks.Metrics = metrics.NewMetrics(c.Process, c.Hooks.Health.Last)
 	a, err := build(c, db, nil)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -121,9 +120,9 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 		}
 	}
 	a := &Agent{config: c, store: db, metrics: c.Hooks.Metrics, started: make(chan struct{})}
-	a.activity = activity.Load(c.Dir, c.Log)
+	a.activity = health.LoadActivity(c.Dir, c.Log)
 	var err error
-	if a.systems, err = systems.Load(&a.config, db, a.checkLock); err != nil {
+	if a.systems, err = run.LoadSystems(&a.config, db, a.checkLock); err != nil {
 		return nil, err
 	}
 	a.engine = engine.New(engine.Config{Store: db, Core: a.systems.CoreConfig(nil), Now: c.Now, Sink: a.dispatch, Flush: a.startBatches, Committed: a.onCommit, Guard: a.checkLock})
@@ -138,9 +137,9 @@ func build(c Config, db *store.Badger, previous *Agent) (*Agent, error) {
 	if err := a.openTransfers(pacts); err != nil {
 		return nil, err
 	}
-	a.systems.Connect(systems.Drivers{
+	a.systems.Connect(run.Drivers{
 		Engine: a.engine, Spool: a.spool, Wake: a.wakeTimer.Schedule, Connected: a.hubs.IsConnected,
-		Transfers: func(name crdt.Pact) writer.LargeValues { return a.hubs.of(name).transfers },
+		Transfers: func(name crdt.Pact) systemio.LargeValues { return a.hubs.of(name).transfers },
 		Context:   func() context.Context { return a.ctx },
 		RunCommand: func(ctx context.Context, system string, rec *connectors.Record, note *connectors.Entry, c notemark.Command) (string, error) {
 			return a.records.RunCommand(ctx, system, rec, note, c)
@@ -175,7 +174,7 @@ func (a *Agent) inherit(previous *Agent) {
 // services.
 func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	c := &a.config
-	if a.spool, err = spool.Open(datadir.Spool(c.Dir), c.SpoolBytes, c.Now); err != nil {
+	if a.spool, err = transfer.OpenSpool(datadir.Spool(c.Dir), c.SpoolBytes, c.Now); err != nil {
 		return err
 	}
 	a.spool.CheckSpace = func(bytes int64) error { return datadir.CheckSpoolSpace(c, bytes) }
@@ -186,7 +185,7 @@ func (a *Agent) openTransfers(active []crdt.Pact) (err error) {
 	}
 	for _, h := range a.hubs {
 		h.transfers = transfer.New(transfer.Config{
-			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: queries.Attachments{Engine: a.engine}, Keyring: a.systems.Keyring, Systems: objects, Log: c.Log,
+			Site: c.Site, Addresses: h.Addresses, Dial: h.Dial, Spool: a.spool, Engine: a.engine, Store: engine.Attachments{Engine: a.engine}, Keyring: a.systems.Keyring, Systems: objects, Log: c.Log,
 		})
 	}
 	return nil
@@ -202,10 +201,10 @@ func (a *Agent) cleanSpool(ctx context.Context) error {
 	return nil
 }
 
-// SetKeyring replaces the keyring; see [systems.Set.SetKeyring].
+// SetKeyring replaces the keyring; see [run.Systems.SetKeyring].
 func (a *Agent) SetKeyring(k *keyring.Keyring) { a.systems.SetKeyring(k) }
 
-// Hint makes the systems of a connection read the hinted records; see [systems.Set.Hint].
+// Hint makes the systems of a connection read the hinted records; see [run.Systems.Hint].
 func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 	return a.systems.Hint(connection, hints)
 }
@@ -216,7 +215,7 @@ func (a *Agent) Admin() *admin.API { return a.api }
 
 // Handler serves /metrics, /healthz and /readyz. gatherer must gather Config.Metrics.
 func (a *Agent) Handler(gatherer prometheus.Gatherer) http.Handler {
-	return monitor.Handler(gatherer, a.status)
+	return metrics.Handler(gatherer, a.status)
 }
 
 // Run syncs until ctx ends, and then returns nil after giving the writes in progress ten
@@ -234,7 +233,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
-	a.abort = func() { stop(writer.ErrAborted) }
+	a.abort = func() { stop(systemio.ErrAborted) }
 	a.group, a.ctx = errgroup.WithContext(running)
 	a.group.Go(func() error {
 		select {
@@ -307,7 +306,7 @@ func (a *Agent) dispatch(eff effect.Effect) {
 		a.wakeTimer.Schedule(e.AtMillis)
 	case effect.Notice:
 		a.metrics.Count(e)
-		monitor.LogNotice(a.config.Log, a.systems.HandleNotice(e, a.activity))
+		metrics.LogNotice(a.config.Log, a.systems.HandleNotice(e, a.activity))
 	case effect.Read:
 		if s := a.systems.Running[e.System]; s != nil && !stopping {
 			a.addBatch(s.Poller.Read(a.ctx, e))

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -145,7 +145,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 				t.Errorf("op %d was stored; error %v", i, err)
 			}
 		}
-		return holds.Each(tx, "", nil, func(h holds.Hold) error { reports[h.Code]++; return nil })
+		return waits.EachHold(tx, "", nil, func(h waits.Hold) error { reports[h.Code]++; return nil })
 	})
 	if want := map[string]int{"op.forged": 3, "op.foreign_entry": 1}; !maps.Equal(reports, want) { // for acme, globex and strangers
 		t.Errorf("holds %v, want %v", reports, want)
@@ -156,7 +156,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 	a.wantMetrics(fmt.Sprintf(`entente_agent_events_total{kind="dropped",system=""} %d`, len(hostile)))
 
 	alerting := func() (n int) {
-		s.view(a, func(tx store.Tx) (err error) { n, err = holds.CountAlerting(tx, "desk"); return err })
+		s.view(a, func(tx store.Tx) (err error) { n, err = waits.CountAlerting(tx, "desk"); return err })
 		return n
 	}
 	resolve := func(action adminv1.HoldAction) {

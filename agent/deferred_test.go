@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/internal/systems"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -45,7 +45,7 @@ func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
 	s.reload("wiki", bindingOf("wiki"))
 	s.waitFor("the reason", func(status *adminv1.AgentStatus) bool {
 		return slices.ContainsFunc(status.Problems, func(p *adminv1.Problem) bool {
-			return p.Subject == "wiki" && strings.Contains(p.Message, systems.CodeUnloaded) && strings.Contains(p.Message, "the program is broken")
+			return p.Subject == "wiki" && strings.Contains(p.Message, run.CodeUnloaded) && strings.Contains(p.Message, "the program is broken")
 		})
 	})
 	s.systems["desk"].Create("ana", map[string]value.Value{"title": value.Text("meanwhile")}, time.Time{})

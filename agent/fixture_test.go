@@ -25,9 +25,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/monitor"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/health/metrics"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -312,7 +312,7 @@ func (fixedPacts) Synced(string) <-chan struct{}                      { return c
 func (fixedPacts) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
 
 func (fixedPacts) IsOver(crdt.Pact) bool        { return false }
-func (p fixedPacts) Count() monitor.PactCounts  { return monitor.PactCounts{Active: len(p)} }
+func (p fixedPacts) Count() metrics.PactCounts  { return metrics.PactCounts{Active: len(p)} }
 func (fixedPacts) Problems() []*adminv1.Problem { return nil }
 
 // waitFor returns the first status that satisfies ok.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -107,7 +107,7 @@ func TestManyHolds(t *testing.T) {
 		err := a.agent.store.Update(func(tx store.Tx) (err error) {
 			step := txn.New(tx, &model.Config{}, 1000)
 			for i := from; i < from+200 && err == nil; i++ {
-				err = coreholds.Open(step, coreholds.Hold{
+				err = waits.OpenHold(step, waits.Hold{
 					System: "desk", Record: crdt.RecordID{1, byte(i >> 8), byte(i)}, Field: "title", Code: "system.invalid", Outgoing: i%4 == 0,
 				})
 			}

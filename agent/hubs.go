@@ -5,11 +5,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/uplink"
-	"github.com/entente-sync/entente/agent/internal/driver/presence"
-	"github.com/entente-sync/entente/agent/internal/driver/queries"
-	"github.com/entente-sync/entente/agent/internal/driver/transfer"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -20,7 +19,7 @@ type hubDrivers struct {
 	Hub
 	pacts     []crdt.Pact
 	uplink    *uplink.Loop
-	presence  *presence.Loop
+	presence  *uplink.Presence
 	transfers *transfer.Service // connected only if a pact needs it
 }
 
@@ -34,7 +33,7 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	}
 	config := uplink.Config{
 		Addresses: h.Addresses, Dial: h.Dial, Site: c.Site, Software: c.Software, Pacts: d.pacts,
-		Engine: a.engine, Store: queries.NewOutbox(a.store, a.engine.ViewRecent),
+		Engine: a.engine, Store: engine.NewOutbox(a.store, a.engine.ViewRecent),
 		CheckDocument: c.CheckDocument, Pace: a.systems.PaceFeed, Now: c.Now, Log: log,
 		OnRevoked: sync.OnceFunc(func() { audit.New(c.Dir, c.Log, c.Now).Record(audit.ByHub, "revoked", "", details...) }),
 	}
@@ -46,7 +45,7 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 		partners[name] = slices.DeleteFunc(slices.Clone(c.Pact(name).Members), func(site crdt.Site) bool { return site == c.Site })
 	}
 	d.uplink = uplink.New(config)
-	d.presence = presence.New(presence.Config{
+	d.presence = uplink.NewPresence(uplink.PresenceConfig{
 		Addresses: h.Addresses, Dial: h.Dial, CertificateExpiry: h.CertificateExpiry, Partners: partners, Now: c.Now, Log: log,
 		Syncing: func() map[crdt.Pact]bool { return a.status.Syncing(d.uplink.Status()) },
 	})
@@ -75,12 +74,12 @@ func (s hubSet) AsOf(ctx context.Context, query wire.AsOfQuery) (wire.AsOfPage, 
 	return s.of(query.Key.Pact).uplink.AsOf(ctx, query)
 }
 
-// RunBetweenSessions implements jobs.Uplink.
+// RunBetweenSessions implements service.Uplink.
 func (s hubSet) RunBetweenSessions(ctx context.Context, name crdt.Pact, do func() error) error {
 	return s.of(name).uplink.RunBetweenSessions(ctx, do)
 }
 
 // Partners returns the state of the other members of a pact.
-func (s hubSet) Partners(name crdt.Pact) []presence.Partner {
+func (s hubSet) Partners(name crdt.Pact) []uplink.Partner {
 	return s.of(name).presence.Partners(name)
 }

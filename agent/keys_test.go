@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -68,7 +68,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 	h.append(ops[0])
 	head := h.append(ops[1])
 	a.waitFor("the ops", func(s *adminv1.AgentStatus) bool { return s.Pacts[0].Cursor >= uint64(head) })
-	ahead.Store(int64(hubsync.KeyGrace))
+	ahead.Store(int64(feed.KeyGrace))
 	waitForProblem("key.missing", "field title", "by site globex")
 
 	a.agent.SetKeyring(keyring.New(keys(0, 1)))

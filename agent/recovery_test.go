@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/datadir"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/store"
 )
 

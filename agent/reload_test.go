@@ -22,11 +22,11 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/internal/supervisor"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/monitor"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/health/metrics"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
@@ -48,7 +48,7 @@ type site struct {
 	systems    map[string]*sandbox.System
 	changed    chan struct{}
 	over       atomic.Bool
-	last       atomic.Pointer[supervisor.Agent] // the agent that was built last
+	last       atomic.Pointer[run.Agent] // the agent that was built last
 
 	mu            sync.Mutex
 	files         map[string]string            // the bindings, by system
@@ -81,14 +81,14 @@ func startSite(t *testing.T, change func(*Config)) *site {
 	if change != nil {
 		change(&s.config)
 	}
-	s.supervisor = supervisor.New(SupervisorConfig{Setup: Setup{Config: s.config}, Loader: s, Pacts: s, WatchInterval: 5 * time.Millisecond}, s.recording(builderAfter(nil)))
+	s.supervisor = run.NewSupervisor(SupervisorConfig{Setup: Setup{Config: s.config}, Loader: s, Pacts: s, WatchInterval: 5 * time.Millisecond}, s.recording(builderAfter(nil)))
 	s.runningAgent = supervise(t, s.supervisor, s.config.AdminSocket)
 	return s
 }
 
 // recording returns a builder that stores its agents, and all later ones, in s.last.
-func (s *site) recording(build supervisor.Builder) supervisor.Builder {
-	return func(c Config, db *store.Badger) (*supervisor.Agent, error) {
+func (s *site) recording(build run.Builder) run.Builder {
+	return func(c Config, db *store.Badger) (*run.Agent, error) {
 		a, err := build(c, db)
 		if err == nil {
 			a.Next = s.recording(a.Next)
@@ -138,7 +138,7 @@ func (s *site) Synced(string) <-chan struct{} { return closedChannel() }
 func (*site) Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent) { return nil, nil }
 
 func (s *site) IsOver(crdt.Pact) bool        { return s.over.Load() }
-func (s *site) Count() monitor.PactCounts    { return monitor.PactCounts{} }
+func (s *site) Count() metrics.PactCounts    { return metrics.PactCounts{} }
 func (s *site) Problems() []*adminv1.Problem { return nil }
 
 // slowWrites makes it likely that a reload finds a write in progress. A canceled one is ambiguous.

@@ -8,13 +8,13 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/store/undone"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -78,7 +78,7 @@ func TestUnknownNamesAreErrors(t *testing.T) {
 func TestUndoNeverIgnoresAFilter(t *testing.T) {
 	a, now := start(t, newConfig(t, &hub{}, newDesk())), timestamppb.Now()
 	err := a.agent.store.Update(func(tx store.Tx) error {
-		_, err := undone.Put(tx, undone.Undo{Pact: "tickets"})
+		_, err := journal.PutUndo(tx, journal.Undo{Pact: "tickets"})
 		return err
 	})
 	if err != nil {
@@ -114,8 +114,8 @@ func TestFieldFiltersIncludeSetElements(t *testing.T) {
 			if _, err := inbox.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
 				return err
 			}
-			hold := holds.Hold{System: "desk", Record: crdt.RecordID{1}, Field: loser.Op.Key.Field, Code: "value.unmapped"}
-			if err := holds.Open(txn.New(tx, a.agent.engine.Core(), 1), hold); err != nil {
+			hold := waits.Hold{System: "desk", Record: crdt.RecordID{1}, Field: loser.Op.Key.Field, Code: "value.unmapped"}
+			if err := waits.OpenHold(txn.New(tx, a.agent.engine.Core(), 1), hold); err != nil {
 				return err
 			}
 		}

@@ -8,23 +8,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/core/heads"
-	"github.com/entente-sync/entente/agent/internal/service/bindings"
-	"github.com/entente-sync/entente/agent/internal/service/conflicts"
-	"github.com/entente-sync/entente/agent/internal/service/editor"
-	"github.com/entente-sync/entente/agent/internal/service/erasures"
-	"github.com/entente-sync/entente/agent/internal/service/history"
-	"github.com/entente-sync/entente/agent/internal/service/holds"
-	"github.com/entente-sync/entente/agent/internal/service/jobs"
-	"github.com/entente-sync/entente/agent/internal/service/people"
-	"github.com/entente-sync/entente/agent/internal/service/records"
-	"github.com/entente-sync/entente/agent/internal/service/status"
-	"github.com/entente-sync/entente/agent/internal/service/summary"
-	"github.com/entente-sync/entente/agent/internal/service/undo"
-	"github.com/entente-sync/entente/agent/internal/service/verify"
-	"github.com/entente-sync/entente/agent/internal/systems"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/editor"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -36,9 +24,9 @@ func (a *Agent) buildServices() {
 	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.systems.CoreConfig, Now: c.Now, Log: c.Log}
 	env.Problems = c.Hooks.Health.Last
 	env.AuditLog = audit.New(c.Dir, c.Log, c.Now)
-	a.status = &status.Service{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Presence: a.hubs, Webhooks: a.webhooks}
+	a.status = &service.StatusService{Env: env, Software: c.Software, ConfigFile: c.File, Engine: a.engine, Presence: a.hubs, Webhooks: a.webhooks}
 	for _, h := range a.hubs {
-		a.status.Hubs = append(a.status.Hubs, status.Hub{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
+		a.status.Hubs = append(a.status.Hubs, service.HubState{Name: h.Name, Pacts: h.pacts, Uplink: h.uplink})
 	}
 	a.status.StoppedSystems = a.systems.Stopped()
 	a.status.Reports, a.status.Health, a.status.ResumedAll = a.reports, c.Hooks.Health, c.Hooks.ResumedAll
@@ -46,47 +34,47 @@ func (a *Agent) buildServices() {
 	inUse := map[string]bool{}
 	for _, config := range c.Systems {
 		s := a.systems.Running[config.Name]
-		env.Systems, a.status.Systems = append(env.Systems, s.System.System), append(a.status.Systems, &s.System)
+		env.Systems, a.status.Systems = append(env.Systems, s.SystemState.System), append(a.status.Systems, &s.SystemState)
 		inUse[s.Connection] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(inUse)) {
-		conn := status.Connection{Name: name, Gate: a.systems.Gates[name]}
+		conn := service.ConnectionState{Name: name, Gate: a.systems.Gates[name]}
 		if i := slices.IndexFunc(c.Connections, func(conn Connection) bool { return conn.Name == name }); i >= 0 {
 			conn.Quota, _ = c.Connections[i].Connection.(connectors.QuotaReporter)
 		}
 		a.status.Connections = append(a.status.Connections, conn)
 	}
-	a.status.Summaries = &summary.Service{
-		Env: env, Interval: c.HeadInterval, Hubs: a.hubs, Fault: func(system string) heads.Reason { return a.systems.Running[system].Fault() },
+	a.status.Summaries = &service.Summaries{
+		Env: env, Interval: c.HeadInterval, Hubs: a.hubs, Fault: func(system string) reports.Reason { return a.systems.Running[system].Fault() },
 		LoadAdvanced: func(system string) time.Time { return a.systems.Running[system].LoadAdvanced() },
 	}
 	for _, s := range a.status.StoppedSystems {
 		a.status.Summaries.Stopped = append(a.status.Summaries.Stopped, crdt.Pact(s.Pact))
 	}
 	hooks := serviceHooks{a.systems, a}
-	a.records = records.New(env, hooks)
+	a.records = service.NewRecordService(env, hooks)
 	a.editor = editor.New(env, hooks, c.Dir)
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
-		BindingServiceClient:  bindings.New(env, hooks),
+		BindingServiceClient:  service.NewBindingService(env, hooks),
 		ConfigServiceClient:   admin.FixedConfig{},
-		ConflictServiceClient: conflicts.New(env),
-		ErasureServiceClient:  erasures.New(env),
-		HistoryServiceClient:  history.New(env, a.hubs, a.status.Summaries, c.JournalRetention),
-		HoldServiceClient:     holds.New(env),
-		JobServiceClient:      jobs.New(env, a.hubs),
+		ConflictServiceClient: service.NewConflictService(env),
+		ErasureServiceClient:  service.NewErasureService(env),
+		HistoryServiceClient:  service.NewHistoryService(env, a.hubs, a.status.Summaries, c.JournalRetention),
+		HoldServiceClient:     service.NewHoldService(env),
+		JobServiceClient:      service.NewJobService(env, a.hubs),
 		MappingServiceClient:  a.editor,
-		PersonServiceClient:   people.New(env, a.hubs, a.status.StoppedSystems),
+		PersonServiceClient:   service.NewPeopleService(env, a.hubs, a.status.StoppedSystems),
 		RecordServiceClient:   a.records,
-		UndoServiceClient:     undo.New(env, a.hubs),
-		VerifyServiceClient:   verify.New(env, a.hubs.IsConnected, a.systems.Stopped(), a.uncompared),
+		UndoServiceClient:     service.NewUndoService(env, a.hubs),
+		VerifyServiceClient:   service.NewVerifyService(env, a.hubs.IsConnected, a.systems.Stopped(), a.uncompared),
 	}
 }
 
 func (a *Agent) uncompared(ctx context.Context, name string) []*adminv1.Verification {
-	return systems.Uncompared(ctx, a.systems, name)
+	return run.Uncompared(ctx, a.systems, name)
 }
 
 // reports returns health.Facts.Reports.
@@ -109,9 +97,9 @@ func (a *Agent) reports() (all []*adminv1.Problem) {
 	return slices.Concat(all, a.systems.Problems(), a.webhooks.Notices())
 }
 
-// serviceHooks implements bindings.Agent, editor.Agent and records.Agent.
+// serviceHooks implements service.BindingAgent, editor.Agent and service.RecordAgent.
 type serviceHooks struct {
-	*systems.Set
+	*run.Systems
 	agent *Agent
 }
 

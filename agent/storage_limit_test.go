@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
@@ -30,7 +30,7 @@ func TestHostileHubPassesOnAFlood(t *testing.T) {
 				}
 				stored += map[bool]string{false: "0", true: "1"}[r.Digest == ops[i].Digest()]
 			}
-			return holds.Each(tx, "", nil, func(holds.Hold) error { open++; return nil })
+			return waits.EachHold(tx, "", nil, func(waits.Hold) error { open++; return nil })
 		})
 		return stored, open
 	}
@@ -48,7 +48,7 @@ func TestHostileHubPassesOnAFlood(t *testing.T) {
 	}
 	a.wantMetrics(`entente_agent_member_dropping{pact="tickets",site="globex"} 1`, `entente_agent_member_dropping{pact="tickets",site="initech"} 0`)
 	a.stop()
-	if log := s.log.String(); !strings.Contains(log, holds.CodeOpOverLimit) || !strings.Contains(log, "globex") {
+	if log := s.log.String(); !strings.Contains(log, waits.CodeOpOverLimit) || !strings.Contains(log, "globex") {
 		t.Errorf("the log does not name globex:\n%s", log)
 	}
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/datadir"
 	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/wire"
 )

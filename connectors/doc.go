@@ -19,4 +19,6 @@
 //
 // The packages under kit hold the code that connectors share. Package conformance tests a connector
 // against the rules in this package.
+//
+// It imports nothing else of connectors.
 package connectors

@@ -13,4 +13,6 @@
 // gives an overview.
 //
 // The package is deterministic: it uses no clock, randomness, goroutines, I/O or third-party code.
+//
+// Within crdt, it may import value/...
 package crdt

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -13,9 +13,9 @@ import (
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/hub/backup/backuptest"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
-	"github.com/entente-sync/entente/hub/internal/cluster"
 )
 
 // clock is a fake clock for the hub.

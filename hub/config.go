@@ -15,10 +15,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/enroll"
-	"github.com/entente-sync/entente/hub/internal/cluster"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -34,12 +33,12 @@ type Config struct {
 	// AgentListener is the agent port and NodeListener the node port, which a single-node hub does
 	// not need. The hub closes both.
 	AgentListener, NodeListener net.Listener
-	// WebSocketListener is a port for the WebSocket endpoint alone, or nil; see package gateway. The
+	// WebSocketListener is a port for the WebSocket endpoint alone, or nil; see package service. The
 	// hub closes it. WebSocketTLS is the endpoint's outer TLS. If it is nil, WebSocketListener uses
 	// plain HTTP, and the endpoint on the agent port uses the node's certificate.
 	WebSocketListener net.Listener
 	WebSocketTLS      *tls.Config
-	// Peers lists all nodes, including this one, by their base names (see enroll.NewMemberName). It
+	// Peers lists all nodes, including this one, by their base names (see cluster.NewMemberName). It
 	// should be the same on each. Nil means only this node, without a node port.
 	//
 	// The first node founds the hub once all others have answered that they are empty, unless Backup's
@@ -53,7 +52,7 @@ type Config struct {
 	ClusterFile string
 	// SoftwareVersion is shown to operators.
 	SoftwareVersion string
-	// IssuerFile is the path of the intermediate CA (see enroll.EncodeIssuer), with which the node
+	// IssuerFile is the path of the intermediate CA (see cluster.EncodeIssuer), with which the node
 	// enrolls agents and renews its own certificate. It is read at each use. With "", the node issues
 	// no certificates.
 	IssuerFile string
@@ -230,7 +229,7 @@ func (c *Config) Validate() error {
 // peers returns Peers, or only the named node if that is empty.
 func (c *Config) peers(self string) []cluster.Peer {
 	if len(c.Peers) == 0 {
-		return []cluster.Peer{{Name: enroll.BaseName(self)}}
+		return []cluster.Peer{{Name: cluster.BaseName(self)}}
 	}
 	return c.Peers
 }
@@ -238,7 +237,7 @@ func (c *Config) peers(self string) []cluster.Peer {
 // advertised returns the named node's entry in Peers, and whether it has one.
 func (c *Config) advertised(self string) (cluster.Peer, bool) {
 	for _, p := range c.peers(self) {
-		if p.Name == enroll.BaseName(self) {
+		if p.Name == cluster.BaseName(self) {
 			return p, true
 		}
 	}

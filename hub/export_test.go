@@ -1,8 +1,8 @@
 package hub
 
 import (
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/identity"
 )
 

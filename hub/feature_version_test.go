@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // During a rolling upgrade the cluster stays at the feature version of its oldest member.

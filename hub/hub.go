@@ -3,13 +3,15 @@
 //
 // An op takes this path from the agent that publishes it to the subscribers:
 //
-//	rpc → admission → replica (Raft log) → state → store
-//	                                         ↓
-//	                               rpc  ←  fanout
+//	service → replica (Raft log) → state → store
+//	                                 ↓
+//	                              service
 //
-// Package cluster manages the nodes, ledgers serves the pacts, admin serves the admin socket, and
-// backup and metrics read the state. Package health decides the node's problems and readiness. Restore and
+// Package cluster manages the nodes, admin serves the admin socket, and backup reads the state. Package health
+// has the node's problems, readiness and metrics. Restore and
 // Recover work on a stopped node's directory.
+//
+// Within hub, it may import backup/..., replica/..., state/..., admin, cluster, health and service.
 package hub
 
 import (
@@ -30,19 +32,14 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/admin"
-	"github.com/entente-sync/entente/hub/admission"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/cluster"
-	"github.com/entente-sync/entente/hub/internal/fanout"
-	"github.com/entente-sync/entente/hub/internal/ledgers"
-	"github.com/entente-sync/entente/hub/internal/metrics"
-	"github.com/entente-sync/entente/hub/internal/presence"
-	"github.com/entente-sync/entente/hub/internal/relay"
-	"github.com/entente-sync/entente/hub/internal/rpc"
+	"github.com/entente-sync/entente/hub/cluster"
+	"github.com/entente-sync/entente/hub/health"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/transport"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -55,14 +52,14 @@ type Hub struct {
 
 	cluster  *cluster.Manager
 	replica  *replica.Replica
-	fanout   *fanout.Fanout
-	ledgers  *ledgers.Service
-	presence presence.Table
-	server   *rpc.Server
+	fanout   *service.Fanout
+	ledgers  *service.LedgerService
+	presence service.Presence
+	server   *service.Server
 	grpc     *grpc.Server
 	backups  *backup.Runner
-	metrics  *metrics.Metrics
-	sources  metrics.Sources
+	metrics  *health.Metrics
+	sources  health.Sources
 	watcher  watcher
 	admin    net.Listener // nil without an admin socket
 	api      *http.ServeMux
@@ -91,7 +88,7 @@ func Open(ctx context.Context, cfg Config) (*Hub, error) {
 	if err != nil {
 		return nil, err
 	}
-	h := &Hub{cfg: cfg, self: self, metrics: metrics.New(cfg.Now), backupsDone: make(chan struct{})}
+	h := &Hub{cfg: cfg, self: self, metrics: health.NewMetrics(cfg.Now), backupsDone: make(chan struct{})}
 	if err := h.open(id); err != nil {
 		return nil, fmt.Errorf("node %s: %w", self.Name, errors.Join(err, h.release()))
 	}
@@ -129,7 +126,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 			return err
 		}
 	}
-	h.fanout = fanout.New(fanout.Config{
+	h.fanout = service.NewFanout(service.FanoutConfig{
 		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, CatchUpTimeout: cfg.Timing.CatchUpTimeout,
 		UpToDate: func() bool { return h.replica.ReadBarrier() },
 	})
@@ -137,7 +134,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 		return err
 	}
 	h.cluster.Attach(h.replica)
-	h.ledgers = ledgers.New(ledgers.Config{
+	h.ledgers = service.NewLedgerService(service.LedgerConfig{
 		Log: h.replica, Registry: h.State().Registry, Ready: h.checkReady, CheckLeader: h.checkLeader, Now: cfg.Now, Heartbeat: cfg.Timing.FeedHeartbeat,
 	})
 	h.server = h.newAgentServer()
@@ -145,7 +142,7 @@ func (h *Hub) open(id command.HubID) (err error) {
 		Replica: h.replica, Node: h.self.Name, Software: cfg.SoftwareVersion, Schedule: cfg.Backup,
 		CheckInterval: cfg.Timing.BackupCheckInterval, LeaderCheckInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Log: cfg.Log,
 	}
-	h.sources = metrics.Sources{
+	h.sources = health.Sources{
 		Replica: h.replica, Fanout: h.fanout, Agents: h.server, Presence: &h.presence, Backups: h.backups,
 		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil }, Problems: h.Problems,
 		Certificate: cfg.certificate, Roots: cfg.TLS.RootCAs, Issuer: h.cluster.IssuerCertificate,
@@ -205,19 +202,19 @@ func (h *Hub) replicaConfig() replica.Config {
 	}
 }
 
-func (h *Hub) newAgentServer() *rpc.Server {
+func (h *Hub) newAgentServer() *service.Server {
 	limits := &h.cfg.Limits
-	return rpc.New(rpc.Config{
-		Admission: admission.New(admission.Config{
+	return service.New(service.Config{
+		Admission: service.NewAdmission(service.AdmissionConfig{
 			Log: h.replica, State: h.State(), Now: h.cfg.Now, Self: h.self.Name, AgentAddress: h.cluster.AgentAddress,
 			OnPublishResult: h.metrics.ObservePublish, OnReseedResult: h.metrics.ObserveReseed,
 			OnStorageFull: func(pact crdt.Pact, site crdt.Site, code string) {
 				h.cfg.Log.Warn("a site has reached a storage limit; refusing its ops", "pact", pact, "site", site, "code", code)
 			},
-			SiteRate: admission.Rate{Ops: limits.OpsPerSecond, Bytes: limits.BytesPerSecond},
-			PactRate: admission.Rate{Ops: limits.PactOpsPerSecond, Bytes: limits.PactBytesPerSecond},
+			SiteRate: service.Rate{Ops: limits.OpsPerSecond, Bytes: limits.BytesPerSecond},
+			PactRate: service.Rate{Ops: limits.PactOpsPerSecond, Bytes: limits.PactBytesPerSecond},
 		}),
-		Blobs: relay.New(relay.Config{
+		Blobs: service.NewBlobRelay(service.BlobConfig{
 			State: h.State(), CheckLeader: h.checkLeader, BytesPerSecond: limits.AttachmentBytesPerSecond, OnChunk: h.metrics.ObserveAttachmentChunk,
 		}),
 		Feeds: h.fanout, Ledgers: h.ledgers, State: h.State(), Ready: h.checkReady, Now: h.cfg.Now, MaxDrift: h.cfg.MaxClockDrift,
@@ -227,7 +224,7 @@ func (h *Hub) newAgentServer() *rpc.Server {
 // start starts the servers and background tasks.
 func (h *Hub) start(ctx context.Context) {
 	agents := h.cluster.Agents()
-	port := rpc.NewPort(h.startGateway(ctx), rpc.PortConfig{
+	port := service.NewPort(h.startGateway(ctx), service.PortConfig{
 		Certificate: h.cfg.certificate, RootPEM: h.cfg.CA, ClientCAs: h.cfg.TLS.ClientCAs, CheckRevoked: agents.CheckRevoked,
 		Revocations: &h.cluster.Revocations.Revocations, HandleEnrollment: agents.HandleConn, Log: h.cfg.Log, OnEvict: h.metrics.ObserveEviction,
 	})
@@ -288,7 +285,7 @@ func (h *Hub) Status() replica.Status { return h.replica.Status() }
 func (h *Hub) Cluster() *cluster.Manager { return h.cluster }
 
 // Ledgers returns the service through which agents add to the ledgers of pacts.
-func (h *Hub) Ledgers() *ledgers.Service { return h.ledgers }
+func (h *Hub) Ledgers() *service.LedgerService { return h.ledgers }
 
 // Backup writes the node's current state to w as an unencrypted backup.
 func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.Stream(ctx, w) }

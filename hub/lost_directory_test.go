@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/recovery"
@@ -76,7 +76,7 @@ func TestNodeOnAnEmptyDirectoryIsRefusedAndCanBeReplaced(t *testing.T) {
 	if err := c.TryRestart(n); !errors.Is(err, replica.ErrDirectoryLost) {
 		t.Errorf("second start: %v", err)
 	}
-	successor := c.Join(enroll.NewMemberName(n.Name))
+	successor := c.Join(cluster.NewMemberName(n.Name))
 	hubtest.Eventually(t, "readiness of the successor", func() bool { return successor.Hub().Readyz() == nil })
 	awaitMembers(t, c, "three voters again", threeHealthyVoters)
 }

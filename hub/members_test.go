@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -11,9 +11,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -110,7 +109,7 @@ func TestJoinAndReplace(t *testing.T) {
 	}
 	victim.Kill()
 	awaitMembers(t, c, "the failure to be detected", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
-	successor := c.Join(enroll.NewMemberName(victim.Name))
+	successor := c.Join(cluster.NewMemberName(victim.Name))
 	awaitMembers(t, c, "a hub without "+victim.Name, func(m *adminv1.ListMembersResponse) bool {
 		return !strings.Contains(roles(m), victim.Name+"=") && strings.Contains(roles(m), successor.Name+"=voter") && tolerance(m) == 1
 	})

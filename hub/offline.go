@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/cluster"
 )
 
 // Restore fills the empty data directory of cfg's node from a backup, making it the
@@ -66,7 +66,7 @@ func Recover(ctx context.Context, cfg Config, r Recovery) (backup.RecoverResult,
 	}
 	options.CheckPeerStopped = func(node, address string) error { return checkStopped(ctx, node, address) }
 	for _, p := range cfg.Peers {
-		if p.Name == enroll.BaseName(self.Name) {
+		if p.Name == cluster.BaseName(self.Name) {
 			continue // the directory lock shows whether this node is running
 		}
 		if err := checkStopped(ctx, p.Name, p.NodeAddress); err != nil {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/hub/internal/health"
+	"github.com/entente-sync/entente/hub/health"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -14,10 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"

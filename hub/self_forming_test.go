@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hub_test
 
@@ -16,10 +16,9 @@ import (
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/backup/backuptest"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
-	"github.com/entente-sync/entente/hub/internal/cluster"
 	"github.com/entente-sync/entente/hub/replica"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/porttest"
@@ -60,9 +59,9 @@ func TestSelfFormingHub(t *testing.T) {
 		}
 	}
 	root := t.TempDir()
-	ca := enroll.CADir(filepath.Join(root, "ca"))
-	wrongCA := enroll.CADir(filepath.Join(root, "wrong-ca"))
-	for _, dir := range []enroll.CADir{ca, wrongCA} {
+	ca := cluster.CADir(filepath.Join(root, "ca"))
+	wrongCA := cluster.CADir(filepath.Join(root, "wrong-ca"))
+	for _, dir := range []cluster.CADir{ca, wrongCA} {
 		_, err := dir.Create(func(string) error { return nil })
 		check(err)
 	}
@@ -73,8 +72,8 @@ func TestSelfFormingHub(t *testing.T) {
 		check(err)
 		peers = append(peers, cluster.Peer{Name: name, NodeAddress: ports[0], AgentAddress: ports[1]})
 	}
-	startWith := func(i int, ca enroll.CADir) *formingNode {
-		n, s := new(formingNode), enroll.SelfIssuer{CA: ca, Dir: filepath.Join(root, peers[i].Name), Name: peers[i].Name}
+	startWith := func(i int, ca cluster.CADir) *formingNode {
+		n, s := new(formingNode), cluster.SelfIssuer{CA: ca, Dir: filepath.Join(root, peers[i].Name), Name: peers[i].Name}
 		check(s.Ensure())
 		pair, err := tls.LoadX509KeyPair(s.CertFile(), s.KeyFile())
 		check(err)
@@ -105,7 +104,7 @@ func TestSelfFormingHub(t *testing.T) {
 		hubtest.Eventually(t, "three voters", func() bool {
 			resp, err := n.Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
 			for _, m := range resp.GetMembers() {
-				if enroll.BaseName(m.Name) == "a" {
+				if cluster.BaseName(m.Name) == "a" {
 					first = m.Name
 				}
 			}
@@ -140,7 +139,7 @@ func TestSelfFormingHub(t *testing.T) {
 	for _, n := range []*formingNode{a, b, c} {
 		n.Kill()
 	}
-	if err := (enroll.SelfIssuer{CA: wrongCA, Dir: filepath.Join(root, "a"), Name: "a"}).Ensure(); err == nil {
+	if err := (cluster.SelfIssuer{CA: wrongCA, Dir: filepath.Join(root, "a"), Name: "a"}).Ensure(); err == nil {
 		t.Error("a member's directory got a certificate of another hub")
 	}
 	check(os.RemoveAll(filepath.Join(root, "a")))

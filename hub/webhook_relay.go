@@ -6,13 +6,13 @@ import (
 	"net"
 	"slices"
 
-	"github.com/entente-sync/entente/hub/internal/webhookrelay"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/publichttp"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// WebhookRelay configures a node's webhook relay; see package webhookrelay.
+// WebhookRelay configures a node's webhook relay; see package service.
 type WebhookRelay struct {
 	// Listener accepts the vendors' requests. The hub closes it.
 	Listener net.Listener
@@ -25,7 +25,7 @@ type WebhookRelay struct {
 
 func (h *Hub) startWebhookRelay(ctx context.Context) {
 	cfg := h.cfg.WebhookRelay
-	r := webhookrelay.New(cfg.PublicURL, h.metrics.ObserveWebhook)
+	r := service.NewWebhookRelay(cfg.PublicURL, h.metrics.ObserveWebhook)
 	wire.RegisterWebhookRelayServer(h.grpc, h.server.WebhookRelay(memberRelay{h, r}))
 	h.tasks.Go(func() {
 		if err := publichttp.Serve(ctx, cfg.Listener, cfg.TLS, r); err != nil {
@@ -37,10 +37,10 @@ func (h *Hub) startWebhookRelay(ctx context.Context) {
 // memberRelay restricts a relay to the members of active pacts.
 type memberRelay struct {
 	hub   *Hub
-	relay *webhookrelay.Relay
+	relay *service.WebhookRelay
 }
 
-// Listen implements rpc.Webhooks.
+// Listen implements service.Webhooks.
 func (m memberRelay) Listen(ctx context.Context, agent identity.Agent, secrets []wire.RelaySecret, out wire.RelayReceiver) error {
 	if !slices.Contains(m.hub.State().Sites(), agent.Site) {
 		return wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of any pact", agent.Site)

@@ -5,13 +5,13 @@ import (
 	"crypto/tls"
 	"net"
 
-	"github.com/entente-sync/entente/hub/internal/gateway"
+	"github.com/entente-sync/entente/hub/service"
 )
 
 // startGateway serves the WebSocket endpoint on the agent port and on Config.WebSocketListener, and
 // returns the listener for all connections of agents.
 func (h *Hub) startGateway(ctx context.Context) net.Listener {
-	g := gateway.New(h.cfg.AgentListener, h.cluster.ResolveAgentPort)
+	g := service.NewGateway(h.cfg.AgentListener, h.cluster.ResolveAgentPort)
 	run := func(serve func() error) {
 		h.tasks.Go(func() {
 			if err := serve(); err != nil {

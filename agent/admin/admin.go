@@ -4,6 +4,8 @@
 //	status, err := admin.NewClient(socket).Status(ctx)
 //
 // The agent builds an API from the packages under agent/service and passes it to [Serve].
+//
+// Within agent, it may import core/...
 package admin
 
 import (

@@ -7,6 +7,8 @@
 // values, and package expr evaluates CEL expressions.
 //
 // The package uses no clock, no I/O and no map iteration order, so its results are deterministic.
+//
+// Within agent, it may import core/..., expr and mapping.
 package binding
 
 import (
@@ -15,9 +17,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/internal/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/internal/binding/expr"
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"

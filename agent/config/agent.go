@@ -13,10 +13,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/failover"
-	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/agent/health/notify"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"

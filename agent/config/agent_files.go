@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -44,7 +44,7 @@ type AgentFiles struct {
 	// Dir is the data directory.
 	Dir string
 	// AtRest encrypts the agent's secrets. It may be nil.
-	AtRest *atrest.Key
+	AtRest *credentials.FileKey
 	// Bindings are the readable bindings, sorted by system name.
 	Bindings []*binding.Header
 	// AwaitStart has the names of the systems with the key await_start.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 )
 
 // AuditRead adds a command's direct read of a record to the agent's audit log; see audit.Log.RecordRead.

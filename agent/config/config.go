@@ -1,6 +1,9 @@
 // Package config loads the configuration file of an agent, and the pacts, bindings and credentials that
 // it refers to. Start with LoadAgent. Errors in a file wrap configfile.ErrInvalid and include the line
 // and column.
+//
+// Within agent, it may import agent, admin/..., binding/..., driver/..., health/..., keys/..., run/..., store/...
+// and pacts.
 package config
 
 import (
@@ -8,7 +11,7 @@ import (
 	"os"
 	"reflect"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -22,7 +25,7 @@ type reader struct {
 
 	// The result of the method key.
 	keyLoaded bool
-	loadedKey *atrest.Key
+	loadedKey *credentials.FileKey
 	keyErr    error
 }
 

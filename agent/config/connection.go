@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"

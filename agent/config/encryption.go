@@ -15,8 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/atrest"
-	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -39,7 +38,7 @@ func (r *reader) text(at string) (text string) {
 
 // key returns the agent's encryption key, or nil if it has none. If the key is missing or does not fit
 // the data directory, the first call records a finding and sets r.keyErr.
-func (r *reader) key() *atrest.Key {
+func (r *reader) key() *credentials.FileKey {
 	if r.keyLoaded || r.Doc.Kind() != configfile.KindAgent {
 		return r.loadedKey
 	}
@@ -55,7 +54,7 @@ func (r *reader) key() *atrest.Key {
 }
 
 // checkKey returns an error if the agent's credentials need another key.
-func (r *reader) checkKey(key *atrest.Key) error {
+func (r *reader) checkKey(key *credentials.FileKey) error {
 	err := credentials.CheckKey(credentials.Dir(r.Path(r.text("/dir"))), key)
 	if provided := r.text("/credentials"); provided != "" {
 		return cmp.Or(err, credentials.CheckKey(r.Path(provided), key))
@@ -63,7 +62,7 @@ func (r *reader) checkKey(key *atrest.Key) error {
 	return err
 }
 
-func (r *reader) readKey(source string) (*atrest.Key, error) {
+func (r *reader) readKey(source string) (*credentials.FileKey, error) {
 	kind, name, _ := strings.Cut(source, ":")
 	switch {
 	case source == "":
@@ -72,7 +71,7 @@ func (r *reader) readKey(source string) (*atrest.Key, error) {
 	case kind == "env" && os.Getenv(name) == "":
 		return nil, fmt.Errorf("the environment variable %s is not set", name)
 	case kind == "env":
-		return atrest.Parse(os.Getenv(name))
+		return credentials.ParseFileKey(os.Getenv(name))
 	case kind == "systemd" && os.Getenv("CREDENTIALS_DIRECTORY") == "":
 		return nil, fmt.Errorf("systemd has not passed the credential %s to this process", name)
 	case kind == "systemd":
@@ -83,7 +82,7 @@ func (r *reader) readKey(source string) (*atrest.Key, error) {
 	return nil, errors.New("want file:PATH, env:NAME or systemd:NAME")
 }
 
-func (r *reader) readKeyFile(file string) (*atrest.Key, error) {
+func (r *reader) readKeyFile(file string) (*credentials.FileKey, error) {
 	if r.isInside(file) {
 		return nil, fmt.Errorf("%s is inside the agent's directory, so every copy would include it", file)
 	}
@@ -91,7 +90,7 @@ func (r *reader) readKeyFile(file string) (*atrest.Key, error) {
 	if err != nil {
 		return nil, err
 	}
-	return atrest.Parse(string(text))
+	return credentials.ParseFileKey(string(text))
 }
 
 // isInside reports whether a file is in the directory of the agent's file, or in its data directory.
@@ -145,7 +144,7 @@ func SetKeySource(file string, src []byte, source string) ([]byte, error) {
 }
 
 func createKey(file string) error {
-	text, err := atrest.Generate()
+	text, err := credentials.GenerateFileKey()
 	if err != nil {
 		return err
 	}
@@ -167,7 +166,7 @@ func createKey(file string) error {
 
 // Secrets locates an agent's files that have secrets. It encrypts nothing if Key is nil.
 type Secrets struct {
-	Key *atrest.Key
+	Key *credentials.FileKey
 	// Named are the secret files that the agent's file names inside the agent's directories. Outside are
 	// the others, which are left alone because other programs may need them.
 	Named, Outside []string
@@ -254,13 +253,13 @@ func (s Secrets) encrypt(settled time.Duration, files []string) (all error) {
 
 // ConnectionState returns the state of a connection, such as its OAuth tokens, in the data directory
 // dir. key may be nil.
-func ConnectionState(dir, name string, key *atrest.Key) connectors.State {
+func ConnectionState(dir, name string, key *credentials.FileKey) connectors.State {
 	return encryptedState{auth.NewDirState(filepath.Join(dir, "connections", name)), key}
 }
 
 type encryptedState struct {
 	files connectors.State
-	key   *atrest.Key
+	key   *credentials.FileKey
 }
 
 func (s encryptedState) Get(name string) ([]byte, error) {

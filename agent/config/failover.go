@@ -5,7 +5,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/entente-sync/entente/agent/failover"
+	"github.com/entente-sync/entente/agent/run/failover"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/proto/wire"

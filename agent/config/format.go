@@ -4,8 +4,7 @@ import (
 	"errors"
 	"path/filepath"
 
-	"github.com/entente-sync/entente/agent/atrest"
-	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -21,7 +20,7 @@ func (r *reader) checkFormat() error {
 	return nil
 }
 
-func newerFormat(dir string, atRest *atrest.Key) error {
+func newerFormat(dir string, atRest *credentials.FileKey) error {
 	if _, err := store.FormatOf(filepath.Join(dir, "store")); errors.Is(err, store.ErrNewer) {
 		return err
 	}

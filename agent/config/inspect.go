@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/entente-sync/entente/agent/failover"
-	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/agent/run/failover"
+	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/agent/health/notify"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/signature"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"

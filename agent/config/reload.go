@@ -52,7 +52,7 @@ func (l *AgentLoader) Load() (*Agent, error) {
 	return loaded, nil
 }
 
-// Changes implements supervisor.Loader. It covers the agent's file, the bindings, their directories and
+// Changes implements run.Loader. It covers the agent's file, the bindings, their directories and
 // the people tables.
 func (l *AgentLoader) Changes() map[string]string {
 	changes := map[string]string{}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"github.com/entente-sync/entente/agent/spec"
+	"github.com/entente-sync/entente/agent/run/spec"
 )
 
 // loadSchedule returns the connection's schedule. It returns nil if there is none, and after reporting a finding.

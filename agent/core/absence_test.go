@@ -7,9 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -20,9 +19,9 @@ import (
 const absentAtAcme = "~absent/acme/desk"
 
 // wantHeldKeys fails unless the site has exactly these holds, each given as "key code".
-func (s *site) wantHeldKeys(want ...string) (held []holds.Hold) {
+func (s *site) wantHeldKeys(want ...string) (held []waits.Hold) {
 	s.w.t.Helper()
-	s.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, ""); return err })
+	s.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, ""); return err })
 	var got []string
 	for _, h := range held {
 		got = append(got, string(h.Key)+" "+h.Code)
@@ -79,7 +78,7 @@ func TestAbsenceHoldEndsWithTheLocalRecord(t *testing.T) {
 
 // addTicket creates a ticket at acme and syncs it. Both sites give it the same key.
 func addTicket(w *world, title string) connectors.Key {
-	key := w.sites[0].sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
+	key := w.sites[0].sys.Create("jane", textFields("title", title, "status", "new"), time.Time{})
 	w.runUntilIdle()
 	return key
 }
@@ -159,7 +158,7 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 
 func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	outside := acme.sys.Create("jane", fields("title", "outside", "status", "new"), time.Time{})
+	outside := acme.sys.Create("jane", textFields("title", "outside", "status", "new"), time.Time{})
 	w.must(acme.sys.SetProject(outside, "other"))
 	acme.comment(a, "early")
 	w.must(acme.sys.Merge(a, outside))
@@ -184,7 +183,7 @@ func TestAbsenceHoldEndsWithTheAgentsDelete(t *testing.T) {
 	acme.related["customer"] = missingClient{client}
 	w.must(acme.tables["customer"].Delete(key))
 	w.runSeconds(5)
-	if got := globex.allHolds(); len(got) != 1 || got[0].Code != holds.CodeMissingElsewhere {
+	if got := globex.allHolds(); len(got) != 1 || got[0].Code != waits.CodeMissingElsewhere {
 		t.Fatalf("holds = %+v, want one for the missing record", got)
 	}
 	acme.related["customer"] = client
@@ -221,7 +220,7 @@ func TestHeldDeleteEndsWhenAUserDeletesTheRecord(t *testing.T) {
 	w.must(acme.tables["order"].Delete(key))
 	globex.set("order", key, "name", "edited")
 	w.runUntilIdle()
-	if got := globex.allHolds(); len(got) != 1 || got[0].Code != holds.CodeDeletedElsewhere {
+	if got := globex.allHolds(); len(got) != 1 || got[0].Code != waits.CodeDeletedElsewhere {
 		t.Fatalf("holds = %+v, want one for the delete", got)
 	}
 	w.must(globex.tables["order"].Delete(key))
@@ -235,9 +234,9 @@ func TestTombstoneOfAnUnlinkedKeyOutlastsItsRead(t *testing.T) {
 	w.runUntilIdle()
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		x := txn.New(tx, acme.cfg, w.now)
-		w.must(queue.SaveTombstone(x, "customer", connectors.Item{Key: "7", Deleted: &connectors.Tombstone{}}))
+		w.must(waits.SaveTombstone(x, "customer", connectors.Item{Key: "7", Deleted: &connectors.Tombstone{}}))
 		for read := range 2 {
-			if rec, err := queue.DeletedRecord(x, "customer", "7"); err != nil || rec == nil {
+			if rec, err := waits.DeletedRecord(x, "customer", "7"); err != nil || rec == nil {
 				t.Errorf("read %d: got %v, %v; want a deleted record", read, rec, err)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 // shareUnprocessed creates a ticket at one site and delivers it to the other agent, without running
 // that agent's calls.
 func shareUnprocessed(from, to *site, pairs ...string) {
-	from.sys.Create("jane", fields(pairs...), time.Time{})
+	from.sys.Create("jane", textFields(pairs...), time.Time{})
 	from.list()
 	for from.work() {
 		continue
@@ -63,7 +63,7 @@ func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation, c.History = false, false })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	shareUnprocessed(acme, globex, "title", "second", "status", "open")
-	acme.sys.Create("jane", fields("title", "third", "status", "open"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "third", "status", "open"), time.Time{})
 	runUntilResult[event.Written](t, globex)
 	keys := globex.sys.Keys()
 	globex.edit(keys[len(keys)-1], "title", "changed", "status", "done")

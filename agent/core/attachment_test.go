@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
@@ -238,10 +238,10 @@ func TestLocateAttachment(t *testing.T) {
 	}{
 		"a member": {"globex", true}, "a nonmember": {"initech", false},
 	} {
-		var at children.AttachmentLocation
+		var at entries.AttachmentLocation
 		var ok bool
 		w.must(acme.store.View(func(tx store.Tx) (err error) {
-			at, ok, err = children.LocateAttachment(tx, acme.cfg, entry, c.site)
+			at, ok, err = entries.LocateAttachment(tx, acme.cfg, entry, c.site)
 			return err
 		}))
 		if ok != c.ok || ok && (at.Key != a || at.Attachment != file || at.Sum != sum) {
@@ -257,7 +257,7 @@ func TestFileIsServedOnlyWhileItIsShared(t *testing.T) {
 		for key := range w.hub.registers {
 			if key.Type == "ticket.uploads" && key.Field == pact.FieldEntry {
 				w.must(s.store.View(func(tx store.Tx) (err error) {
-					_, ok, err = children.LocateAttachment(tx, s.cfg, key, to)
+					_, ok, err = entries.LocateAttachment(tx, s.cfg, key, to)
 					return err
 				}))
 			}

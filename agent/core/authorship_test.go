@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -86,7 +86,7 @@ func TestHostileOpsOfRemovedMember(t *testing.T) {
 			acme.view(func(tx store.Tx) error {
 				stored, err := inbox.Register(tx, r.Op.Key)
 				w.must(err)
-				reports, err := holds.CountAlerting(tx, "desk", holds.CodeOpRetiredKey)
+				reports, err := waits.CountAlerting(tx, "desk", waits.CodeOpRetiredKey)
 				if stored.IsZero() != tc.dropped || (reports == 1) != tc.dropped {
 					t.Errorf("stored: %v, reports: %d; want dropped: %v", !stored.IsZero(), reports, tc.dropped)
 				}

@@ -8,9 +8,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -21,7 +20,7 @@ import (
 func (s *site) createAndList(n int) {
 	for i := range n {
 		s.w.now++
-		s.sys.Create("jane", fields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
+		s.sys.Create("jane", textFields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
 		s.list()
 	}
 }
@@ -83,7 +82,7 @@ func (w *world) checkAlertCounts() {
 			want += c.Holds - c.Quiet - c.Resolved
 		}
 		s.view(func(tx store.Tx) error {
-			n, err := holds.CountAlerting(tx)
+			n, err := waits.CountAlerting(tx)
 			if n != want {
 				return fmt.Errorf("%d holds are alerting, but the count is %d", want, n)
 			}
@@ -101,13 +100,13 @@ func TestUnreadUnlinkedScansNoSharedRecords(t *testing.T) {
 			counted := &scanCountingTx{Tx: tx}
 			step := txn.New(counted, acme.cfg, acme.clock())
 			for i := range byte(200) {
-				acme.w.must(queue.EnqueueNow(step, "desk", queue.RecordItem(crdt.RecordID{i, 1})))
+				acme.w.must(waits.EnqueueNow(step, "desk", waits.RecordItem(crdt.RecordID{i, 1})))
 			}
 			if key != "" {
-				acme.w.must(queue.EnqueueNow(step, "desk", queue.KeyItem(key)))
+				acme.w.must(waits.EnqueueNow(step, "desk", waits.KeyItem(key)))
 			}
 			counted.rows = 0
-			found, err := queue.HasUnreadUnlinked(step, "desk")
+			found, err := waits.HasUnreadUnlinked(step, "desk")
 			if found != (key != "") || counted.rows > 2 {
 				t.Errorf("key %q: got %t from %d rows", key, found, counted.rows)
 			}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
@@ -79,7 +79,7 @@ func (solo *soloSite) wantSmallTxRead(ops, wantHolds int) {
 	solo.readUntilDone()
 	solo.store = unlimited
 	solo.view(func(tx store.Tx) error {
-		return holds.Each(tx, "desk", nil, func(holds.Hold) error { held++; return nil })
+		return waits.EachHold(tx, "desk", nil, func(waits.Hold) error { held++; return nil })
 	})
 	if emitted := solo.unsent() - before; emitted != ops || held != wantHolds {
 		solo.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)

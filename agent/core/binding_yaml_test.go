@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -54,7 +54,7 @@ func (s *site) loadBinding(rules string, schema ...connectors.FieldSchema) {
 // share creates the world's first ticket at acme and waits for its copy.
 func (w *world) share(pairs ...string) (a, b connectors.Key) {
 	w.t.Helper()
-	a = w.sites[0].sys.Create("jane", fields(append(pairs, "title", "printer")...), time.Time{})
+	a = w.sites[0].sys.Create("jane", textFields(append(pairs, "title", "printer")...), time.Time{})
 	w.runUntilIdle()
 	keys := w.sites[1].sys.Keys()
 	if len(keys) != 1 {
@@ -84,8 +84,8 @@ func TestTicketNumbersAreExchanged(t *testing.T) {
 		w, acme, globex := newYAMLWorld(t, 1, caps, "ours: {type: text, writer: acme}, theirs: {type: text, writer: globex}",
 			"title: title, ours: {field: $number, direction: send}, theirs: {field: description, direction: receive}",
 			"title: {field: title, direction: receive}, theirs: {field: $number, direction: send}, ours: {field: description, direction: receive}")
-		globex.sys.Create("joe", fields("title", "our own"), time.Time{})
-		a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+		globex.sys.Create("joe", textFields("title", "our own"), time.Time{})
+		a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 		w.runUntilIdle()
 		acme.wantField(a, "description", "T-2")
 		globex.wantField("2", "description", "T-1")

@@ -8,9 +8,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/brakes"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -28,7 +27,7 @@ func newManyTickets(t *testing.T, n int, change func(*connectors.Capabilities)) 
 	}
 	keys = append(keys, a)
 	for i := range n {
-		keys = append(keys, acme.sys.Create("jane", fields("title", fmt.Sprint("more ", i), "status", "new"), time.Time{}))
+		keys = append(keys, acme.sys.Create("jane", textFields("title", fmt.Sprint("more ", i), "status", "new"), time.Time{}))
 	}
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != n+1 {
@@ -50,9 +49,9 @@ func (s *site) setBrakeLimit(kind model.BrakeKind, n int) {
 
 // brakeStatus returns the status of a brake. It is zero if the brake is not engaged and has no
 // holds.
-func (s *site) brakeStatus(kind model.BrakeKind) (found brakes.Brake) {
+func (s *site) brakeStatus(kind model.BrakeKind) (found waits.Brake) {
 	s.view(func(tx store.Tx) error {
-		all, err := brakes.List(tx, []string{"desk"})
+		all, err := waits.ListBrakes(tx, []string{"desk"})
 		for _, b := range all {
 			if b.Kind == kind {
 				found = b
@@ -144,7 +143,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if n := acme.countDeleted(keys); n != want {
 				t.Errorf("%d deletes were synced, want %d", n, want)
 			}
-			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (brakes.Brake{}) {
+			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (waits.Brake{}) {
 				t.Errorf("brake %+v after resolving the brake", b)
 			}
 			globex.edit(globex.sys.Keys()[30], "title", "goes on") // acme must not create its deleted ticket again
@@ -167,7 +166,7 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 				}
 				braked.setBrakeLimit(kind, 4) // including the existing ticket
 				for i := range 9 {
-					acme.sys.Create("jane", fields("title", fmt.Sprint("new ", i)), time.Time{})
+					acme.sys.Create("jane", textFields("title", fmt.Sprint("new ", i)), time.Time{})
 				}
 				w.runUntilIdle()
 				acme.edit(a, "title", "alive")
@@ -212,7 +211,7 @@ func TestBrakeStopsMassChange(t *testing.T) {
 				w.runUntilIdle()
 				braked.restart()
 				globex.edit(theirs[8], "description", "the other way")
-				acme.sys.Create("jane", fields("title", "alive"), time.Time{})
+				acme.sys.Create("jane", textFields("title", "alive"), time.Time{})
 				w.runUntilIdle()
 				arrived := func() (n int) {
 					for _, key := range theirs {
@@ -261,7 +260,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 				for i, key := range keys[:3] {
 					acme.edit(key, "title", fmt.Sprint("newer ", i))
 				}
-				lost := acme.sys.Create("jane", fields("title", "made since"), time.Time{})
+				lost := acme.sys.Create("jane", textFields("title", "made since"), time.Time{})
 				w.runUntilIdle()
 				w.now += 60_000
 				acme.sys.Restore(backup)
@@ -272,7 +271,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					t.Errorf("holds %+v", acme.holds())
 				}
 				globex.edit(theirs[0], "title", "newest")
-				again := acme.sys.Create("jane", fields("title", "another"), time.Time{}) // reuses the key of the lost ticket
+				again := acme.sys.Create("jane", textFields("title", "another"), time.Time{}) // reuses the key of the lost ticket
 				w.now += 600_000
 				w.runUntilIdle()
 				for i := range 3 {
@@ -302,7 +301,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					globex.wantField(theirs[i], "title", want)
 					acme.wantField(keys[i], "title", want)
 				}
-				if b := acme.brakeStatus(model.BrakeRestored); b != (brakes.Brake{}) {
+				if b := acme.brakeStatus(model.BrakeRestored); b != (waits.Brake{}) {
 					t.Errorf("brake %+v after resolving the brake", b)
 				}
 			})
@@ -312,8 +311,8 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 
 // ackAll acknowledges every hold.
 func (s *site) ackAll() {
-	var all []holds.Hold
-	s.view(func(tx store.Tx) (err error) { all, err = holds.List(tx, ""); return err })
+	var all []waits.Hold
+	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, ""); return err })
 	for _, h := range all {
 		s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
@@ -325,7 +324,7 @@ func TestAckDoesNotResolveBrake(t *testing.T) {
 		w, acme, globex, _ := newManyTickets(t, 1, nil)
 		acme.setBrakeLimit(model.BrakeCreateOut, 1)
 		for i := range 5 {
-			acme.sys.Create("jane", fields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
+			acme.sys.Create("jane", textFields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 		acme.ackAll()
@@ -351,14 +350,14 @@ func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 	acme.setBrakeLimit(model.BrakeCreateOut, 1)
 	createMany := func(n int) {
 		for range n {
-			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
+			acme.sys.Create("jane", textFields("title", "script", "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 	}
 	createMany(3)
-	var plan brakes.Contents
+	var plan waits.Contents
 	acme.view(func(tx store.Tx) (err error) {
-		plan, err = brakes.ContentsOf(tx, "desk", model.BrakeCreateOut, 0)
+		plan, err = waits.ContentsOf(tx, "desk", model.BrakeCreateOut, 0)
 		return err
 	})
 	w.now += 1000

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/brakes"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -46,7 +46,7 @@ func TestFloodOfCommentsIsBraked(t *testing.T) {
 		}
 		w.runUntilIdle()
 		globex.wantEntries("1", comments, "changed", "1", "2", "3", "4")
-		if b := braked.brakeStatus(kind); b != (brakes.Brake{}) {
+		if b := braked.brakeStatus(kind); b != (waits.Brake{}) {
 			t.Errorf("brake %+v after the release", b)
 		}
 	})
@@ -68,7 +68,7 @@ func TestDiscardedCommentsAreNotSynced(t *testing.T) {
 func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ model.BrakeKind) {
 		acme := w.sites[0]
-		acme.addRobotComments(acme.sys.Create("jane", fields("title", "old"), time.Time{}), 4)
+		acme.addRobotComments(acme.sys.Create("jane", textFields("title", "old"), time.Time{}), 4)
 		w.sites[1].wantEntries("2", comments, "0", "1", "2", "3")
 	})
 }

@@ -269,7 +269,7 @@ func (w *world) addLine(s *site, key connectors.Key, text string) {
 	lines := strings.Split(text, "\n")
 	lines = slices.Insert(lines, w.rng.IntN(len(lines)+1), line)
 	w.addedLines = append(w.addedLines, line)
-	w.must(s.sys.Edit("jane", key, fields("description", strings.Join(lines, "\n")), time.Time{}))
+	w.must(s.sys.Edit("jane", key, textFields("description", strings.Join(lines, "\n")), time.Time{}))
 	w.logf("%s user adds %s to %s", s.name, line, key)
 }
 
@@ -386,7 +386,7 @@ func TestThreeSitesMergeDifferentParagraphs(t *testing.T) {
 	for seed := range uint64(60) {
 		w := newWorld(t, seed, memory.All())
 		w.admit("initech", func(p *pact.Pact) { pactField(p, "description").Conflict = pact.PolicyMerge })
-		w.sites[0].sys.Create("jane", fields("title", "printer", "description", fmt.Sprintf(text, "", "", "")), time.Time{})
+		w.sites[0].sys.Create("jane", textFields("title", "printer", "description", fmt.Sprintf(text, "", "", "")), time.Time{})
 		w.runUntilIdle()
 		for _, i := range w.rng.Perm(3) {
 			words := []any{"", "", ""}

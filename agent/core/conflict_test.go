@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/internal/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -16,15 +16,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) openConflicts() []conflicts.Conflict { return s.listConflicts(false) }
+func (s *site) openConflicts() []fields.Conflict { return s.listConflicts(false) }
 
 // allConflicts includes the resolved ones.
-func (s *site) allConflicts() []conflicts.Conflict { return s.listConflicts(true) }
+func (s *site) allConflicts() []fields.Conflict { return s.listConflicts(true) }
 
-func (s *site) listConflicts(all bool) (out []conflicts.Conflict) {
+func (s *site) listConflicts(all bool) (out []fields.Conflict) {
 	s.view(func(tx store.Tx) error {
 		add := func(r crdt.Register) error {
-			c, ok, err := conflicts.Decode(tx, &r)
+			c, ok, err := fields.DecodeConflict(tx, &r)
 			if ok {
 				out = append(out, c)
 			}
@@ -39,7 +39,7 @@ func (s *site) listConflicts(all bool) (out []conflicts.Conflict) {
 }
 
 // restore restores the losing value of a conflict, as an operator at this site would.
-func (s *site) restore(c *conflicts.Conflict) effect.CommandResult {
+func (s *site) restore(c *fields.Conflict) effect.CommandResult {
 	s.w.t.Helper()
 	return s.runRestoreCommand(event.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
 }

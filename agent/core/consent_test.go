@@ -256,7 +256,7 @@ func TestMergeOfRecordsKeepsAnUnsubscribe(t *testing.T) {
 		w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)
 		acme := w.sites[0]
 		acme.createAnn("consent", unsubscribed)
-		acme.sys.Create("jane", fields("email", "ann@example.org", "consent", pact.Unsubscribed), time.Time{})
+		acme.sys.Create("jane", textFields("email", "ann@example.org", "consent", pact.Unsubscribed), time.Time{})
 		w.runUntilIdle()
 		acme.edit(keys[0], "consent", pact.Subscribed)
 		w.runUntilIdle()
@@ -331,7 +331,7 @@ func TestConsentInTwoSystemsOfOneAgent(t *testing.T) {
 		w.runUntilIdle()
 		acme.setAnn("consent", unsubscribed)
 		w.now += 1000
-		w.must(mailer.Edit("jane", ann, fields("consent", pact.Subscribed), time.Time{}))
+		w.must(mailer.Edit("jane", ann, textFields("consent", pact.Subscribed), time.Time{}))
 		for _, system := range order {
 			acme.step(event.Hinted{NowMillis: w.now, System: system, Keys: []connectors.Key{ann}})
 			for acme.work() {
@@ -464,12 +464,12 @@ func TestBrakeOnCreatesDoesNotDelayAnUnsubscribe(t *testing.T) {
 		acme, globex := w.sites[0], w.sites[1]
 		w.sites[i].setBrakeLimit(kind, 1)
 		for _, email := range []string{"bob@example.com", "cy@example.com"} {
-			acme.sys.Create("jane", fields("email", email), time.Time{})
+			acme.sys.Create("jane", textFields("email", email), time.Time{})
 		}
 		w.runUntilIdle()
 		w.sites[i].wantHoldCodes(kind.Code())
-		acme.sys.Create("jane", fields("email", "ann@example.com", "consent", pact.Unsubscribed), time.Time{})
-		key := globex.sys.Create("jane", fields("email", "ann@example.com", "consent", pact.Subscribed), time.Time{})
+		acme.sys.Create("jane", textFields("email", "ann@example.com", "consent", pact.Unsubscribed), time.Time{})
+		key := globex.sys.Create("jane", textFields("email", "ann@example.com", "consent", pact.Subscribed), time.Time{})
 		w.runUntilIdle()
 		globex.wantField(key, "consent", pact.Unsubscribed)
 	}

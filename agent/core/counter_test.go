@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -38,7 +38,7 @@ func (w *world) checkStock(k worldConfig) {
 	held := map[crdt.RecordID]bool{}
 	for _, s := range w.sites {
 		s.view(func(tx store.Tx) error {
-			holds, err := holds.List(tx, "")
+			holds, err := waits.ListHolds(tx, "")
 			for _, h := range holds {
 				held[h.Record] = held[h.Record] || h.Field == "stock"
 			}
@@ -184,7 +184,7 @@ func TestAmbiguousDeltaIsRepeated(t *testing.T) {
 			globex.restart()
 			w.runUntilIdle()
 			if class == connectors.ClassInvalid {
-				if h := globex.holds()["stock"]; h.Code != holds.CodeCounterAmbiguous {
+				if h := globex.holds()["stock"]; h.Code != waits.CodeCounterAmbiguous {
 					t.Errorf("happened %v: holds %+v", happened, globex.holds())
 				}
 				continue
@@ -290,7 +290,7 @@ func TestNegativeCounterAlertsAndKeepsSyncing(t *testing.T) {
 	w.runUntilIdle()
 	for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 		s.wantStock(key, -1)
-		if h := s.holds()["stock/negative"]; h.Code != holds.CodeCounterNegative || h.Quiet {
+		if h := s.holds()["stock/negative"]; h.Code != waits.CodeCounterNegative || h.Quiet {
 			t.Errorf("%s has holds %+v", s.name, s.holds())
 		}
 	}
@@ -409,7 +409,7 @@ func TestCounterInitialSync(t *testing.T) {
 		}
 		keys := map[*site]connectors.Key{}
 		for s, n := range map[*site]int64{acme: 8, globex: 10} {
-			f := fields("title", "bolt", "assignee", "b-1", "status", "new")
+			f := textFields("title", "bolt", "assignee", "b-1", "status", "new")
 			f["effort"] = value.Int(n)
 			keys[s] = s.sys.Create("jane", f, time.Time{})
 		}

@@ -19,7 +19,7 @@ func newDebounceWorld(t *testing.T, caps connectors.Capabilities) (w *world, acm
 func TestDebounceDelaysHalfTypedValues(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newDebounceWorld(t, caps)
-		a := acme.sys.Create("jane", fields("title", "pri"), time.Time{})
+		a := acme.sys.Create("jane", textFields("title", "pri"), time.Time{})
 		w.runSeconds(20)
 		acme.edit(a, "title", "printer")
 		w.runSeconds(29)

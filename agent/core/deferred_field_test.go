@@ -17,7 +17,7 @@ func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 			w, acme, globex := newYAMLWorld(t, 1, caps, shared, ticketRules, ticketRules+"}\non_create: {status: new")
 			globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"done"}}})
-			a := acme.sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
+			a := acme.sys.Create("jane", textFields("title", "printer", "status", "done"), time.Time{})
 			acme.addComment(a, "Fixed.")
 			w.runUntilIdle()
 			w.wantEverywhere(a, "1", "status", "done")

@@ -9,8 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -138,7 +138,7 @@ func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
 	acme.set("part", key, "name", "b")
 	w.runUntilIdle()
 	acme.want("part", "b")
-	acme.wantAlerts(1, holds.CodeDeletedElsewhere, "later edit")
+	acme.wantAlerts(1, waits.CodeDeletedElsewhere, "later edit")
 }
 
 // The outbox is not trimmed while the feed is behind, so it still has ops that later edits have replaced.
@@ -241,5 +241,5 @@ func TestDeleteListedDuringAnUpdateIsSentAtOnce(t *testing.T) {
 	globex.listIn("part")
 	w.runSeconds(10)
 	globex.wantNoHolds()
-	acme.wantAlerts(1, holds.CodeDeletedElsewhere, "later edit")
+	acme.wantAlerts(1, waits.CodeDeletedElsewhere, "later edit")
 }

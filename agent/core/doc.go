@@ -4,6 +4,9 @@
 // replay a whole run from one seed. docs/glossary.md defines the terms, and docs/concepts/sync-rules.md the
 // rules.
 //
+// Within agent, it may import store/..., effect, entries, erasure, event, feed, fields, intents, lifecycle, links,
+// model, operator, pipeline, plan, record, refs, reports, scan, txn and waits.
+//
 // # The driver's contract
 //
 // The driver must:
@@ -36,19 +39,19 @@
 //
 // # From a system to the hub
 //
-//  1. Listed or Hinted names a changed record, and package queue stores a work item for it. A
+//  1. Listed or Hinted names a changed record, and package waits stores a work item for it. A
 //     listing that carries current records skips to step 3.
 //  2. scheduleWork starts the item with a Read.
 //  3. Observed returns the record, and [pipeline.IngestRecord] compares it with its shadow.
-//  4. Package plan turns the edits of fields into ops, and package children those of entries. Package
-//     ops appends them to the outbox, and the step returns a Publish.
+//  4. Package plan turns the edits of fields into ops, and package entries those of entries. Package
+//     record appends them to the outbox, and the step returns a Publish.
 //  5. Acked reports the hub's decision. The op leaves the outbox once the feed covers it.
 //
 // # From the hub to a system
 //
-//  1. FeedBatch delivers a register. [hubsync.HandleFeedBatch] stores it in the inbox and offers its
+//  1. FeedBatch delivers a register. [feed.HandleFeedBatch] stores it in the inbox and offers its
 //     record to the systems. handleOffers enqueues the record, unless a write can start at once.
-//     Package creates plans the create of a record without a link, and [pipeline.WriteFromShadow]
+//     Package lifecycle plans the create of a record without a link, and [pipeline.WriteFromShadow]
 //     plans some updates; step 3 then follows.
 //  2. Otherwise the record is read and ingested as above. Local edits are captured first, so that
 //     the write overwrites none.
@@ -60,40 +63,26 @@
 //
 // Each package imports only packages above it in this table. Its package comment lists its tables.
 //
-//	model       configuration, the Binding interface, and the values that all packages share
-//	history     edit times and reactions to writes, from a record's change history
-//	notifiers   the notifications that a backfill would cause
-//	effect      the outputs of Step
-//	event       the inputs of Step
-//	plan        the rules for fields, as functions from a record's state to a plan
-//	txn         the state of one step, and the agent's identity
-//	checkpoint  the value of a link register, from which a lost store is rebuilt
-//	queue       the work queue of each system, with backoff
-//	holds       fields and records whose syncing is stopped
-//	brakes      hourly limits on mass changes
-//	intents     writes that are not confirmed yet
-//	ops         sealing ops and appending them to the outbox
-//	record      the context of the record being processed
-//	heads       signed summaries of the inbox, which detect a hub that withholds ops
-//	refs        references between records
-//	conflicts   conflict records, defended edits and overwritten values
-//	fields      loading the state for a plan, and applying the plan
-//	links       links between shared and local records; natural keys; merges
-//	existing    the records that a system had before it was bound
-//	foreignkeys the order of rows that hold each other's primary keys
-//	children    comments, worklogs and attachments
-//	lifecycle   deletes, scope, restrictions, and systems restored from backup
-//	creates     creating local copies, and ambiguous creates
-//	published   record numbers and unapplied values, reported to other sites
-//	erasure     erased records, their local copies, and the purge of the store
-//	commands    commands that staff write in notes
-//	pipeline    the order of all stages for one record that was read
-//	jobs        backfills, resyncs and rebinds
-//	pauses      paused systems
-//	dryrun      previews of what syncing a record would do, and why it differs from the pact
-//	sweep       the comparison of all records with the pact, periodically and on request
-//	hubsync     handshake, feed, acknowledgments, lease and reseed
-//	operator    the operator's commands
+//	model      configuration, the Binding interface, checkpoints, and the values that all packages share
+//	notemark   the mark by which the agent recognizes its own notes
+//	effect     the outputs of Step
+//	event      the inputs of Step
+//	plan       the rules for fields, as functions from a record's state to a plan
+//	txn        the state of one step, and the agent's identity
+//	waits      the work queue, holds and brakes
+//	intents    writes that are not confirmed yet
+//	record     the record being processed, and its new ops
+//	reports    heads, record numbers and unapplied values, for other sites
+//	refs       references between records
+//	fields     loading the state for a plan, applying the plan, and conflicts
+//	links      links between shared and local records; keys; existing records; merges
+//	entries    comments, worklogs and attachments
+//	lifecycle  creates, deletes, scope, restrictions, and systems restored from backup
+//	erasure    erased records, their local copies, and the purge of the store
+//	pipeline   the order of all stages for one record that was read
+//	scan       backfills, sweeps, dry runs and pauses
+//	feed       handshake, feed, acknowledgments, lease and reseed
+//	operator   the operator's commands
 //
 // Package core itself dispatches events, schedules work, and handles the results of reads, writes
 // and lookups. Its tests exercise all packages through Step, against a model hub.

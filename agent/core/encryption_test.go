@@ -10,9 +10,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -57,7 +57,7 @@ func TestValuesWaitForTheirKey(t *testing.T) {
 			w.runUntilIdle()
 			globex.edit(b, "title", "still syncs")
 			globex.setStock(b, 11)
-			w.runFor(2 * hubsync.KeyGrace)
+			w.runFor(2 * feed.KeyGrace)
 			acme.wantField(a, "title", "still syncs")
 			acme.wantStock(a, 16)
 			globex.wantField(b, "description", "smokes")
@@ -133,7 +133,7 @@ func TestNaturalKeyMatchesAcrossARotation(t *testing.T) {
 			w.runUntilIdle()
 
 			b := globex.createRecord(sku, "printer")
-			w.runFor(2 * hubsync.KeyGrace)
+			w.runFor(2 * feed.KeyGrace)
 			if _, linked := globex.linked(b); linked {
 				t.Fatal("the record was shared although its natural key may be taken")
 			}
@@ -155,7 +155,7 @@ func TestRebuiltStoreWaitsForKeys(t *testing.T) {
 	w.runUntilIdle()
 	globex.setKeys(0)
 	globex.loseStore()
-	w.runFor(2 * hubsync.KeyGrace)
+	w.runFor(2 * feed.KeyGrace)
 	globex.receiveKeys(1)
 	w.runFor(2 * time.Minute)
 	w.wantEverywhere(a, b, "title", "second")

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/erasure"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -123,7 +123,7 @@ func TestErasureLeavesOnlyTasks(t *testing.T) {
 	w.runWithPurges()
 	w.wantErased(key, erasure.Task, erasure.Task)
 	for _, s := range w.sites {
-		s.wantHoldCodes(holds.CodeErased)
+		s.wantHoldCodes(waits.CodeErased)
 		for _, text := range secrets {
 			if rows := s.rowsWith(text); len(rows) > 0 || len(s.openConflicts()) > 0 {
 				t.Errorf("%s has conflicts, or %q in the rows %q", s.name, text, rows)
@@ -199,7 +199,7 @@ func TestTombstoneOfReadOnlySiteIsDropped(t *testing.T) {
 	}
 	globex.erase(b, false)
 	w.runUntilIdle()
-	acme.wantHoldCodes(holds.CodeOpWithdrawnRight)
+	acme.wantHoldCodes(waits.CodeOpWithdrawnRight)
 	if _, linked := acme.linked(a); !linked {
 		t.Error("acme has erased the record")
 	}
@@ -234,7 +234,7 @@ func TestNaturalKeyReachesNoKeptCopy(t *testing.T) {
 	acme.createRecord("ann", "new")
 	w.runWithPurges()
 	globex.wantTitles("old")
-	globex.wantHoldCodes(holds.CodeKeyOutOfScope)
+	globex.wantHoldCodes(waits.CodeKeyOutOfScope)
 	globex.step(event.SyncRequested{NowMillis: globex.clock(), System: "desk", Key: b, ShareErased: true})
 	w.runWithPurges()
 	globex.wantTitles("new")
@@ -293,7 +293,7 @@ func TestErasureAtRandom(t *testing.T) {
 					rec, _ := s.sys.Get(local)
 					isCopy := rec.Fields["title"].AsText() == "erased" ||
 						slices.ContainsFunc(rec.History, func(c connectors.Change) bool { return c.Old.AsText() == "erased" })
-					if _, linked := s.linked(local); isCopy && linked || !linked && s.holdOn(local) != holds.CodeErased {
+					if _, linked := s.linked(local); isCopy && linked || !linked && s.holdOn(local) != waits.CodeErased {
 						w.fatalf("%s at %s: copy %t, linked %t, hold %q", local, s.name, isCopy, linked, s.holdOn(local))
 					}
 				}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -101,9 +101,9 @@ func TestNewTicketsSyncButBackfillOfAnImportWaits(t *testing.T) {
 		now := time.UnixMilli(w.now)
 		for _, s := range w.sites {
 			s.configure(func(sys *model.System) { sys.OnExisting, sys.BackfillBefore = model.ChooseAsk, now.Add(-10*time.Hour) })
-			s.sys.Create("jane", fields("title", "imported"), now.AddDate(0, -1, 0))
-			s.sys.Create("jane", fields("title", "old at "+string(s.name)), now.AddDate(0, -1, 0))
-			s.sys.Create("jane", fields("title", "today at "+string(s.name)), now.Add(-time.Hour))
+			s.sys.Create("jane", textFields("title", "imported"), now.AddDate(0, -1, 0))
+			s.sys.Create("jane", textFields("title", "old at "+string(s.name)), now.AddDate(0, -1, 0))
+			s.sys.Create("jane", textFields("title", "today at "+string(s.name)), now.Add(-time.Hour))
 		}
 		w.settle()
 		globex.wantHoldCodes()
@@ -170,8 +170,8 @@ func TestPairingWhilePausedChoosesToCopyTheRest(t *testing.T) {
 	var copies []connectors.Key
 	for _, s := range w.sites {
 		s.configure(func(sys *model.System) { sys.OnExisting = model.ChooseAsk })
-		copies = append(copies, s.sys.Create("jane", fields("title", "synced before"), earlier))
-		s.sys.Create("jane", fields("title", "only at "+string(s.name)), earlier)
+		copies = append(copies, s.sys.Create("jane", textFields("title", "synced before"), earlier))
+		s.sys.Create("jane", textFields("title", "only at "+string(s.name)), earlier)
 	}
 	globex.pause(untilResumed)
 	w.settle()

@@ -2,14 +2,13 @@ package core
 
 import (
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/internal/core/plan"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -23,21 +22,21 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		return err
 	}
 	in.State = plan.IntentInDoubt
-	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)); err != nil {
+	if err := waits.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)); err != nil {
 		return err
 	}
 	if err := intents.Save(t, system, in); err != nil {
 		return err
 	}
-	it := queue.RecordItem(in.Record)
+	it := waits.RecordItem(in.Record)
 	if e.Fault != nil && in.IsLookupBeforeCreate() && t.PactOf(system) != nil {
 		return failLookupBeforeCreate(t, e, in)
 	}
 	if e.Fault != nil {
-		return queue.RetryLater(t, system, it, in.Attempts, e.Fault.RetryAfter)
+		return waits.RetryLater(t, system, it, in.Attempts, e.Fault.RetryAfter)
 	}
 	if t.PactOf(system) == nil {
-		return queue.EnqueueNow(t, system, it) // the system was removed or its pact is inactive; look again later
+		return waits.EnqueueNow(t, system, it) // the system was removed or its pact is inactive; look again later
 	}
 	for _, key := range e.Keys {
 		if taken, err := isKeyTaken(t, system, key); err != nil {
@@ -55,24 +54,24 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		} else if earlier {
 			continue
 		}
-		if err := creates.LinkCreatedRecord(t, system, in, key); err != nil {
+		if err := lifecycle.LinkCreatedRecord(t, system, in, key); err != nil {
 			return err
 		}
 		in.State, in.SinceMillis = plan.IntentDone, t.Now
 		if err := intents.Save(t, system, in); err != nil {
 			return err
 		}
-		return queue.EnqueueNow(t, system, queue.KeyItem(key))
+		return waits.EnqueueNow(t, system, waits.KeyItem(key))
 	}
 	if in.CalledMillis > t.Now {
-		return queue.EnqueueSoon(t, system, it) // the clock went back
+		return waits.EnqueueSoon(t, system, it) // the clock went back
 	}
 	// Nothing was found. The result may be as old as the start of the lookup, so it proves that the
 	// create failed only if the lookup started after the deadline.
 	if wait := intents.AmbiguityDeadline(t, system, in) - in.CalledMillis; wait > 0 {
-		return creates.Revisit(t, system, in.Record, intents.NextCheckTime(t, wait))
+		return lifecycle.RevisitCreate(t, system, in.Record, intents.NextCheckTime(t, wait))
 	}
-	return creates.Retry(t, system, in)
+	return lifecycle.RetryCreate(t, system, in)
 }
 
 // mayBeEarlierCopy reports whether a lookup found a deleted record that the create did not necessarily
@@ -82,7 +81,7 @@ func mayBeEarlierCopy(t *txn.Txn, system string, in *plan.Intent, key connectors
 	if err != nil || link.IsZero() {
 		return false, err
 	}
-	return queue.HasTombstone(t, system, key)
+	return waits.HasTombstone(t, system, key)
 }
 
 // isKeyTaken reports whether a key that a lookup found belongs to a linked record. It does not if a
@@ -92,10 +91,10 @@ func isKeyTaken(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if err != nil || !linked {
 		return false, err
 	}
-	if h, _, err := holds.Load(t, system, id, ""); err != nil || h.Code == holds.CodeReplaced {
+	if h, _, err := waits.LoadHold(t, system, id, ""); err != nil || h.Code == waits.CodeReplaced {
 		return false, err
 	}
-	return true, queue.EnqueueNow(t, system, queue.KeyItem(key))
+	return true, waits.EnqueueNow(t, system, waits.KeyItem(key))
 }
 
 // failLookupBeforeCreate handles a failed lookup that only checked whether a lost or restored store
@@ -106,9 +105,9 @@ func failLookupBeforeCreate(t *txn.Txn, e event.Found, in *plan.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}
-	it := queue.RecordItem(in.Record)
+	it := waits.RecordItem(in.Record)
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return handleWriteRejected(t, event.Written{System: e.System, Fault: e.Fault}, in)
 	}
-	return queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
+	return waits.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
 }

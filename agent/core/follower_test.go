@@ -17,7 +17,7 @@ import (
 // addFollower creates another customer's ticket, which follows id and the comments of globex.
 func (s *site) addFollower(id crdt.RecordID, title string) connectors.Key {
 	s.w.t.Helper()
-	key := s.sys.Create("kim", fields("title", title, "description", "second customer", "status", "new"), time.Time{})
+	key := s.sys.Create("kim", textFields("title", title, "description", "second customer", "status", "new"), time.Time{})
 	if got := s.runCommand(event.LinkCommand{NowMillis: s.clock(), System: "desk", Record: id, Key: key, Follow: "globex/desk"}); got != (effect.CommandResult{}) {
 		s.w.fatalf("follow: %+v", got)
 	}
@@ -135,9 +135,9 @@ func TestLinkThatKeepsTheTextsOfBothSides(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	acme.configure(func(sys *model.System) { sys.LinkOnly, sys.Manual = true, true })
-	b := globex.sys.Create("dev", fields("title", "null pointer", "description", "trace", "status", "open"), time.Time{})
+	b := globex.sys.Create("dev", textFields("title", "null pointer", "description", "trace", "status", "open"), time.Time{})
 	w.runUntilIdle()
-	local := fields("title", "printer", "description", "smokes", "status", "new")
+	local := textFields("title", "printer", "description", "smokes", "status", "new")
 	a := acme.sys.Create("jane", local, time.Time{})
 	acme.runCommand(event.LinkCommand{NowMillis: acme.clock(), System: "desk", Record: globex.recordOf(b), Key: a, Local: local})
 	w.runUntilIdle()

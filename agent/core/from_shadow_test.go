@@ -174,7 +174,7 @@ func TestRandomUpdatesFromShadow(t *testing.T) {
 		uniqueRevisions(&caps)
 		w := newWorld(t, seed, caps)
 		for i := range 4 {
-			w.sites[i%2].sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{})
+			w.sites[i%2].sys.Create("jane", textFields("title", "t", "description", "d", "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 		if seed%3 == 0 {

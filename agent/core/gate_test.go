@@ -140,7 +140,7 @@ func TestKeylessCreateDoesNotClaimAnotherRecord(t *testing.T) {
 	acme, globex := w.sites[0], w.sites[1]
 	globex.setScope(matchNothing)
 	w.runUntilIdle()
-	w.must(connectors.WriteOne(t.Context(), globex.sys.Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Fields: fields("title", "secret")}).Err)
+	w.must(connectors.WriteOne(t.Context(), globex.sys.Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Fields: textFields("title", "secret")}).Err)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	shareUnprocessed(acme, globex, "title", "printer")
 	runUntilResult[event.Written](t, globex)
@@ -167,7 +167,7 @@ func TestKeylessCreateDoesNotClaimARecentRecordWithEqualValues(t *testing.T) {
 	acme, globex := w.sites[0], w.sites[1]
 	globex.setScope(matchNothing)
 	w.runUntilIdle()
-	w.must(connectors.WriteOne(t.Context(), globex.sys.Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Fields: fields("title", "printer")}).Err)
+	w.must(connectors.WriteOne(t.Context(), globex.sys.Object().(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Fields: textFields("title", "printer")}).Err)
 	earlier := globex.sys.Keys()[0]
 	globex.edit(earlier, "title", "secret")
 	w.now += 10_000
@@ -205,12 +205,12 @@ func TestCreateThatReturnsAnOlderRecordSharesNothing(t *testing.T) {
 		w := newWorld(t, seed, memory.All())
 		acme, globex := w.sites[0], w.sites[1]
 		globex.setScope(matchNothing)
-		b := globex.sys.Create("bob", fields("title", "printer", "description", "secret"), time.Time{})
+		b := globex.sys.Create("bob", textFields("title", "printer", "description", "secret"), time.Time{})
 		globex.comment(b, "secret comment")
 		globex.conn = upserter{globex.sys.Connector(), globex.sys, b}
 		w.runUntilIdle()
 		w.now += time.Hour.Milliseconds()
-		a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+		a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 		w.runUntilIdle()
 		acme.edit(a, "title", "scanner")
 		w.runUntilIdle()

@@ -151,7 +151,7 @@ func TestReleasedHoldIsTriedAgain(t *testing.T) {
 func TestOneCreateAfterALostResponse(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
-	acme.sys.Create("jane", fields("title", "second ticket"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second ticket"), time.Time{})
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 2 {
 		t.Errorf("globex has %d tickets", n)
@@ -230,7 +230,7 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "status"})
-	acme.sys.Create("jane", fields("title", "second", "status", "open"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second", "status", "open"), time.Time{})
 	w.runUntilIdle()
 	keys := globex.sys.Keys()
 	globex.wantField(keys[len(keys)-1], "status", "open")
@@ -268,7 +268,7 @@ func TestHugeTextIsNeverStored(t *testing.T) {
 	acme.store = metered
 	huge := strings.Repeat("x", 5<<20)
 	acme.edit(a, "description", huge, "title", "second")
-	acme.sys.Create("jane", fields("title", "third", "description", huge, "status", "new"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "third", "description", huge, "status", "new"), time.Time{})
 	_, err := acme.sys.AddComment("jane", a, huge, false, time.Time{})
 	w.must(err)
 	w.runUntilIdle()
@@ -291,7 +291,7 @@ func TestCreateIsNotRetriedWithinMaxStaleness(t *testing.T) {
 	for range 5 { // the lag is random
 		w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 		globex.sys.SetFaults(lost(memory.CallCreate), late)
-		acme.sys.Create("jane", fields("title", "second", "status", "open"), time.Time{})
+		acme.sys.Create("jane", textFields("title", "second", "status", "open"), time.Time{})
 		w.runUntilIdle()
 		globex.wantWrites(connectors.WriteCreate, 1)
 		if n := len(globex.sys.Keys()); n != 2 {

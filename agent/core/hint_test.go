@@ -14,7 +14,7 @@ import (
 // sync, should exist, so its read is retried.
 func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	const key = connectors.Key("999") // not in the system
-	const withRetries = 11            // the first read and queue.MaxUnlinkedReads retries
+	const withRetries = 11            // the first read and waits.MaxUnlinkedReads retries
 	hint := func(s *site) {
 		s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	}
@@ -62,7 +62,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Calls: []memory.Call{memory.CallRead}, Times: 1})
-	key := acme.sys.Create("jane", fields("title", "scanner", "status", "new"), time.Time{})
+	key := acme.sys.Create("jane", textFields("title", "scanner", "status", "new"), time.Time{})
 	acme.step(event.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}})
 	acme.runWithoutPolling(time.Second)
 	w.runUntilIdle()

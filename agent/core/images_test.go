@@ -105,7 +105,7 @@ func TestRejectedImageURLIsNotRetriedForever(t *testing.T) {
 
 func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
-		a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+		a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 		_, err := acme.sys.AddComment("jane", a, imageText, false, time.Time{})
 		w.must(err)
 		w.sites = w.sites[:1] // globex is offline until acme has published both

@@ -8,7 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -80,7 +80,7 @@ func (s *site) wantTitlesIn(sys *memory.System, want ...string) {
 }
 
 func (s *site) openTicket(title, priority string, labels ...string) connectors.Key {
-	f := fields("title", title, "priority", priority)
+	f := textFields("title", title, "priority", priority)
 	if len(labels) > 0 {
 		f["labels"] = connectors.SetOf(labels)
 	}
@@ -116,7 +116,7 @@ func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
 	w.runUntilIdle()
 	globex.bindProjects(all, `accept: "it.priority != 'low'"`)
 	globex.view(func(tx store.Tx) error {
-		n, err := dryrun.CountCreates(tx, globex.cfg, w.now, "desk")
+		n, err := scan.CountCreates(tx, globex.cfg, w.now, "desk")
 		if n != 1 {
 			t.Errorf("the preview counts %d creates, want 1", n)
 		}
@@ -162,7 +162,7 @@ func TestRouteWaitsForTheWholeRecord(t *testing.T) {
 func TestRoutedRecordStaysInItsProject(t *testing.T) {
 	w, acme, globex, all := newIntakeWorld(t, 1, toSupport)
 	a, b := acme.openTicket("a", "low"), acme.openTicket("b", "high")
-	all["desk--sup"].Create("joe", fields("title", "c", "priority", "low"), time.Time{})
+	all["desk--sup"].Create("joe", textFields("title", "c", "priority", "low"), time.Time{})
 	w.runUntilIdle()
 	acme.edit(a, "priority", "high")
 	acme.edit(b, "priority", "low")

@@ -8,16 +8,16 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) job() (j jobs.Job) {
-	s.view(func(tx store.Tx) (err error) { j, _, err = jobs.Get(tx, "desk"); return err })
+func (s *site) job() (j scan.Job) {
+	s.view(func(tx store.Tx) (err error) { j, _, err = scan.GetJob(tx, "desk"); return err })
 	return j
 }
 
@@ -63,9 +63,9 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 	unrestricted := sys.Binding
 	sys.Binding = testBinding{inScope: func(local map[string]value.Value) bool { return local["title"].AsText() == "vip" }}
 	acme.cfg.Systems["desk"] = sys
-	acme.sys.Create("jane", fields("title", "vip", "description", "d", "status", "new"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "vip", "description", "d", "status", "new"), time.Time{})
 	for i := range n {
-		acme.sys.Create("jane", fields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
+		acme.sys.Create("jane", textFields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
 	}
 	w.runUntilIdle()
 	if got := len(globex.sys.Keys()); got != 1 {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package core_test
 
@@ -36,13 +36,13 @@ func TestAllPendingRefsFollowAMerge(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	one, late := acme.recordOf(a), connectors.Key("")
 	for isSource := false; !isSource; {
-		late = acme.sys.Create("jane", fields("title", "late"), time.Time{})
+		late = acme.sys.Create("jane", textFields("title", "late"), time.Time{})
 		w.runUntilIdle()
 		two := acme.recordOf(late)
 		isSource = slices.Compare(one[:], two[:]) < 0
 	}
 	for range children {
-		acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
+		acme.sys.Create("jane", textFields("title", "child", "parent", string(late)), time.Time{})
 	}
 	w.runUntilIdle()
 	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
@@ -282,7 +282,7 @@ func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 		acme, globex := w.sites[0], w.sites[1]
 		create := func() connectors.Key {
 			w.now++
-			return acme.sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{})
+			return acme.sys.Create("jane", textFields("title", "t", "description", "d", "status", "new"), time.Time{})
 		}
 		for range n {
 			create()

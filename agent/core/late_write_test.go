@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -77,7 +77,7 @@ func (s *site) waitingWrites() (all []intents.WaitingWrite) {
 }
 
 func (s *site) createTicket(title string) connectors.Key {
-	return s.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
+	return s.sys.Create("jane", textFields("title", title, "status", "new"), time.Time{})
 }
 
 var correlationModes = map[string]func(*connectors.Capabilities){

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -88,8 +88,8 @@ func TestLostRecoveryKeyDuplicatesNothing(t *testing.T) {
 	if len(globex.sys.Keys()) != 1 || acme.holdOn(a) != "link.unreadable" {
 		t.Fatalf("globex has %d records, hold %q", len(globex.sys.Keys()), acme.holdOn(a))
 	}
-	var held []holds.Hold
-	acme.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, "desk"); return err })
+	var held []waits.Hold
+	acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 	for _, h := range held {
 		if h.Key == a {
 			acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record})

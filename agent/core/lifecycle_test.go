@@ -16,7 +16,7 @@ import (
 // affect its lifecycle state. An undefined transition would fail a step, and with it the test. The
 // runs together must reach every state.
 func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
-	policies := []model.DeletePolicy{{}, {Ignore: true}, {Delete: true}, {Comment: "deleted", Set: fields("status", "done")}}
+	policies := []model.DeletePolicy{{}, {Ignore: true}, {Delete: true}, {Comment: "deleted", Set: textFields("status", "done")}}
 	reached := map[shadow.State]bool{}
 	for seed := range uint64(100) {
 		w, acme, globex, a, b := newScopedWorld(t)

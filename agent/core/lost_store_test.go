@@ -49,7 +49,7 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 		}
 		return err
 	})
-	w.must(acme.sys.Edit("jane", a, fields("title", "in the same millisecond"), time.Time{}))
+	w.must(acme.sys.Edit("jane", a, textFields("title", "in the same millisecond"), time.Time{}))
 	acme.loseStore()
 	w.runUntilIdle()
 	if !w.hub.lostValues["in the same millisecond"] {
@@ -142,7 +142,7 @@ func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
 func TestLostStoreDoesNotRepeatDeleteComment(t *testing.T) {
 	for _, internal := range []bool{true, false} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
-		allowDeletes(w, model.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
+		allowDeletes(w, model.DeletePolicy{Comment: "gone", Set: textFields("status", "done")}, "acme")
 		w.must(acme.sys.Delete(a))
 		w.runUntilIdle()
 		globex.loseStore()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/internal/threeway"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -52,7 +52,7 @@ func (w *mergeRace) valueOf(names ...string) value.Value {
 func (w *mergeRace) names(s *site) []string {
 	rec, _ := s.sys.Get(ann)
 	names := strings.Fields(rec.Fields[w.field].AsText())
-	for _, item := range threeway.Elements(rec.Fields[w.field]) {
+	for _, item := range plan.MergeElements(rec.Fields[w.field]) {
 		name, _ := item.Get("name")
 		names = append(names, name.AsText())
 	}
@@ -191,7 +191,7 @@ func TestMergeIsWrittenAfterLateAcknowledgment(t *testing.T) {
 		w.exchange(w.acme)
 		for w.globex.feed() || w.globex.work() {
 		}
-		w.initech.sys.Create("jane", fields("email", "bob@example.com"), time.Time{})
+		w.initech.sys.Create("jane", textFields("email", "bob@example.com"), time.Time{})
 		w.initech.list()
 		for w.initech.feed() || w.initech.work() || w.initech.publish() {
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -28,7 +28,7 @@ func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults
 	}
 	w = newWorld(t, 1, caps)
 	acme, globex = w.sites[0], w.sites[1]
-	a = acme.sys.Create("jane", fields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
+	a = acme.sys.Create("jane", textFields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	keys := globex.sys.Keys()
 	if len(keys) != 1 {
@@ -42,8 +42,8 @@ func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults
 	return w, acme, globex, a, keys[0]
 }
 
-// fields returns text values from pairs of name and text.
-func fields(pairs ...string) map[string]value.Value {
+// textFields returns text values from pairs of name and text.
+func textFields(pairs ...string) map[string]value.Value {
 	m := map[string]value.Value{}
 	for i := 0; i < len(pairs); i += 2 {
 		m[pairs[i]] = value.Text(pairs[i+1])
@@ -55,7 +55,7 @@ func fields(pairs ...string) map[string]value.Value {
 func (s *site) edit(key connectors.Key, pairs ...string) {
 	s.w.t.Helper()
 	s.w.now += 1000
-	s.w.must(s.sys.Edit("jane", key, fields(pairs...), time.Time{}))
+	s.w.must(s.sys.Edit("jane", key, textFields(pairs...), time.Time{}))
 }
 
 func (s *site) wantField(key connectors.Key, field, want string) {
@@ -77,10 +77,10 @@ func (s *site) wantWrites(kind connectors.WriteKind, want int) {
 const wholeRecord = ""
 
 // holds returns the site's holds by field name, which suffices for tests with one record.
-func (s *site) holds() map[string]holds.Hold {
-	out := map[string]holds.Hold{}
+func (s *site) holds() map[string]waits.Hold {
+	out := map[string]waits.Hold{}
 	s.view(func(tx store.Tx) error {
-		all, err := holds.List(tx, "")
+		all, err := waits.ListHolds(tx, "")
 		for _, h := range all {
 			out[string(h.Field)] = h
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -173,7 +173,7 @@ func (h *modelHub) recordConflict(loser, winner *crdt.Register) {
 
 // reseed merges the uploaded registers into the hub's, and records the sequence number from which
 // the agent's outbox continues.
-func (h *modelHub) reseed(part *hubsync.ReseedPart) {
+func (h *modelHub) reseed(part *feed.ReseedPart) {
 	for _, r := range part.Registers {
 		if cur := h.registers[r.Op.Key]; !h.joinErased(r) && (cur == nil || r.Compare(cur) > 0) {
 			h.put(r)

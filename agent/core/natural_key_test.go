@@ -8,8 +8,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -86,7 +86,7 @@ func (s *site) loseStoreAndKey() {
 // createRecord creates a local record with the given natural key.
 func (s *site) createRecord(sku, title string) connectors.Key {
 	s.w.now += 1000
-	return s.sys.Create("jane", fields("assignee", sku, "title", title, "description", "d", "status", "new"), time.Time{})
+	return s.sys.Create("jane", textFields("assignee", sku, "title", title, "description", "d", "status", "new"), time.Time{})
 }
 
 func (s *site) recordOf(key connectors.Key) (id crdt.RecordID) {
@@ -97,7 +97,7 @@ func (s *site) recordOf(key connectors.Key) (id crdt.RecordID) {
 // holdOn returns the code of the hold of a local record.
 func (s *site) holdOn(key connectors.Key) (code string) {
 	s.view(func(tx store.Tx) error {
-		all, err := holds.List(tx, "desk")
+		all, err := waits.ListHolds(tx, "desk")
 		for _, h := range all {
 			if h.Key == key && h.Field == "" {
 				code = h.Code
@@ -284,7 +284,7 @@ func TestRecreatedRecordRevivesDeletedOne(t *testing.T) {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	w.now += 5000
-	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
+	two := acme.sys.Create("jane", textFields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	if acme.recordOf(two) != id || len(globex.sys.Keys()) != 1 || len(globex.holds())+len(acme.holds()) > 0 {
 		t.Errorf("globex has %d records, holds %+v %+v", len(globex.sys.Keys()), globex.holds(), acme.holds())
@@ -303,14 +303,14 @@ func TestRecreatedRecordClearsUnseenValue(t *testing.T) {
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
-	one := acme.sys.Create("jane", fields("assignee", "k1", "title", "one", "status", "new"), time.Time{})
+	one := acme.sys.Create("jane", textFields("assignee", "k1", "title", "one", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
 	globex.edit(b, "description", "of the old one")
 	w.must(acme.sys.Delete(one))
 	w.runUntilIdle()
 	w.now += 5000
-	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
+	two := acme.sys.Create("jane", textFields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	acme.wantField(two, "description", "")
 	globex.wantField(b, "description", "")

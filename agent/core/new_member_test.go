@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -260,7 +260,7 @@ func TestNewMemberMatchesNaturalKeysOnceTheyAreDisclosed(t *testing.T) {
 	initech.setBinding(acme.cfg.Systems["desk"].Binding)
 	key, all := initech.createRecord("AB-2", "printer"), w.sites
 	w.sites = all[2:]
-	w.runFor(2 * hubsync.KeyGrace)
+	w.runFor(2 * feed.KeyGrace)
 	if n := initech.keyWaits().All; n != 1 {
 		t.Errorf("%d waits while the other members are offline", n)
 	}

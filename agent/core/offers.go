@@ -3,12 +3,12 @@ package core
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/existing"
-	"github.com/entente-sync/entente/agent/internal/core/pauses"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/refs"
+	"github.com/entente-sync/entente/agent/core/waits"
 )
 
 // handleOffers starts the writes for the records that the feed has changed in this step, and queues the
@@ -58,13 +58,13 @@ func canSkipQueue(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Draining || t.Self.Superseded != 0 || refs.IsTarget(t, system) {
 		return false, nil
 	}
-	if paused, err := pauses.Refresh(t, system); err != nil || paused {
+	if paused, err := scan.RefreshPause(t, system); err != nil || paused {
 		return false, err
 	}
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return false, err
 	}
-	return existing.MayRead(t, system)
+	return links.MayRead(t, system)
 }
 
 // isCaughtUp reports whether a system can start new work without overtaking a queued item.
@@ -72,11 +72,11 @@ func isCaughtUp(t *txn.Txn, system string) (bool, error) {
 	if ok, err := canSkipQueue(t, system); err != nil || !ok {
 		return false, err
 	}
-	if st, err := queue.LoadSystemState(t.Tx, system); err != nil || st.Items == 0 {
+	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || st.Items == 0 {
 		return err == nil, err
 	}
-	for _, lane := range []queue.Lane{queue.Live, queue.Backlog} {
-		if _, due, ok, err := queue.NextItem(t, lane, system); err != nil || ok && !queue.IsNotYetDue(t, due) {
+	for _, lane := range []waits.Lane{waits.Live, waits.Backlog} {
+		if _, due, ok, err := waits.NextItem(t, lane, system); err != nil || ok && !waits.IsNotYetDue(t, due) {
 			return false, err
 		}
 	}
@@ -86,36 +86,36 @@ func isCaughtUp(t *txn.Txn, system string) (bool, error) {
 // startOffer starts the write for o, unless the system or the step is full or the record has other
 // work pending. creates is the number of creates that the step was offered.
 func startOffer(t *txn.Txn, o txn.Offer, creates int) error {
-	st, err := queue.LoadSystemState(t.Tx, o.System)
+	st, err := waits.LoadSystemState(t.Tx, o.System)
 	if err != nil {
 		return err
 	}
-	waits := t.BudgetExhausted() || int(st.InFlight) >= t.Config.Capacity(o.System)
-	if !waits && st.Items > 0 {
-		if _, waits, err = queue.Load(t, o.System, itemOf(o)); err != nil {
+	waiting := t.BudgetExhausted() || int(st.InFlight) >= t.Config.Capacity(o.System)
+	if !waiting && st.Items > 0 {
+		if _, waiting, err = waits.LoadWork(t, o.System, itemOf(o)); err != nil {
 			return err
 		}
 	}
 	switch {
-	case waits:
+	case waiting:
 		return enqueueOffer(t, o)
 	case o.Key != "":
 		return startUpdate(t, o.System, o.Record, o.Key)
 	}
-	return startRemoteRecord(t, o.System, o.Record, 0, queue.PriorityOfCreate(o.Fresh, creates))
+	return startRemoteRecord(t, o.System, o.Record, 0, waits.PriorityOfCreate(o.Fresh, creates))
 }
 
 func enqueueOffer(t *txn.Txn, o txn.Offer) error {
-	cause := queue.CauseOther
+	cause := waits.CauseOther
 	if sys := t.Config.Systems[o.System]; o.Key != "" && pipeline.CanWriteFromShadow(&sys.Capabilities) {
-		cause = queue.CauseFeed
+		cause = waits.CauseFeed
 	}
-	return queue.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
+	return waits.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
 }
 
-func itemOf(o txn.Offer) queue.Item {
+func itemOf(o txn.Offer) waits.Item {
 	if o.Key == "" {
-		return queue.RecordItem(o.Record)
+		return waits.RecordItem(o.Record)
 	}
-	return queue.KeyItem(o.Key)
+	return waits.KeyItem(o.Key)
 }

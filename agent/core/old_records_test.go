@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -22,7 +22,7 @@ func excludeDone(sys *model.System) {
 // summarized returns an item of somebody else's record that was last changed some days before the start.
 func summarized(key connectors.Key, status string, days int64) connectors.Item {
 	return connectors.Item{Key: key, Summary: &connectors.Summary{
-		Fields: fields("status", status), Updated: time.UnixMilli(startMillis - days*dayMillis), Foreign: true,
+		Fields: textFields("status", status), Updated: time.UnixMilli(startMillis - days*dayMillis), Foreign: true,
 	}}
 }
 
@@ -80,7 +80,7 @@ func TestSweepsAndJobsReadOnlyRecordsThatMayMatch(t *testing.T) {
 			acme.configure(excludeDone)
 			var keys []connectors.Key
 			for range 2 { // both would be shared if they were read
-				keys = append(keys, acme.sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{}))
+				keys = append(keys, acme.sys.Create("jane", textFields("title", "t", "description", "d", "status", "new"), time.Time{}))
 			}
 			page := event.JobListed{System: "desk", Items: []connectors.Item{summarized(keys[0], "done", 9), summarized(keys[1], "new", 9)}, Next: connectors.Cursor("c")}
 			if name == "sweep" {
@@ -115,7 +115,7 @@ func TestBacklogTakesRecentRecordsFirst(t *testing.T) {
 	}
 	var items []connectors.Item
 	for days := int64(100); days > 0; days-- {
-		key := acme.sys.Create("jane", fields("title", fmt.Sprint(days), "description", "d", "status", "new"), time.Time{})
+		key := acme.sys.Create("jane", textFields("title", fmt.Sprint(days), "description", "d", "status", "new"), time.Time{})
 		items = append(items, summarized(key, "new", days))
 	}
 	order := keysRead(acme.stepEffects(event.Listed{NowMillis: acme.clock(), System: "desk", Items: items, Until: start, Next: connectors.Cursor("p"), More: true}))

@@ -6,15 +6,14 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/operator"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/internal/core/operator"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/sweep"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 )
 
@@ -40,10 +39,10 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := links.ReindexIfKeyChanged(t, t.Config.Pacts[name], &f); err != nil {
 			return err
 		}
-		if err := hubsync.RereadIfReaderAdded(t, t.Config.Pacts[name], &f); err != nil {
+		if err := feed.RereadIfReaderAdded(t, t.Config.Pacts[name], &f); err != nil {
 			return err
 		}
-		if err := hubsync.RereadIfLimitRaised(t, name, &f); err != nil {
+		if err := feed.RereadIfLimitRaised(t, name, &f); err != nil {
 			return err
 		}
 		if err := inbox.PutFeed(t.Tx, name, f); err != nil {
@@ -68,12 +67,12 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 			return err
 		}
 		if t.Config.Failover && !e.Reload {
-			if err := queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.TakeoverMillis = t.Now }); err != nil {
+			if err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.TakeoverMillis = t.Now }); err != nil {
 				return err
 			}
 		}
 		if e.Reload { // the lease lists the systems
-			if err := hubsync.AnnouncePauses(t, system); err != nil {
+			if err := feed.AnnouncePauses(t, system); err != nil {
 				return err
 			}
 		}
@@ -121,14 +120,14 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 // recoverCalls requeues the reads and transfers that a system had in flight when the process
 // ended, and marks its writes in flight as ambiguous.
 func recoverCalls(t *txn.Txn, system string) error {
-	if err := jobs.RequeueReads(t, system); err != nil {
+	if err := scan.RequeueJobReads(t, system); err != nil {
 		return err
 	}
-	if err := sweep.Resume(t, system); err != nil {
+	if err := scan.ResumeSweep(t, system); err != nil {
 		return err
 	}
-	for _, name := range []string{system, queue.TransferQueue(system)} {
-		if err := queue.RequeueIssued(t, name); err != nil {
+	for _, name := range []string{system, waits.TransferQueue(system)} {
+		if err := waits.RequeueIssued(t, name); err != nil {
 			return err
 		}
 	}
@@ -141,14 +140,14 @@ func recoverCalls(t *txn.Txn, system string) error {
 		case in.DeletesDuplicate():
 			err = intents.Delete(t, system, in) // the next read deletes it again if it still exists
 		case in.UnsubscribesUnlinked():
-			err = creates.DropUnsubscribe(t, system, in)
+			err = lifecycle.DropUnsubscribe(t, system, in)
 		case in.AwaitsDriver():
 			err = intents.MarkInDoubt(t, system, in)
 		}
 		if err != nil {
 			return err
 		}
-		if err := queue.EnqueueNow(t, system, intents.WorkItem(in)); err != nil {
+		if err := waits.EnqueueNow(t, system, intents.WorkItem(in)); err != nil {
 			return err
 		}
 	}

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -51,9 +51,9 @@ func (w *world) listAgents(current ...*site) {
 // wantOnlyHolds fails unless the agent has n holds, all with the given code and a message that contains text.
 func (s *site) wantOnlyHolds(n int, code, text string) {
 	s.w.t.Helper()
-	var held []holds.Hold
-	s.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, "desk"); return err })
-	if len(held) != n || slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Code != code || !strings.Contains(h.Message, text) }) {
+	var held []waits.Hold
+	s.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
+	if len(held) != n || slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code != code || !strings.Contains(h.Message, text) }) {
 		s.w.fatalf("agent %s has the holds %+v, want %d with %s", s.cfg.Agent, held, n, code)
 	}
 }

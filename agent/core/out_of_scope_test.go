@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -95,7 +95,7 @@ func TestDuplicateOfHeldKeyIsExplained(t *testing.T) {
 	w.runUntilIdle()
 	globex.addCustomer("anna")
 	w.runUntilIdle()
-	if all := globex.allHolds(); !slices.ContainsFunc(all, func(h holds.Hold) bool {
+	if all := globex.allHolds(); !slices.ContainsFunc(all, func(h waits.Hold) bool {
 		return h.Code == "key.duplicate" && strings.Contains(h.Message, "shows another here, because its field name is held")
 	}) {
 		t.Errorf("got the holds %+v", all)

@@ -19,7 +19,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	w.runUntilIdle()
 	acme := w.sites[0]
 	for w.hub.head < 2500 { // more ops than one step removes from the outbox
-		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
+		acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
 		w.now += time.Minute.Milliseconds()
 		acme.list()
 		for acme.work() || acme.publish() {

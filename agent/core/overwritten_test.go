@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/conflicts"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -17,9 +17,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) overwritten() (all []conflicts.Overwritten) {
+func (s *site) overwritten() (all []fields.Overwritten) {
 	s.view(func(tx store.Tx) error {
-		return conflicts.ScanOverwritten(tx, "desk", crdt.RecordID{}, func(o conflicts.Overwritten) error {
+		return fields.ScanOverwritten(tx, "desk", crdt.RecordID{}, func(o fields.Overwritten) error {
 			all = append(all, o)
 			return nil
 		})
@@ -40,7 +40,7 @@ func (s *site) restoreOverwritten(key connectors.Key, field string, why shadow.U
 		s.w.fatalf("restore: %+v", r.Refusal)
 	}
 	s.w.runUntilIdle()
-	if slices.ContainsFunc(s.overwritten(), func(left conflicts.Overwritten) bool { return left.Number == o.Number }) {
+	if slices.ContainsFunc(s.overwritten(), func(left fields.Overwritten) bool { return left.Number == o.Number }) {
 		s.w.fatalf("the value is still listed after its restore")
 	}
 }
@@ -168,7 +168,7 @@ func TestLocalChangeOfARuleIsKeptWhenItIsOverwritten(t *testing.T) {
 	w, acme, globex := newTicketWorld(t, memory.All(), model.AutomationLocal)
 	a, b := w.share()
 	for i := range 7 {
-		w.must(globex.sys.Edit("automation", b, fields("title", fmt.Sprint("rule ", i)), time.Time{}))
+		w.must(globex.sys.Edit("automation", b, textFields("title", fmt.Sprint("rule ", i)), time.Time{}))
 		w.runUntilIdle()
 		acme.edit(a, "title", fmt.Sprint("user ", i))
 		w.runUntilIdle()
@@ -187,7 +187,7 @@ func TestLocalChangeOfARuleIsKeptWhenItIsOverwritten(t *testing.T) {
 func TestErasureRemovesOverwrittenValues(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.onAutomation(model.AutomationRevert)
-	w.must(globex.sys.Edit("automation", b, fields("title", "private"), time.Time{}))
+	w.must(globex.sys.Edit("automation", b, textFields("title", "private"), time.Time{}))
 	w.runUntilIdle()
 	before := len(globex.overwritten())
 	acme.erase(a, false)

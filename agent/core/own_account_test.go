@@ -14,7 +14,7 @@ import (
 
 // editAsAgent edits a record as a person who has given the agent their own token.
 func (s *site) editAsAgent(key connectors.Key, pairs ...string) {
-	s.w.must(s.sys.Edit("sync", key, fields(pairs...), time.Time{}))
+	s.w.must(s.sys.Edit("sync", key, textFields(pairs...), time.Time{}))
 }
 
 func TestEditUnderTheAgentsAccountIsSynced(t *testing.T) {
@@ -48,7 +48,7 @@ func TestEditUnderTheAgentsAccountIsSynced(t *testing.T) {
 
 func TestWorkUnderTheAgentsAccountIsSyncedAndReported(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	a := acme.sys.Create("sync", fields("title", "v0", "status", "new"), time.Time{})
+	a := acme.sys.Create("sync", textFields("title", "v0", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	b := globex.counterpart(acme, a)
 	acme.editAsAgent(a, "title", "mine")

@@ -51,7 +51,7 @@ func TestCreateEmitsOneLinkWithoutHistory(t *testing.T) {
 	caps.History = false
 	w := newWorld(t, 1, caps)
 	acme, globex := w.sites[0], w.sites[1]
-	acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
 	w.sites = []*site{acme}
 	w.runUntilIdle()
 	for globex.feed() {

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/published"
+	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -21,8 +21,8 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 	acme, globex = w.sites[0], w.sites[1]
 	acme.configure(func(s *model.System) { s.ShareNumber = true })
 	globex.pause(untilResumed)
-	a = acme.sys.Create("jane", fields("title", "printer"), time.Time{})
-	b = globex.sys.Create("old tool", fields("title", "printer"), time.Time{})
+	a = acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
+	b = globex.sys.Create("old tool", textFields("title", "printer"), time.Time{})
 	acme.addComment(a, "old")
 	globex.addComment(b, "copy of old")
 	w.now += time.Hour.Milliseconds()
@@ -35,9 +35,9 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 // pair links b to the only record whose number a partner has published.
 func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	s.w.t.Helper()
-	var numbers []published.Number
+	var numbers []reports.Number
 	s.view(func(tx store.Tx) (err error) {
-		numbers, err = published.Numbers(tx, s.cfg.Keyring, s.cfg.Pacts["ops"])
+		numbers, err = reports.Numbers(tx, s.cfg.Keyring, s.cfg.Pacts["ops"])
 		return err
 	})
 	if len(numbers) != 1 || numbers[0].Site != "acme" || numbers[0].Number == "" {
@@ -96,7 +96,7 @@ func TestPairedRecordsCopyCommentsSinceTheOtherToolStopped(t *testing.T) {
 func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	w, acme, globex, _, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
-	other := globex.sys.Create("old tool", fields("title", "partner unknown"), time.Time{})
+	other := globex.sys.Create("old tool", textFields("title", "partner unknown"), time.Time{})
 	globex.runCommand(event.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
 	globex.resume()
 	w.runUntilIdle()

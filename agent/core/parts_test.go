@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -77,7 +77,7 @@ const ann = connectors.Key("1")
 // createAnn creates the system's first record. If field is not "", it has the value v.
 func (s *site) createAnn(field string, v value.Value) {
 	s.w.now += 1000
-	local := fields("email", "ann@example.com")
+	local := textFields("email", "ann@example.com")
 	if field != "" {
 		local[field] = v
 	}
@@ -101,7 +101,7 @@ func (s *site) wantAnn(field string, want value.Value) {
 func guests(items ...string) value.Value {
 	var all []map[string]value.Value
 	for _, item := range items {
-		all = append(all, fields(strings.Fields(strings.ReplaceAll(item, "=", " "))...))
+		all = append(all, textFields(strings.Fields(strings.ReplaceAll(item, "=", " "))...))
 	}
 	return connectors.Items(all)
 }
@@ -128,14 +128,14 @@ const (
 func TestEmailAddressesAreOneKeyInAnyCase(t *testing.T) {
 	w := newContactWorld(t, 1, memory.All(), "backup: backup", "backup: backup")
 	acme, globex := w.sites[0], w.sites[1]
-	acme.sys.Create("jane", fields("email", " Ann@Example.com"), time.Time{})
+	acme.sys.Create("jane", textFields("email", " Ann@Example.com"), time.Time{})
 	globex.createAnn("", value.Null())
 	w.runUntilIdle()
 	if acme.writes+globex.writes > 0 || acme.recordOf(ann) != globex.recordOf(ann) {
 		t.Fatalf("%d writes, want one linked record and none", acme.writes+globex.writes)
 	}
 	acme.edit(ann, "email", "Ann.Lee@example.com", "backup", "ann at home", "title", "Dr")
-	invalid := acme.sys.Create("jane", fields("email", "bob@"), time.Time{})
+	invalid := acme.sys.Create("jane", textFields("email", "bob@"), time.Time{})
 	w.runUntilIdle()
 	globex.wantField(ann, "email", "ann.lee@example.com")
 	globex.wantField(ann, "title", "Dr")

@@ -9,8 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/internal/core/pauses"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -27,8 +27,8 @@ func (s *site) resume() effect.CommandResult {
 	return s.runCommand(event.ResumeCommand{NowMillis: s.clock(), System: "desk"})
 }
 
-func (s *site) paused() (p *pauses.Pause, ok bool) {
-	s.view(func(tx store.Tx) (err error) { p, ok, err = pauses.Get(tx, "desk"); return err })
+func (s *site) paused() (p *scan.Pause, ok bool) {
+	s.view(func(tx store.Tx) (err error) { p, ok, err = scan.GetPause(tx, "desk"); return err })
 	return p, ok
 }
 
@@ -96,7 +96,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if a := acme.pause(untilResumed); !a.AlreadyDone {
 			t.Error("second pause does not report AlreadyDone")
 		}
-		want := &pauses.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
+		want := &scan.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
 		if p, ok := acme.paused(); !ok || !proto.Equal(p, want) {
 			t.Errorf("paused %v %+v, want %+v", ok, p, want)
 		}
@@ -137,7 +137,7 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 		w.runUntilIdle()
 		got := ""
 		globex.view(func(tx store.Tx) error {
-			all, err := hubsync.AnnouncedPauses(tx, globex.cfg.Keyring, globex.cfg.Pacts["ops"], atMillis)
+			all, err := feed.AnnouncedPauses(tx, globex.cfg.Keyring, globex.cfg.Pacts["ops"], atMillis)
 			for _, a := range all {
 				got += a.By + a.Reason + a.Notice
 			}

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/conflicts"
-	"github.com/entente-sync/entente/agent/internal/core/existing"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -217,9 +217,9 @@ func TestDifferentRowsWithOneKeyAreNotMerged(t *testing.T) {
 // restoreReplaced restores the only overwritten value of a table.
 func (db *database) restoreReplaced(table string) {
 	db.w.t.Helper()
-	var all []conflicts.Overwritten
+	var all []fields.Overwritten
 	db.view(func(tx store.Tx) error {
-		return conflicts.ScanOverwritten(tx, table, crdt.RecordID{}, func(o conflicts.Overwritten) error {
+		return fields.ScanOverwritten(tx, table, crdt.RecordID{}, func(o fields.Overwritten) error {
 			all = append(all, o)
 			return nil
 		})
@@ -301,7 +301,7 @@ func TestTableWaitsForALoadWhileItMakesProgress(t *testing.T) {
 		exchange(globex.site)
 		globex.step(event.Woken{NowMillis: globex.clock()})
 		globex.view(func(tx store.Tx) (err error) {
-			may, err = existing.MayRead(txn.New(tx, globex.cfg, globex.clock()), "order")
+			may, err = links.MayRead(txn.New(tx, globex.cfg, globex.clock()), "order")
 			return err
 		})
 		return may

@@ -8,9 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/notifiers"
-	"github.com/entente-sync/entente/agent/internal/service/plan"
+	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -21,7 +21,7 @@ import (
 // takes six writes.
 func (s *site) oldTicket(age time.Duration) connectors.Key {
 	at := time.UnixMilli(s.w.now).Add(-age)
-	key := s.sys.Create("jane", fields("title", "old", "status", "done"), at)
+	key := s.sys.Create("jane", textFields("title", "old", "status", "done"), at)
 	for i, body := range []string{"one", "two", "three", "internal"} {
 		_, err := s.sys.AddComment("jane", key, body, i == 3, at)
 		s.w.must(err)
@@ -121,7 +121,7 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			var got []*adminv1.NotificationWarning
 			writes := acme.job().Writes
 			acme.view(func(tx store.Tx) (err error) {
-				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", notifiers.WriteCount{}, writes)
+				got, err = service.NotificationWarnings(tx, acme.cfg, "desk", intents.WriteCount{}, writes)
 				return err
 			})
 			if !slices.EqualFunc(got, tc.want, func(a, b *adminv1.NotificationWarning) bool { return proto.Equal(a, b) }) {

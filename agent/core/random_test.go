@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -255,7 +255,7 @@ func (w *world) checkInvariants(cfg worldConfig) {
 			if all, err := outbox.List(tx, "ops"); err != nil || len(all) > 0 {
 				w.fatalf("%s: outbox has %d ops when idle (%v)", s.name, len(all), err)
 			}
-			holds, err := holds.List(tx, "")
+			holds, err := waits.ListHolds(tx, "")
 			for _, h := range holds {
 				if h.Code != "counter.ambiguous" && (cfg.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
 					w.fatalf("%s: hold when idle: %+v (%v)", s.name, h, err)
@@ -292,7 +292,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 		if r == nil {
 			w.fatalf("%s: %s has no register %s", s.name, key, f)
 		}
-		if h, held, err := holds.Get(tx, "desk", id, f); held || err != nil {
+		if h, held, err := waits.GetHold(tx, "desk", id, f); held || err != nil {
 			w.logf("%s holds %s: %+v (%v)", s.name, f, h, err)
 			continue
 		}

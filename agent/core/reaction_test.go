@@ -83,7 +83,7 @@ func TestResolvingWithACommentEndsResolved(t *testing.T) {
 			return a, b
 		},
 		"a resolved ticket with comments is shared": func(w *world) (a, b connectors.Key) {
-			a = w.sites[0].sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
+			a = w.sites[0].sys.Create("jane", textFields("title", "printer", "status", "done"), time.Time{})
 			for i := range 6 {
 				w.sites[0].addComment(a, fmt.Sprint("note ", i))
 			}
@@ -168,7 +168,7 @@ type storeInstead struct {
 
 func (c storeInstead) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if w.Fields["status"].AsText() == c.written {
-		w.Fields = model.Overlay(w.Fields, fields("status", c.stored))
+		w.Fields = model.Overlay(w.Fields, textFields("status", c.stored))
 	}
 	return c.Client.WriteOne(ctx, w)
 }
@@ -208,9 +208,9 @@ func (w *world) wantRefused(a, b connectors.Key, field, edited, stored string) {
 
 func TestRuleAfterTheFirstLoadIsShared(t *testing.T) {
 	w, acme, globex := newTicketWorld(t, memory.All(), "")
-	a := acme.sys.Create("jane", fields("title", "printer", "status", "open"), time.UnixMilli(w.now).Add(-time.Hour))
+	a := acme.sys.Create("jane", textFields("title", "printer", "status", "open"), time.UnixMilli(w.now).Add(-time.Hour))
 	w.runFor(80 * time.Second)
-	w.must(globex.sys.Edit("automation", "1", fields("status", "waiting"), time.Time{}))
+	w.must(globex.sys.Edit("automation", "1", textFields("status", "waiting"), time.Time{}))
 	w.runUntilIdle()
 	w.wantEverywhere(a, "1", "status", "waiting")
 }
@@ -220,7 +220,7 @@ func TestBackfillChangesNothingAtItsSource(t *testing.T) {
 		w, acme, globex := newTicketWorld(t, caps, "", rules...)
 		globex.conn = storeInstead{globex.conn, "new", "open"}
 		past := time.UnixMilli(w.now).Add(-time.Hour)
-		a = acme.sys.Create("jane", fields("title", "printer", "status", status), past)
+		a = acme.sys.Create("jane", textFields("title", "printer", "status", status), past)
 		for i := range 5 {
 			_, err := acme.sys.AddComment("jane", a, fmt.Sprint("note ", i), false, past.Add(time.Minute))
 			w.must(err)
@@ -420,7 +420,7 @@ func TestIgnoredTextOpensAHold(t *testing.T) {
 func TestTextDroppedByCreateIsWrittenAsUpdate(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "description"})
-	acme.sys.Create("jane", fields("title", "second", "description", "smokes too"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second", "description", "smokes too"), time.Time{})
 	w.runUntilIdle()
 	keys := globex.sys.Keys()
 	globex.wantField(keys[len(keys)-1], "description", "smokes too")
@@ -470,7 +470,7 @@ func TestAutomationWithAnotherCauseIsAnEdit(t *testing.T) {
 			acme.edit(a, "status", "done")
 			acme.comment(a, "Fixed.")
 			cause(globex, b)
-			w.must(globex.sys.Edit("automation", b, fields("status", "open"), time.Time{}))
+			w.must(globex.sys.Edit("automation", b, textFields("status", "open"), time.Time{}))
 			w.runUntilIdle()
 			w.wantEverywhere(a, b, "status", "open")
 		})

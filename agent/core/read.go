@@ -3,23 +3,18 @@ package core
 import (
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/commands"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/erasure"
-	"github.com/entente-sync/entente/agent/internal/core/existing"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
-	"github.com/entente-sync/entente/agent/internal/core/lifecycle"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/record"
-	"github.com/entente-sync/entente/agent/internal/core/sweep"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -37,7 +32,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	if err := intents.CorrectBackfillTimes(t, e.System); err != nil {
 		return err
 	}
-	st, err := queue.LoadSystemState(t.Tx, e.System)
+	st, err := waits.LoadSystemState(t.Tx, e.System)
 	if err != nil {
 		return err
 	}
@@ -53,20 +48,20 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		}
 	}
 	if past {
-		return queue.UpdateSystemState(t, e.System, func(st *queue.SystemState) { queue.AdvancePast(st, e.Until, e.Next, e.More) })
+		return waits.UpdateSystemState(t, e.System, func(st *waits.SystemState) { waits.AdvancePast(st, e.Until, e.Next, e.More) })
 	}
 	// The poller restarts the stream of a system with time ranges. Another one may skip changes until its clock has
 	// passed the cursor again.
-	if back := queue.LastListing(st).SetBack(e.ClockAhead); back > 0 && !t.Config.Systems[e.System].Capabilities.TimeRanges {
-		if err := sweep.StartBy(t, e.System, t.Now+back.Milliseconds()); err != nil {
+	if back := waits.LastListing(st).SetBack(e.ClockAhead); back > 0 && !t.Config.Systems[e.System].Capabilities.TimeRanges {
+		if err := scan.StartSweepBy(t, e.System, t.Now+back.Milliseconds()); err != nil {
 			return err
 		}
 	}
-	if err := queue.UpdateSystemState(t, e.System, func(st *queue.SystemState) {
+	if err := waits.UpdateSystemState(t, e.System, func(st *waits.SystemState) {
 		st.ClockAheadMillis = e.ClockAhead.Milliseconds()
-		commands.UpdateStart(t, e.System, st)
+		pipeline.UpdateCommandStart(t, e.System, st)
 		if !e.Since.IsZero() {
-			queue.StartPast(st, e.Since)
+			waits.StartPast(st, e.Since)
 		}
 		if st.Cursor = e.Next; !e.More {
 			st.ListedMillis = t.Now - e.Elapsed.Milliseconds()
@@ -75,7 +70,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		return err
 	}
 	if !e.More {
-		if err := children.Recheck(t, e.System); err != nil {
+		if err := entries.Recheck(t, e.System); err != nil {
 			return err
 		}
 	}
@@ -84,9 +79,9 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 	}
 	switch {
 	case e.Rescan && t.Config.Systems[e.System].Capabilities.Table:
-		return sweep.StartBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
+		return scan.StartSweepBy(t, e.System, t.Now+tableSweepDelay.Milliseconds())
 	case e.Rescan:
-		return sweep.Start(t, e.System)
+		return scan.StartSweep(t, e.System)
 	}
 	return nil
 }
@@ -113,7 +108,7 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 		} else if known {
 			continue
 		}
-		if err := queue.DropTombstone(t, e.System, item.Key); err != nil {
+		if err := waits.DropTombstone(t, e.System, item.Key); err != nil {
 			return i, err
 		}
 		t.RenewBudget()
@@ -130,12 +125,12 @@ func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error
 	if item.Record == nil || item.Record.Deleted || item.Deleted != nil {
 		return false, nil
 	}
-	st, err := queue.LoadSystemState(t.Tx, system)
+	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
 		return false, err
 	}
 	if st.Items > 0 {
-		if queued, err := queue.ReadPending(t.Tx, system, item.Key); err != nil || queued {
+		if queued, err := waits.ReadPending(t.Tx, system, item.Key); err != nil || queued {
 			return false, err
 		}
 	}
@@ -150,11 +145,11 @@ func canSyncListed(t *txn.Txn, system string, item connectors.Item) (bool, error
 // shows that it is not shared. If fresh is set, a record that is not from the past goes to the front of the backlog.
 func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool) error {
 	system, past := e.System, !e.Until.IsZero()
-	if err := queue.WakeMissing(t, system, item.Key); err != nil {
+	if err := waits.WakeMissing(t, system, item.Key); err != nil {
 		return err
 	}
 	if item.Deleted != nil {
-		return queue.SaveTombstone(t, system, item)
+		return waits.SaveTombstone(t, system, item)
 	}
 	known, err := t.IsKnownRevision(system, item)
 	if err != nil {
@@ -163,26 +158,26 @@ func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool
 	if known {
 		return nil
 	}
-	mayHaveCommand, err := commands.IsRecent(t, system, model.UpdateTime(item), e.ClockAhead)
+	mayHaveCommand, err := pipeline.IsRecentCommand(t, system, model.UpdateTime(item), e.ClockAhead)
 	if err != nil {
 		return err
 	}
 	if skip, err := pipeline.NeedsNoRead(t, system, item, t.Config.Systems[system].BackfillBefore); err != nil {
 		return err
 	} else if skip && !mayHaveCommand {
-		return existing.NoteUnread(t, system, item)
+		return links.NoteUnread(t, system, item)
 	}
-	cause := queue.CauseOther
+	cause := waits.CauseOther
 	if item.Record != nil {
-		cause = queue.CauseListing
+		cause = waits.CauseListing
 	}
 	if item.Provisional {
 		item.Revision = ""
 	}
 	if past {
-		return queue.EnqueuePast(t, system, item.Key, item.Revision, model.UpdateTime(item), cause)
+		return waits.EnqueuePast(t, system, item.Key, item.Revision, model.UpdateTime(item), cause)
 	}
-	return queue.EnqueueRevision(t, system, item.Key, item.Revision, fresh, cause)
+	return waits.EnqueueRevision(t, system, item.Key, item.Revision, fresh, cause)
 }
 
 // handleHinted enqueues reads for the keys of a webhook. One webhook reaches all systems that share
@@ -194,7 +189,7 @@ func handleHinted(t *txn.Txn, e event.Hinted) error {
 		return nil
 	}
 	for _, key := range e.Keys {
-		if err := queue.EnqueueNamed(t, e.System, key, e.Revisions[key], queue.CauseHint); err != nil {
+		if err := waits.EnqueueNamed(t, e.System, key, e.Revisions[key], waits.CauseHint); err != nil {
 			return err
 		}
 	}
@@ -206,30 +201,30 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
-	it := queue.KeyItem(e.Record.Key)
-	state, err := queue.FinishRead(t, e.System, it)
+	it := waits.KeyItem(e.Record.Key)
+	state, err := waits.FinishRead(t, e.System, it)
 	if err != nil {
 		return err
 	}
 	if state.Stale {
-		return jobs.ShareRead(t, e.System, e.Record.Key)
+		return scan.ShareJobRead(t, e.System, e.Record.Key)
 	}
 	if busy, err := intents.WriteInFlight(t, e.System, e.Record.Key); err != nil {
 		return err
 	} else if busy {
-		if err := jobs.ShareRead(t, e.System, e.Record.Key); err != nil {
+		if err := scan.ShareJobRead(t, e.System, e.Record.Key); err != nil {
 			return err
 		}
-		return queue.EnqueueSoon(t, e.System, it)
+		return waits.EnqueueSoon(t, e.System, it)
 	}
 	// With Requeue set, the tombstone may be newer than this read.
 	if !e.Record.Deleted && !state.Requeue {
-		if err := queue.DropTombstone(t, e.System, e.Record.Key); err != nil {
+		if err := waits.DropTombstone(t, e.System, e.Record.Key); err != nil {
 			return err
 		}
 	}
 	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
-	handled, err := jobs.FinishRead(t, &e, read)
+	handled, err := scan.FinishJobRead(t, &e, read)
 	if err != nil {
 		return err
 	}
@@ -238,7 +233,7 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 			return err
 		}
 	}
-	return sweep.HandleSynced(t, &e)
+	return scan.HandleSynced(t, &e)
 }
 
 // handleReadFailed retries or holds a record whose read failed. A record that is not found counts
@@ -248,7 +243,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		return nil
 	}
 	if e.Fault.Class == connectors.ClassNotFound {
-		rec, err := queue.DeletedRecord(t, e.System, e.Key)
+		rec, err := waits.DeletedRecord(t, e.System, e.Key)
 		if err != nil {
 			return err
 		}
@@ -256,15 +251,15 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 			return handleObserved(t, event.Observed{NowMillis: e.NowMillis, System: e.System, Record: *rec, ClockAhead: e.ClockAhead})
 		}
 	}
-	it := queue.KeyItem(e.Key)
-	before, err := queue.FinishRead(t, e.System, it)
+	it := waits.KeyItem(e.Key)
+	before, err := waits.FinishRead(t, e.System, it)
 	if err != nil {
 		return err
 	}
 	if before.Stale {
-		return jobs.ShareRead(t, e.System, e.Key)
+		return scan.ShareJobRead(t, e.System, e.Key)
 	}
-	if jobOnly, err := jobs.FailRead(t, &e); err != nil || jobOnly {
+	if jobOnly, err := scan.FailJobRead(t, &e); err != nil || jobOnly {
 		return err
 	}
 	id, linked, err := t.RecordByKey(e.System, e.Key)
@@ -280,59 +275,59 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		if err := pipeline.ForgetUnlinked(t, e.System, e.Key); err != nil {
 			return err
 		}
-		for _, code := range []string{holds.CodeRecordInvalid, holds.CodeMatchFailed} {
-			if err := holds.CloseWithCode(t, e.System, t.RecordID(e.System, e.Key), code); err != nil {
+		for _, code := range []string{waits.CodeRecordInvalid, waits.CodeMatchFailed} {
+			if err := waits.CloseHoldWithCode(t, e.System, t.RecordID(e.System, e.Key), code); err != nil {
 				return err
 			}
 		}
-		if duplicate, err := creates.CloseDuplicateHold(t, e.System, e.Key); err != nil || duplicate {
+		if duplicate, err := lifecycle.CloseDuplicateHold(t, e.System, e.Key); err != nil || duplicate {
 			return err
 		}
 	}
 	if e.Oversize {
-		return holdUnread(t, &e, id, linked, holds.CodeRecordOversize,
+		return holdUnread(t, &e, id, linked, waits.CodeRecordOversize,
 			"the record's changes are too large to store at once, so it is not synced; shorten its longest texts")
 	}
 	if e.Fault.IsInvalidRecord() {
-		if err := holdUnread(t, &e, id, linked, holds.CodeRecordInvalid, e.Fault.Message); err != nil {
+		if err := holdUnread(t, &e, id, linked, waits.CodeRecordInvalid, e.Fault.Message); err != nil {
 			return err
 		}
 		if !linked {
 			return nil // a queued read would delay creates and deletions; a poll lists the correction
 		}
-		return queue.BackOffMissing(t, e.System, it, before, t.Config.MaxRetryDelay())
+		return waits.BackOffMissing(t, e.System, it, before, t.Config.MaxRetryDelay())
 	}
-	if !linked && before.Cause == queue.CauseHint && e.Fault.Class == connectors.ClassNotFound {
+	if !linked && before.Cause == waits.CauseHint && e.Fault.Class == connectors.ClassNotFound {
 		return nil // probably another binding's record; if not, a poll lists it
 	}
 	if e.Fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive {
 		// The quota is reserved for live edits. This does not count as an attempt, so
 		// that a live edit of the same record can bring the read forward.
-		return queue.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, model.MinRetryDelay).Milliseconds(), false, before.Cause)
+		return waits.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, model.MinRetryDelay).Milliseconds(), false, before.Cause)
 	}
 	if e.Fault.Class != connectors.ClassNotFound && e.Fault.Class != connectors.ClassDenied {
-		return queue.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
+		return waits.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
 	}
 	return handleMissingRecord(t, &e, id, before)
 }
 
 // handleMissingRecord handles a record that the system does not return, because it is not found or
 // access is denied. id is zero if the record is not linked. before is the work state of the read.
-func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, before queue.State) error {
+func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, before waits.WorkState) error {
 	retry := func(wait time.Duration) error {
-		return queue.BackOffMissing(t, e.System, queue.KeyItem(e.Key), before, wait)
+		return waits.BackOffMissing(t, e.System, waits.KeyItem(e.Key), before, wait)
 	}
 	sh, err := t.LoadShadow(e.System, id)
 	if err != nil {
 		return err
 	}
 	if sh != nil && sh.State().IsDetached() && e.Fault.Class == connectors.ClassNotFound { // a restore had brought it back
-		if err := holds.CloseWithCode(t, e.System, id, model.BrakeRestored.Code()); err != nil {
+		if err := waits.CloseHoldWithCode(t, e.System, id, model.BrakeRestored.Code()); err != nil {
 			return err
 		}
 	}
 	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may come back, so retry for a while
-		if before.Attempts >= queue.MaxUnlinkedReads {
+		if before.Attempts >= waits.MaxUnlinkedReads {
 			return links.ForgetUnlinked(t, e.System, e.Key)
 		}
 		return retry(0)
@@ -340,7 +335,7 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 	if confirmed, err := lifecycle.ConfirmOwnDelete(t, e.System, id); err != nil || confirmed {
 		return err
 	}
-	h, _, err := holds.Load(t, e.System, id, "")
+	h, _, err := waits.LoadHold(t, e.System, id, "")
 	if err != nil {
 		return err
 	}
@@ -360,7 +355,7 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 		return err
 	}
 	if replaced && e.Fault.Class == connectors.ClassNotFound {
-		return queue.EnqueueNow(t, e.System, queue.KeyItem(key))
+		return waits.EnqueueNow(t, e.System, waits.KeyItem(key))
 	}
 	return retry(t.Config.MaxRetryDelay())
 }
@@ -370,8 +365,8 @@ func holdUnread(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool, 
 	if !linked {
 		id = t.RecordID(e.System, e.Key)
 	}
-	if h, _, err := holds.Load(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
+	if h, _, err := waits.LoadHold(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
 		return err // keep that hold and its resolution
 	}
-	return holds.Open(t, holds.Hold{System: e.System, Record: id, Key: e.Key, Code: code, Outgoing: true, Message: message})
+	return waits.OpenHold(t, waits.Hold{System: e.System, Record: id, Key: e.Key, Code: code, Outgoing: true, Message: message})
 }

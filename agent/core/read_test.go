@@ -17,7 +17,7 @@ func TestUnreadableNewRecordIsRetried(t *testing.T) {
 		w := newWorld(t, 1, memory.All())
 		acme, globex := w.sites[0], w.sites[1]
 		acme.sys.SetFaults(memory.Fault{Kind: kind, Calls: []memory.Call{memory.CallRead}, Times: 1})
-		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
+		acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
 		w.runUntilIdle()
 		if n := len(globex.sys.Keys()); n != 1 {
 			t.Errorf("%s: globex has %d tickets", kind, n)
@@ -29,12 +29,12 @@ func TestUnreadableNewRecordIsRetried(t *testing.T) {
 func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
 	w := newWorld(t, 1, memory.All(), memory.Fault{Kind: memory.ClockCoarse, Duration: time.Second})
 	acme, globex := w.sites[0], w.sites[1]
-	key := acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
+	key := acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
 	acme.list()
 	for acme.work() {
 		continue
 	}
-	w.must(acme.sys.Edit("jane", key, fields("title", "plotter"), time.Time{}))
+	w.must(acme.sys.Edit("jane", key, textFields("title", "plotter"), time.Time{}))
 	w.now += 5000
 	w.runUntilIdle()
 	globex.wantField(globex.sys.Keys()[0], "title", "plotter")

@@ -209,7 +209,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 	key := func(i int) connectors.Key { return connectors.Key(fmt.Sprintf("%06d", i)) }
 	names := []crdt.Field{"status", crdt.FieldLifecycle}
 	values := map[crdt.Field]value.Value{"status": value.Text("open"), crdt.FieldLifecycle: crdt.Lifecycle{}.Value()}
-	observed := fields("title", "printer", "description", "smokes", "status", "waiting")
+	observed := textFields("title", "printer", "description", "smokes", "status", "waiting")
 	version := func(i, f int) shadow.Version {
 		seq := crdt.Seq(len(names)*i + f + 1)
 		return shadow.Version{ID: crdt.OpID{Author: by, Seq: seq}, Stamp: crdt.Stamp(seq), Origin: crdt.Position{Epoch: 77, Offset: crdt.Offset(seq)}}
@@ -233,7 +233,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		for i := range n {
 			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1}
-			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(fields("status", "waiting")), Version: version(i, 0)})
+			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(textFields("status", "waiting")), Version: version(i, 0)})
 			if err := shadow.Put(tx, "desk", r); err != nil {
 				return err
 			}
@@ -264,7 +264,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 func TestRebindDoesNotEmitSystemDefaults(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.conn = defaultDescriptionClient{globex.conn}
-	a := acme.sys.Create("jane", fields("title", "no more than a title"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "no more than a title"), time.Time{})
 	w.runUntilIdle()
 	globex.wantField(globex.sys.Keys()[1], "description", "template")
 	before := w.hub.head

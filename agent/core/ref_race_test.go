@@ -68,7 +68,7 @@ func TestRefClearedBeforeItsWriteIsConfirmed(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w, acme, globex, parent, parentCopy := newRefRace(t)
-			child := acme.sys.Create("jane", fields("title", "child"), time.Time{})
+			child := acme.sys.Create("jane", textFields("title", "child"), time.Time{})
 			if !c.create {
 				w.runUntilIdle()
 			}
@@ -96,8 +96,8 @@ func TestRefClearedBeforeItsWriteIsConfirmed(t *testing.T) {
 
 func TestClearingARefThatHasNotArrivedChangesNothing(t *testing.T) {
 	w, acme, globex, _, _ := newRefRace(t)
-	parent := acme.sys.Create("jane", fields("title", "parent", "priority", "low"), time.Time{})
-	child := acme.sys.Create("jane", fields("title", "child", "parent", string(parent)), time.Time{})
+	parent := acme.sys.Create("jane", textFields("title", "parent", "priority", "low"), time.Time{})
+	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(parent)), time.Time{})
 	w.runUntilIdle()
 	globex.clearParent(globex.counterpart(acme, child))
 	acme.edit(parent, "priority", "high")
@@ -107,8 +107,8 @@ func TestClearingARefThatHasNotArrivedChangesNothing(t *testing.T) {
 
 func TestHeldRefOfANewRecordConflictsWithAnEditOfItsCopy(t *testing.T) {
 	w, acme, globex, _, other := newRefRace(t)
-	parent := acme.sys.Create("jane", fields("title", "parent", "priority", "low"), time.Time{})
-	child := acme.sys.Create("jane", fields("title", "child", "parent", string(parent)), time.Time{})
+	parent := acme.sys.Create("jane", textFields("title", "parent", "priority", "low"), time.Time{})
+	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(parent)), time.Time{})
 	w.runUntilIdle()
 	globex.edit(globex.counterpart(acme, child), "parent", string(other))
 	w.runUntilIdle()
@@ -120,9 +120,9 @@ func TestHeldRefOfANewRecordConflictsWithAnEditOfItsCopy(t *testing.T) {
 
 func TestHeldRefOfAnUnconfirmedCopyConflictsWithALateRef(t *testing.T) {
 	w, acme, globex, other, _ := newRefRace(t)
-	parent := globex.sys.Create("bob", fields("title", "parent", "priority", "low"), time.Time{})
+	parent := globex.sys.Create("bob", textFields("title", "parent", "priority", "low"), time.Time{})
 	w.runUntilIdle()
-	child, known := acme.sys.Create("jane", fields("title", "child"), time.Time{}), len(globex.sys.Keys())
+	child, known := acme.sys.Create("jane", textFields("title", "child"), time.Time{}), len(globex.sys.Keys())
 	acme.sendChanges()
 	globex.workUntil(func() bool { return len(globex.sys.Keys()) > known })
 	globex.edit(globex.counterpart(acme, child), "parent", string(parent))

@@ -26,7 +26,7 @@ func TestRefsAreRewrittenInBatches(t *testing.T) {
 	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 	w.runUntilIdle()
 	for range children {
-		acme.sys.Create("jane", fields("title", "child", "parent", string(keys[source])), time.Time{})
+		acme.sys.Create("jane", textFields("title", "child", "parent", string(keys[source])), time.Time{})
 	}
 	w.runUntilIdle()
 	globex.step(event.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
@@ -123,7 +123,7 @@ func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Calls: []memory.Call{memory.CallCreate}, Field: "title", Value: value.Text("late")})
 	source, target, late := acme.recordOf(keys[1]), crdt.RecordID{}, connectors.Key("")
 	for late == "" || slices.Compare(target[:], source[:]) > 0 {
-		late = acme.sys.Create("jane", fields("title", "late"), time.Time{})
+		late = acme.sys.Create("jane", textFields("title", "late"), time.Time{})
 		w.runUntilIdle()
 		target = acme.recordOf(late)
 	}

@@ -67,8 +67,8 @@ func newRefWorld(t *testing.T, change ...func(*connectors.Capabilities)) (w *wor
 		s.cfg.Pacts["ops"] = p
 		s.setScope(nil)
 	}
-	w.must(globex.sys.Delete(globex.sys.Create("bob", fields("title", "gone"), time.Time{})))
-	a = acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+	w.must(globex.sys.Delete(globex.sys.Create("bob", textFields("title", "gone"), time.Time{})))
+	a = acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 	w.runUntilIdle()
 	return w, acme, globex, a, globex.counterpart(acme, a)
 }
@@ -86,7 +86,7 @@ func newThreeRecords(t *testing.T) (w *world, acme, globex *site, keys, copies [
 	w, acme, globex, a, b := newRefWorld(t)
 	keys, copies = []connectors.Key{a}, []connectors.Key{b}
 	for _, title := range []string{"story", "task"} {
-		keys = append(keys, acme.sys.Create("jane", fields("title", title), time.Time{}))
+		keys = append(keys, acme.sys.Create("jane", textFields("title", title), time.Time{}))
 		w.runUntilIdle()
 	}
 	for _, key := range keys[1:] {
@@ -129,8 +129,8 @@ func TestRefsPointToCounterparts(t *testing.T) {
 // Records that refer to each other are created without the references and then updated.
 func TestCircularRefsSync(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
-	egg := acme.sys.Create("jane", fields("title", "egg"), time.Time{})
-	hen := acme.sys.Create("jane", fields("title", "hen", "parent", string(egg)), time.Time{})
+	egg := acme.sys.Create("jane", textFields("title", "egg"), time.Time{})
+	hen := acme.sys.Create("jane", textFields("title", "hen", "parent", string(egg)), time.Time{})
 	acme.edit(egg, "parent", string(hen))
 	acme.edit(a, "parent", string(a)) // a self-reference
 	acme.setBlocks(egg, hen, egg)
@@ -152,7 +152,7 @@ func TestCircularRefsSync(t *testing.T) {
 func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
-	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
+	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
 	w.runUntilIdle()
 	globex.edit(b, "parent", string(b))
 	globex.observe(b)
@@ -184,7 +184,7 @@ func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
-	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
+	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
 	acme.edit(a, "parent", string(secret))
 	acme.setBlocks(a, secret)
 	acme.edit(a, "title", "goes on")
@@ -210,7 +210,7 @@ func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
-	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
+	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
 	acme.edit(a, "parent", string(secret))
 	w.runUntilIdle()
 	h := acme.holds()["parent"]
@@ -241,10 +241,10 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 	w, acme, globex, _, _ := newRefWorld(t, func(c *connectors.Capabilities) { c.History, c.Correlation = false, false })
 	globex.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
-	secret := globex.sys.Create("bob", fields("title", "secret", "priority", "low"), time.Time{})
+	secret := globex.sys.Create("bob", textFields("title", "secret", "priority", "low"), time.Time{})
 	w.runUntilIdle()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Share: 1, Calls: []memory.Call{memory.CallCreate}})
-	a, known := acme.sys.Create("jane", fields("title", "new"), time.Time{}), len(globex.sys.Keys())
+	a, known := acme.sys.Create("jane", textFields("title", "new"), time.Time{}), len(globex.sys.Keys())
 	for range 1000 {
 		if len(globex.sys.Keys()) > known {
 			break
@@ -267,7 +267,7 @@ func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 // A hold opened when the record was shared closes when a user empties the field.
 func TestEmptiedFieldIsNotHeld(t *testing.T) {
 	w, acme, _, _, _ := newRefWorld(t)
-	a := acme.sys.Create("jane", fields("title", "new", "status", "odd"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "new", "status", "odd"), time.Time{})
 	w.runUntilIdle()
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" {
 		t.Fatalf("holds %+v", acme.holds())
@@ -283,8 +283,8 @@ func TestEmptiedFieldIsNotHeld(t *testing.T) {
 func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
-	late := acme.sys.Create("jane", fields("title", "late"), time.Time{})
-	child := acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
+	late := acme.sys.Create("jane", textFields("title", "late"), time.Time{})
+	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(late)), time.Time{})
 	acme.edit(a, "parent", string(late))
 	w.runUntilIdle()
 	there := globex.counterpart(acme, child)
@@ -307,7 +307,7 @@ func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 func TestSkippedRefIsNotWrittenLater(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
-	late := acme.sys.Create("jane", fields("title", "late"), time.Time{})
+	late := acme.sys.Create("jane", textFields("title", "late"), time.Time{})
 	acme.edit(a, "parent", string(late))
 	w.runUntilIdle()
 	h := globex.holds()["parent"]

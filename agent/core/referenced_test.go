@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/internal/core/sweep"
-	"github.com/entente-sync/entente/agent/internal/store/verified"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -20,15 +20,15 @@ func newBlockedDelete(t *testing.T) (w *world, acme, globex *shop, customer conn
 	w.runUntilIdle()
 	w.must(acme.tables["customer"].Delete(customer))
 	w.runFor(3 * time.Minute)
-	globex.wantAlerts(1, holds.CodeReferenced, "the order with key ")
+	globex.wantAlerts(1, waits.CodeReferenced, "the order with key ")
 	return w, acme, globex, customer
 }
 
-func (s *shop) verifyCustomers() (st sweep.Status) {
+func (s *shop) verifyCustomers() (st scan.SweepStatus) {
 	s.runCommand(event.VerifyCommand{NowMillis: s.clock(), System: "customer"})
 	s.w.runFor(30 * time.Second)
-	s.view(func(tx store.Tx) (err error) { st, _, err = sweep.StatusOf(tx, "customer"); return err })
-	if st.Phase != sweep.Idle {
+	s.view(func(tx store.Tx) (err error) { st, _, err = scan.SweepStatusOf(tx, "customer"); return err })
+	if st.Phase != scan.Idle {
 		s.w.fatalf("%s: the sweep does not end: %+v", s.name, st)
 	}
 	return st

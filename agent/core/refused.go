@@ -4,19 +4,17 @@ import (
 	"math"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/fields"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/lifecycle"
-	"github.com/entente-sync/entente/agent/internal/core/plan"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/refs"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -48,24 +46,24 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	case in.Kind == connectors.WriteUpdate && in.AppliesDelete() && t.Config.Systems[e.System].OnDelete.Delete: // it was to unblock the delete
 		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
 	case in.AppliesDelete():
-		return holds.Open(t, holds.Hold{
-			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
+		return waits.OpenHold(t, waits.Hold{
+			System: e.System, Record: in.Record, Key: in.Key, Code: waits.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
 			Message: "the record was deleted at another site, and this system rejected the binding's on_delete action: " + e.Fault.Message,
 		})
 	case in.IsEntryWrite():
-		return children.HoldRejectedEntry(t, e, in)
+		return entries.HoldRejectedEntry(t, e, in)
 	}
 	if handled, err := fields.RejectPerson(t, e, in); err != nil || handled {
 		return err
 	}
 	if in.Kind == connectors.WriteCreate {
 		fault := *e.Fault
-		return creates.HandleRefused(t, e.System, in, &fault)
+		return lifecycle.HandleRefusedCreate(t, e.System, in, &fault)
 	}
 	if err := holdRefusedField(t, e, in, "system."+string(e.Fault.Class)); err != nil {
 		return err
 	}
-	return queue.EnqueueNow(t, e.System, intents.WorkItem(in))
+	return waits.EnqueueNow(t, e.System, intents.WorkItem(in))
 }
 
 // holdRefusedField holds the field of an update that is at fault. If that is unknown, the fields are written
@@ -80,9 +78,9 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *plan.Intent, code string)
 		if _, named := w.Writes[e.Fault.Field]; !alone && (!named || retry && !e.Fault.IsBlocked()) {
 			continue
 		}
-		h := holds.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
+		h := waits.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
 		blocked := e.Fault.IsBlocked() && plan.KindOf(p, f).Versioned()
-		return holds.Refuse(t, h, holds.Cause{
+		return waits.Refuse(t, h, waits.RefusalCause{
 			Parent: in.Record, Subject: string(h.PactField()), Denied: e.Fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,
 		})
 	}
@@ -98,7 +96,7 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *plan.Intent, code string)
 // isRetry reports whether an update has a field that was refused before.
 func isRetry(t *txn.Txn, system string, in *plan.Intent) (bool, error) {
 	for f := range in.Fields.All() {
-		if h, _, err := holds.Load(t, system, in.Record, f); err != nil || h.Refusal.Due {
+		if h, _, err := waits.LoadHold(t, system, in.Record, f); err != nil || h.Refusal.Due {
 			return err == nil, err
 		}
 	}
@@ -114,23 +112,23 @@ func holdIfUpdateKeepsFailing(t *txn.Txn, e event.Written, in *plan.Intent) erro
 	if retry, err := isRetry(t, e.System, in); err != nil || !retry && in.Attempts < maxFailedUpdates {
 		return err
 	}
-	return holdRefusedField(t, e, in, holds.CodeFailed)
+	return holdRefusedField(t, e, in, waits.CodeFailed)
 }
 
 // hintAfterWrite probes the refused writes that resemble the successful write in.
 func hintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
-	if found, err := holds.HasRefusals(t, system); err != nil || !found {
+	if found, err := waits.HasRefusals(t, system); err != nil || !found {
 		return err
 	}
 	var subjects []string
 	if in.Kind == connectors.WriteUpdate {
 		for f := range in.Fields.All() {
-			subjects = append(subjects, string((&holds.Hold{Field: f}).PactField()))
+			subjects = append(subjects, string((&waits.Hold{Field: f}).PactField()))
 		}
 	} else if in.Kind != connectors.WriteDelete {
 		subjects = append(subjects, string(in.Collection)) // "" for a create
 	}
-	return holds.Hint(t, system, true, subjects...)
+	return waits.HintRefusals(t, system, true, subjects...)
 }
 
 // retryAfterChanges retries the refused writes whose cause the step's changes of other records may have removed.
@@ -140,7 +138,7 @@ func retryAfterChanges(t *txn.Txn) error {
 		if !ok || n.Kind != effect.NoticeEdit && n.Kind != effect.NoticeUpdated || t.PactOf(n.System) == nil {
 			continue
 		}
-		if found, err := holds.HasRefusals(t, n.System); err != nil {
+		if found, err := waits.HasRefusals(t, n.System); err != nil {
 			return err
 		} else if !found {
 			continue
@@ -151,7 +149,7 @@ func retryAfterChanges(t *txn.Txn) error {
 		if n.Kind != effect.NoticeEdit {
 			continue
 		}
-		if err := holds.Hint(t, n.System, false, string((&holds.Hold{Field: n.Field}).PactField())); err != nil {
+		if err := waits.HintRefusals(t, n.System, false, string((&waits.Hold{Field: n.Field}).PactField())); err != nil {
 			return err
 		}
 	}
@@ -164,17 +162,17 @@ func retryAfterListing(t *txn.Txn, e *event.Listed) error {
 	case e.Recovered:
 		return retryEverything(t, e.System)
 	case e.Probe:
-		return queue.EndBackoffs(t, e.System, 1)
+		return waits.EndBackoffs(t, e.System, 1)
 	}
 	return nil
 }
 
 // retryEverything ends the backoffs of a system and probes its refused writes, after a start or an outage.
 func retryEverything(t *txn.Txn, system string) error {
-	for _, name := range []string{system, queue.TransferQueue(system)} {
-		if err := queue.EndBackoffs(t, name, math.MaxInt); err != nil {
+	for _, name := range []string{system, waits.TransferQueue(system)} {
+		if err := waits.EndBackoffs(t, name, math.MaxInt); err != nil {
 			return err
 		}
 	}
-	return holds.ProbeAll(t, system)
+	return waits.ProbeAll(t, system)
 }

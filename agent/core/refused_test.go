@@ -9,8 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -35,8 +35,8 @@ func (s *site) refuseAll(err connectors.Error) {
 
 func (s *site) acceptAll() { s.refuse(func(*connectors.Write) *connectors.Error { return nil }) }
 
-func (s *site) heldChanges() (all []holds.Hold) {
-	s.view(func(tx store.Tx) (err error) { all, err = holds.List(tx, "desk"); return err })
+func (s *site) heldChanges() (all []waits.Hold) {
+	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, "desk"); return err })
 	return all
 }
 
@@ -71,7 +71,7 @@ func TestRefusedWritesHealWithoutAlert(t *testing.T) {
 			acme.addComment(a, "urgent")
 			_, err := acme.sys.AddAttachment("jane", a, "log.txt", []byte("content"), false, time.Time{})
 			w.must(err)
-			second := acme.sys.Create("jane", fields("title", "second", "description", "long", "status", "open"), time.Time{})
+			second := acme.sys.Create("jane", textFields("title", "second", "description", "long", "status", "open"), time.Time{})
 			w.runFor(20 * time.Second)
 			globex.acceptAll()
 			w.runFor(20 * time.Second)
@@ -101,7 +101,7 @@ func TestRefusedWritesAreProbed(t *testing.T) {
 	w.runUntilIdle()
 	globex.refuseAll(errDenied)
 	for i, key := range keys {
-		w.must(acme.sys.Edit("jane", key, fields("title", fmt.Sprint("renamed ", i)), time.Time{}))
+		w.must(acme.sys.Edit("jane", key, textFields("title", fmt.Sprint("renamed ", i)), time.Time{}))
 	}
 	w.runFor(3 * time.Minute)
 	before := globex.writes
@@ -148,7 +148,7 @@ func TestRefusedWriteIsRetriedWhenItsCauseMayBeGone(t *testing.T) {
 			w.skip(20 * time.Minute)
 			globex.acceptAll()
 			w.runFor(10 * time.Second)
-			globex.wantHoldCodes(holds.CodeInvalid)
+			globex.wantHoldCodes(waits.CodeInvalid)
 			trigger(acme, globex, a, b, other)
 			w.runFor(10 * time.Second)
 			globex.wantField(b, "status", "done")
@@ -187,7 +187,7 @@ func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
 					return nil
 				})
 				want := map[string]string{"title": "second", "description": "long", "status": "done"}
-				second := acme.sys.Create("jane", fields("title", "second", "description", "long", "status", "done"), time.Time{})
+				second := acme.sys.Create("jane", textFields("title", "second", "description", "long", "status", "done"), time.Time{})
 				acme.edit(a, "title", "first", "description", "long", "status", "done")
 				w.runFor(10 * time.Second)
 				delete(want, culprit)
@@ -196,7 +196,7 @@ func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
 					globex.wantField(b, field, strings.Replace(text, "second", "first", 1))
 				}
 				all := globex.heldChanges()
-				if len(all) != 2 || slices.ContainsFunc(all, func(h holds.Hold) bool { return string(h.Field) != culprit }) {
+				if len(all) != 2 || slices.ContainsFunc(all, func(h waits.Hold) bool { return string(h.Field) != culprit }) {
 					t.Errorf("holds %+v", all)
 				}
 			})
@@ -211,7 +211,7 @@ func TestHopelessCreatesAreSearchedOnce(t *testing.T) {
 	globex.refuseAll(errInvalid)
 	before := globex.writes
 	for i := range n {
-		acme.sys.Create("jane", fields("title", fmt.Sprint(i), "description", "long", "status", "done"), time.Time{})
+		acme.sys.Create("jane", textFields("title", fmt.Sprint(i), "description", "long", "status", "done"), time.Time{})
 		w.runFor(2 * time.Second)
 	}
 	w.runFor(4 * time.Second)
@@ -238,7 +238,7 @@ func TestSubtaskIsCreatedOnceItsParentExists(t *testing.T) {
 		})
 		story := acme.createTicket("story")
 		w.runFor(4 * time.Second)
-		subtask := acme.sys.Create("jane", fields("title", "subtask", "status", "open", "parent", string(story)), time.Time{})
+		subtask := acme.sys.Create("jane", textFields("title", "subtask", "status", "open", "parent", string(story)), time.Time{})
 		w.runFor(6 * time.Second)
 		parentRefused = false
 		w.runFor(10 * time.Second)
@@ -250,7 +250,7 @@ func TestSubtaskIsCreatedOnceItsParentExists(t *testing.T) {
 
 func TestParentIsRetriedWhenItsChildChanges(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
-	child := acme.sys.Create("jane", fields("title", "child", "parent", string(a)), time.Time{})
+	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(a)), time.Time{})
 	w.runUntilIdle()
 	globex.refuseAll(errInvalid)
 	acme.edit(a, "status", "done")
@@ -325,7 +325,7 @@ func TestFailingCommentBlocksTheNextOnlyUntilItAlerts(t *testing.T) {
 			t.Errorf("attempt %d came after %d ms", i, gap)
 		}
 	}
-	if h := globex.holds()[""]; h.Code != holds.CodeFailed || !h.IsSkippable() || len(attempts) < 3 || len(attempts) > 10 {
+	if h := globex.holds()[""]; h.Code != waits.CodeFailed || !h.IsSkippable() || len(attempts) < 3 || len(attempts) > 10 {
 		t.Errorf("%d attempts, and the hold %+v", len(attempts), h)
 	}
 	globex.wantAlerts(1)
@@ -364,7 +364,7 @@ func TestFailingFieldDoesNotBlockTheOthers(t *testing.T) {
 	w.runFor(time.Minute)
 	globex.wantField(b, "title", "scanner")
 	globex.wantEntries(b, comments, "hello")
-	globex.wantHoldCodes(holds.CodeFailed)
+	globex.wantHoldCodes(waits.CodeFailed)
 	globex.acceptAll()
 	w.skip(3 * time.Minute)
 	w.wantEverywhere(a, b, "description", "emoji")
@@ -377,7 +377,7 @@ func TestRefusedWithdrawalIsRetried(t *testing.T) {
 	globex.refuseAll(errDenied)
 	w.must(acme.sys.DeleteEntry(a, comments, secret))
 	w.runFor(30 * time.Second)
-	globex.wantHoldCodes(holds.CodeEntryNotRemoved)
+	globex.wantHoldCodes(waits.CodeEntryNotRemoved)
 	globex.acceptAll()
 	w.runFor(30 * time.Second)
 	globex.wantEntries(b, comments, "stays")
@@ -405,9 +405,9 @@ func TestFailingCreateIsHeldAndRetriedSlowly(t *testing.T) {
 		w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = correlation })
 		var attempts []int64
 		globex.refuse(func(*connectors.Write) *connectors.Error { attempts = append(attempts, w.now); return &errCrashed })
-		second := acme.sys.Create("jane", fields("title", "emoji", "description", "long", "status", "done"), time.Time{})
+		second := acme.sys.Create("jane", textFields("title", "emoji", "description", "long", "status", "done"), time.Time{})
 		w.skip(10 * time.Minute)
-		if h := globex.holds()[""]; h.Code != holds.CodeFailed || h.Quiet {
+		if h := globex.holds()[""]; h.Code != waits.CodeFailed || h.Quiet {
 			t.Fatalf("%d attempts, and the hold %+v", len(attempts), h)
 		}
 		w.skip(time.Hour)
@@ -438,11 +438,11 @@ func TestFailingFieldDoesNotStopTheCreate(t *testing.T) {
 		}
 		return nil
 	})
-	second := acme.sys.Create("jane", fields("title", "second", "description", "emoji", "status", "done"), time.Time{})
+	second := acme.sys.Create("jane", textFields("title", "second", "description", "emoji", "status", "done"), time.Time{})
 	w.skip(15 * time.Minute)
 	globex.wantTitles("printer", "second")
 	globex.wantField(globex.counterpart(acme, second), "status", "done")
-	if all := globex.heldChanges(); len(all) != 1 || all[0].Field != "description" || all[0].Code != holds.CodeFailed {
+	if all := globex.heldChanges(); len(all) != 1 || all[0].Field != "description" || all[0].Code != waits.CodeFailed {
 		t.Errorf("holds %+v", all)
 	}
 }
@@ -454,7 +454,7 @@ func TestHeldCreateThatArrivesLateIsNotRepeated(t *testing.T) {
 	globex.refuse(func(write *connectors.Write) *connectors.Error { late = *write; return &errCrashed })
 	acme.createTicket("second")
 	w.skip(time.Hour)
-	globex.wantHoldCodes(holds.CodeFailed)
+	globex.wantHoldCodes(waits.CodeFailed)
 	globex.acceptAll()
 	_, err := globex.conn.WriteOne(t.Context(), late)
 	w.must(err)

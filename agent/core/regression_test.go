@@ -146,7 +146,7 @@ func TestLabelChangeDoesNotHideUserEdit(t *testing.T) {
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
 	})
 	acme, globex := w.sites[0], w.sites[1]
-	a := acme.sys.Create("jane", fields("title", "printer", "description", "smokes"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "printer", "description", "smokes"), time.Time{})
 	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
 	globex.edit(b, "description", "**out**")
@@ -223,7 +223,7 @@ func (c fixedStatusClient) WriteOne(ctx context.Context, w connectors.Write) (co
 func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	globex.conn = fixedStatusClient{globex.conn}
-	a := acme.sys.Create("jane", fields("title", "old", "status", "done"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "old", "status", "done"), time.Time{})
 	w.runUntilIdle()
 	globex.wantField(globex.counterpart(acme, a), "status", "done")
 }

@@ -36,7 +36,7 @@ func TestFieldHeldAtCreateGetsKey(t *testing.T) {
 		}
 		return nil
 	}}
-	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "bad"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "bad"), time.Time{})
 	w.runUntilIdle()
 	if h := globex.holds()["description"]; h.Key != globex.sys.Keys()[1] {
 		t.Errorf("hold %+v", h)

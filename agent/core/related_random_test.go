@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/threeway"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -197,7 +197,7 @@ func (w *trade) act(s *shop) {
 	w.now += 100
 	owner := []*shop{s, s, nil}[w.rng.IntN(3)]
 	order, stock := w.pick(s, "order", owner), w.pick(s, "stock", nil)
-	lines := threeway.Elements(order.Fields["lines"])
+	lines := plan.MergeElements(order.Fields["lines"])
 	switch roll := w.rng.IntN(12); {
 	case roll < 3 && stock.Key != "":
 		delta := int64(w.rng.IntN(9) - 5)
@@ -245,7 +245,7 @@ func (w *trade) retire(s *shop, order connectors.Record, lines []value.Value) {
 func (s *shop) describe(rec connectors.Record) string {
 	f := rec.Fields
 	var lines []string
-	for _, line := range threeway.Elements(f["lines"]) {
+	for _, line := range plan.MergeElements(f["lines"]) {
 		sku, _ := line.Get("sku")
 		product, _ := line.Get("product")
 		quantity, _ := line.Get("quantity")
@@ -264,8 +264,8 @@ func (w *trade) checkHolds() map[string]bool {
 		for _, h := range s.allHolds() {
 			name := s.nameOf(h.System, value.Text(string(h.Key)))
 			switch {
-			case h.Code == holds.CodeConflictMerge && w.owner[name] == nil:
-			case h.Code == holds.CodeCounterAmbiguous && w.lostStore && s == w.shops[0]:
+			case h.Code == waits.CodeConflictMerge && w.owner[name] == nil:
+			case h.Code == waits.CodeCounterAmbiguous && w.lostStore && s == w.shops[0]:
 			default:
 				w.fatalf("%s holds %s: %+v", s.name, name, h)
 			}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -31,8 +31,8 @@ func (s *site) resolveHold(field string, skip bool) effect.CommandResult {
 	return effect.CommandResult{}
 }
 
-func (s *site) holdGroups() (out []holds.Group) {
-	s.view(func(tx store.Tx) (err error) { out, err = holds.Groups(tx); return err })
+func (s *site) holdGroups() (out []waits.RefusalGroup) {
+	s.view(func(tx store.Tx) (err error) { out, err = waits.RefusalGroups(tx); return err })
 	return out
 }
 
@@ -63,7 +63,7 @@ func TestAckedHoldStays(t *testing.T) {
 	}
 	h := acme.holds()["status"]
 	acme.view(func(tx store.Tx) error {
-		res, ok, err := holds.ResolutionOf(tx, &h)
+		res, ok, err := waits.ResolutionOf(tx, &h)
 		if !ok || res.Skip || res.By != "ana" || res.Reason != "why" || res.AtMillis == 0 {
 			t.Errorf("%+v %v", res, ok)
 		}
@@ -170,7 +170,7 @@ func TestHoldsAreGroupedByCause(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	keys := []connectors.Key{a}
 	for range 3 {
-		keys = append(keys, acme.sys.Create("jane", fields("title", "more", "description", "d", "status", "new"), time.Time{}))
+		keys = append(keys, acme.sys.Create("jane", textFields("title", "more", "description", "d", "status", "new"), time.Time{}))
 	}
 	w.runUntilIdle()
 	for _, key := range keys {

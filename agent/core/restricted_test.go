@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
@@ -47,7 +47,7 @@ func (w *world) wantNoSecretAtHub() {
 func TestRestrictedRecordIsNotShared(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
-	a := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "secret"), time.Time{})
 	acme.setRestricted(a, true)
 	acme.comment(a, "secret note")
 	acme.attach(a, "secret.txt", "plan")
@@ -156,7 +156,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 		acme.setRestricted(a, restricted)
 		w.runUntilIdle()
 		acme.view(func(tx store.Tx) error {
-			_, served, err := children.LocateAttachment(tx, acme.cfg, entry, "globex")
+			_, served, err := entries.LocateAttachment(tx, acme.cfg, entry, "globex")
 			if served == restricted {
 				t.Errorf("restricted: %t, served: %t", restricted, served)
 			}
@@ -169,7 +169,7 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.setBlocks(keys[0], keys[1])
 	w.runUntilIdle()
-	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
+	hidden := acme.sys.Create("jane", textFields("title", "secret"), time.Time{})
 	acme.setRestricted(hidden, true)
 	acme.setRestricted(keys[1], true)
 	w.runUntilIdle()
@@ -207,7 +207,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 		// settings is injected after the fields; loadBinding appends the last closing brace.
 		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+settings+"\non_create: {", "title: title")
 		for _, title := range []string{"public", "private", "for globex"} {
-			acme.setRestricted(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")
+			acme.setRestricted(acme.sys.Create("jane", textFields("title", title), time.Time{}), title != "public")
 		}
 		w.runUntilIdle()
 		var got []string
@@ -240,6 +240,6 @@ func TestInactiveRecordSyncsOnlyIfItIsLinked(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "sold out")
 
-	observeInactive(acme.sys.Create("jane", fields("title", "secret"), time.Time{}))
+	observeInactive(acme.sys.Create("jane", textFields("title", "secret"), time.Time{}))
 	acme.wantHolds(wholeRecord + ":record.restricted")
 }

@@ -3,7 +3,7 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -63,9 +63,9 @@ func TestCreateReceivesLinkedKey(t *testing.T) {
 				if rec, _ := globex.sys.Get(first); rec.Fields["description"].AsText() == "of the second" {
 					t.Error("the lost record was read from the other record's copy")
 				}
-				acme.wantHoldCodes(holds.CodeReplaced)
+				acme.wantHoldCodes(waits.CodeReplaced)
 				acme.view(func(tx store.Tx) error {
-					if h, ok, err := holds.Get(tx, "desk", lost, ""); err != nil || !ok || h.Quiet {
+					if h, ok, err := waits.GetHold(tx, "desk", lost, ""); err != nil || !ok || h.Quiet {
 						t.Errorf("hold of the lost record = %+v, %v", h, err)
 					}
 					return nil

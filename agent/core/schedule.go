@@ -4,21 +4,18 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/existing"
-	"github.com/entente-sync/entente/agent/internal/core/foreignkeys"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
-	"github.com/entente-sync/entente/agent/internal/core/pauses"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/refs"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -78,27 +75,27 @@ func scheduleSystem(t *txn.Txn, system string) error {
 	if t.Config.Draining {
 		return nil
 	}
-	paused, err := pauses.Refresh(t, system)
+	paused, err := scan.RefreshPause(t, system)
 	if err != nil {
 		return err
 	}
 	if paused {
-		return jobs.ClearCanceled(t, system)
+		return scan.ClearCanceledJob(t, system)
 	}
 	if err := scheduleWork(t, system); err != nil {
 		return err
 	}
-	return children.ScheduleTransfers(t, system)
+	return entries.ScheduleTransfers(t, system)
 }
 
 // isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
 // the feed.
 func isReady(t *txn.Txn, system string) (bool, error) {
-	feed, err := inbox.GetFeed(t.Tx, t.Config.Systems[system].Binding.Pact())
-	if err != nil || !feed.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
+	position, err := inbox.GetFeed(t.Tx, t.Config.Systems[system].Binding.Pact())
+	if err != nil || !position.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
 		return false, err
 	}
-	waits, err := hubsync.AwaitsKeys(t, t.PactOf(system).Name)
+	waits, err := feed.AwaitsKeys(t, t.PactOf(system).Name)
 	return !waits, err
 }
 
@@ -107,28 +104,28 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
 	}
-	if err := existing.Advance(t, system, func() (bool, error) { return jobs.IsBackfilling(t, system) }); err != nil {
+	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {
 		return err
 	}
-	if ready, err := existing.MayRead(t, system); err != nil || !ready {
+	if ready, err := links.MayRead(t, system); err != nil || !ready {
 		return err
 	}
-	if err := foreignkeys.Advance(t, system); err != nil {
+	if err := links.AdvanceForeignKeys(t, system); err != nil {
 		return err
 	}
-	if err := holds.Advance(t, system); err != nil {
+	if err := waits.AdvanceRefusals(t, system); err != nil {
 		return err
 	}
 	t.RenewBudget()
 	for started := 0; ; started++ {
-		st, err := queue.LoadSystemState(t.Tx, system)
+		st, err := waits.LoadSystemState(t.Tx, system)
 		if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
 			return err // the next result triggers scheduling again
 		}
 		if st.Items == 0 {
-			return jobs.Advance(t, system)
+			return scan.AdvanceJob(t, system)
 		}
-		if started == queue.MaxStartsPerStep || t.BudgetExhausted() {
+		if started == waits.MaxStartsPerStep || t.BudgetExhausted() {
 			t.AddEffect(effect.Wake{AtMillis: t.Now})
 			return nil
 		}
@@ -136,12 +133,12 @@ func scheduleWork(t *txn.Txn, system string) error {
 		if err != nil {
 			return err
 		}
-		notDue := queue.IsNotYetDue(t, due)
+		notDue := waits.IsNotYetDue(t, due)
 		if ok && notDue {
 			t.AddEffect(effect.Wake{AtMillis: due})
 		}
 		if !ok || notDue {
-			return jobs.Advance(t, system)
+			return scan.AdvanceJob(t, system)
 		}
 		if err := startWorkItem(t, system, it); err != nil {
 			return err
@@ -150,48 +147,48 @@ func scheduleWork(t *txn.Txn, system string) error {
 }
 
 // pickNextItem returns the item to start now, or else the one that is due first, with its due time.
-// If both lanes have a due item, the live one goes first, but only queue.MaxBacklogSkips times in a
+// If both lanes have a due item, the live one goes first, but only waits.MaxBacklogSkips times in a
 // row.
-func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
-	live, liveDue, hasLive, err := queue.NextItem(t, queue.Live, system)
+func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (waits.Item, int64, bool, error) {
+	live, liveDue, hasLive, err := waits.NextItem(t, waits.Live, system)
 	if err != nil {
-		return queue.Item{}, 0, false, err
+		return waits.Item{}, 0, false, err
 	}
-	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.Backlog, system)
-	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
+	backlog, backlogDue, hasBacklog, err := waits.NextItem(t, waits.Backlog, system)
+	if err == nil && hasBacklog && backlog.Kind == waits.ItemRecord {
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
-	liveReady := hasLive && !queue.IsNotYetDue(t, liveDue)
-	liveIsSooner := queue.IsNotYetDue(t, backlogDue) && (liveReady || hasLive && liveDue < backlogDue)
+	liveReady := hasLive && !waits.IsNotYetDue(t, liveDue)
+	liveIsSooner := waits.IsNotYetDue(t, backlogDue) && (liveReady || hasLive && liveDue < backlogDue)
 	switch {
 	case err != nil || !hasBacklog || liveIsSooner:
 		return live, liveDue, hasLive, err
 	case !liveReady:
 		return backlog, backlogDue, true, nil
-	case st.Overtaken < queue.MaxBacklogSkips:
-		return live, liveDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken++ })
+	case st.Overtaken < waits.MaxBacklogSkips:
+		return live, liveDue, true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Overtaken++ })
 	}
-	return backlog, backlogDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken = 0 })
+	return backlog, backlogDue, true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Overtaken = 0 })
 }
 
 // startWorkItem starts the read or the update of a local record, or the create of a shared one.
-func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
-	state, _, err := queue.Load(t, system, it)
+func startWorkItem(t *txn.Txn, system string, it waits.Item) error {
+	state, _, err := waits.LoadWork(t, system, it)
 	if err != nil {
 		return err
 	}
-	if state.Cause == queue.CauseParked {
-		return queue.Unpark(t, system, it, state)
+	if state.Cause == waits.CauseParked {
+		return waits.Unpark(t, system, it, state)
 	}
-	if it.Kind == queue.ItemRecord {
-		if err := queue.Remove(t, system, it, state); err != nil {
+	if it.Kind == waits.ItemRecord {
+		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
 		}
 		return startRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), state.Attempts, state.Priority(t.Now))
 	}
 	key := connectors.Key(it.Name)
-	if state.Cause == queue.CauseFeed {
-		if err := queue.Remove(t, system, it, state); err != nil {
+	if state.Cause == waits.CauseFeed {
+		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
 		}
 		id, _, err := t.RecordByKey(system, key)
@@ -205,23 +202,23 @@ func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
 		return err
 	}
 	if busy { // a read concurrent with a write may return the state before or after it
-		return queue.Postpone(t, system, it, state)
+		return waits.Postpone(t, system, it, state)
 	}
 	known, err := t.IsKnownRevision(system, connectors.Item{Key: key, Revision: state.Revision})
 	if err != nil {
 		return err
 	}
 	if known {
-		return queue.Remove(t, system, it, state)
+		return waits.RemoveWork(t, system, it, state)
 	}
 	_, linked, err := t.RecordByKey(system, key)
 	if err != nil {
 		return err
 	}
 	t.AddEffect(effect.Read{
-		System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == queue.CauseListing, Expected: linked && !state.Missing,
+		System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == waits.CauseListing, Expected: linked && !state.Missing,
 	})
-	return queue.StartRead(t, system, it, &state)
+	return waits.StartRead(t, system, it, &state)
 }
 
 // startUpdate writes new values from the feed to a linked record that is not queued. If that takes a
@@ -230,17 +227,17 @@ func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key
 	if started, err := pipeline.WriteFromShadow(t, system, id, key); err != nil || started {
 		return err
 	}
-	return queue.EnqueueNow(t, system, queue.KeyItem(key))
+	return waits.EnqueueNow(t, system, waits.KeyItem(key))
 }
 
 // startRemoteRecord syncs a shared record that has no local key yet and is not queued. attempts counts
 // earlier failures.
 func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, priority connectors.Priority) error {
 	before := len(t.Effects())
-	if err := creates.SyncRemoteRecord(t, system, id, attempts, nil); err != nil {
+	if err := lifecycle.SyncRemoteRecord(t, system, id, attempts, nil); err != nil {
 		return err
 	}
-	if err := refs.WakeIfStalled(t, system, queue.RecordItem(id)); err != nil {
+	if err := refs.WakeIfStalled(t, system, waits.RecordItem(id)); err != nil {
 		return err
 	}
 	added := t.Effects()[before:]

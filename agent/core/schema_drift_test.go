@@ -81,7 +81,7 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 		Name: "acme", Capabilities: &caps, Seed: 9, Now: func() time.Time { return time.UnixMilli(w.now).UTC() },
 	})
 	acme.conn = acme.sys.Connector()
-	if key := acme.sys.Create("mallory", fields("title", "theirs", "description", "secret", "status", "open"), time.Time{}); key != a {
+	if key := acme.sys.Create("mallory", textFields("title", "theirs", "description", "secret", "status", "open"), time.Time{}); key != a {
 		t.Fatalf("the other tenant's record is %s", key)
 	}
 	acme.observe(a)

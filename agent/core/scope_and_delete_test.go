@@ -148,7 +148,7 @@ func allowDeletes(w *world, policy model.DeletePolicy, sites ...crdt.Site) {
 }
 
 func TestOnDelete(t *testing.T) {
-	closes := model.DeletePolicy{Comment: "deleted by the partner", Set: fields("status", "done")}
+	closes := model.DeletePolicy{Comment: "deleted by the partner", Set: textFields("status", "done")}
 	for name, tc := range map[string]struct {
 		policy   model.DeletePolicy
 		faults   []memory.Fault
@@ -225,7 +225,7 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 		"a held field": func(_ *world, s *site, key connectors.Key) { s.edit(key, "status", "escalated") },
 		"a field that is not shared": func(w *world, s *site, key connectors.Key) {
 			w.now += 1000
-			w.must(s.sys.Edit("jane", key, fields("assignee", "ana@globex.example"), time.Time{}))
+			w.must(s.sys.Edit("jane", key, textFields("assignee", "ana@globex.example"), time.Time{}))
 		},
 		"a comment in the same millisecond": func(w *world, s *site, key connectors.Key) {
 			_, err := s.sys.AddComment("jane", key, "still burning", false, time.Time{})
@@ -294,7 +294,7 @@ func TestDeleteAppliesAfterOwnWriteDespiteClockError(t *testing.T) {
 // Restoring a deleted record brings it back at every site, exactly once.
 func TestUndeleteIsSynced(t *testing.T) {
 	for name, policy := range map[string]model.DeletePolicy{
-		"held": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
+		"held": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: textFields("status", "done")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, _ := newSharedTicket(t, nil)
@@ -320,7 +320,7 @@ func TestBrakeOnDeletesIn(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	for range 20 {
-		acme.sys.Create("jane", fields("title", "one of many", "status", "new"), time.Time{})
+		acme.sys.Create("jane", textFields("title", "one of many", "status", "new"), time.Time{})
 	}
 	w.runUntilIdle()
 	sys := acme.cfg.Systems["desk"]

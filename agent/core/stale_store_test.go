@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -46,8 +46,8 @@ func TestStaleStoreCountsNothingTwice(t *testing.T) {
 			}
 			w.runUntilIdle()
 			acme.wantStock(a, 9)
-			var held []holds.Hold
-			acme.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, "desk"); return err })
+			var held []waits.Hold
+			acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 			for _, h := range held { // an ambiguous number needs an operator
 				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
@@ -139,7 +139,7 @@ func TestStaleStoreWithOpenCreateKeepsRemovedLabel(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.runUntilIdle()
-	b := globex.sys.Create("jane", fields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
+	b := globex.sys.Create("jane", textFields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
 	globex.list()
 	for globex.work() || globex.publish() || acme.feed() {
 		continue

@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/brakes"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/plan"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -35,7 +33,7 @@ type SystemStatus struct {
 
 // SourceCursor returns the cursor at which a system's next listing starts.
 func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
-	st, err := queue.LoadSystemState(tx, system)
+	st, err := waits.LoadSystemState(tx, system)
 	return st.Cursor, err
 }
 
@@ -53,7 +51,7 @@ func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) (synced []con
 		if err != nil {
 			return nil, err
 		}
-		_, held, err := holds.Get(tx, system, id, "")
+		_, held, err := waits.GetHold(tx, system, id, "")
 		if err != nil {
 			return nil, err
 		}
@@ -68,11 +66,11 @@ func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) (synced []con
 // left out, or nil if all were listed. ready is false while the page must wait, because the core could not
 // tell yet which of its records need a read.
 func PastQuery(tx store.Tx, config *model.Config, system string) (q *connectors.Query, ready bool, err error) {
-	st, err := queue.LoadSystemState(tx, system)
+	st, err := waits.LoadSystemState(tx, system)
 	if err != nil {
 		return nil, false, err
 	}
-	next, ok := queue.PastQuery(st)
+	next, ok := waits.PastQuery(st)
 	if !ok {
 		return nil, false, nil
 	}
@@ -89,11 +87,11 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	files, err := queue.LoadSystemState(tx, queue.TransferQueue(system))
+	files, err := waits.LoadSystemState(tx, waits.TransferQueue(system))
 	if err != nil {
 		return st, err
 	}
-	records, err := queue.LoadSystemState(tx, system)
+	records, err := waits.LoadSystemState(tx, system)
 	if err != nil {
 		return st, err
 	}
@@ -101,7 +99,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if records.Past != nil {
 		st.Reads++
 	}
-	checkStart, err := brakes.RestoreCheckStart(tx, system)
+	checkStart, err := waits.RestoreCheckStart(tx, system)
 	if err != nil {
 		return st, err
 	}
@@ -119,7 +117,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 // UnfinishedWork names the work of a system that has begun and not ended: reads and transfers in flight, and records that
 // wait for another attempt. It leaves out what a hold explains, and looks at no more than limit items of each queue.
 func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err error) {
-	files, err := queue.Unfinished(t.Tx, queue.TransferQueue(system), limit)
+	files, err := waits.Unfinished(t.Tx, waits.TransferQueue(system), limit)
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +126,7 @@ func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err e
 			names = append(names, fmt.Sprintf("the transfer %.4x of a file", sha256.Sum256([]byte(it.Name))))
 		}
 	}
-	records, err := queue.Unfinished(t.Tx, system, limit)
+	records, err := waits.Unfinished(t.Tx, system, limit)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +135,7 @@ func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err e
 		if err != nil {
 			return nil, err
 		}
-		h, held, err := holds.Get(t.Tx, system, id, "")
+		h, held, err := waits.GetHold(t.Tx, system, id, "")
 		if err != nil {
 			return nil, err
 		}
@@ -150,8 +148,8 @@ func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err e
 }
 
 // recordOfItem returns the name of a queued record, and the ID that its holds have.
-func recordOfItem(t *txn.Txn, system string, it queue.Item) (name string, id crdt.RecordID, err error) {
-	if it.Kind == queue.ItemRecord {
+func recordOfItem(t *txn.Txn, system string, it waits.Item) (name string, id crdt.RecordID, err error) {
+	if it.Kind == waits.ItemRecord {
 		id = crdt.RecordID([]byte(it.Name))
 		return id.String(), id, nil
 	}
@@ -170,17 +168,17 @@ func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis i
 	if err != nil || len(waiting) > 0 {
 		return waiting, err
 	}
-	if st, err := queue.LoadSystemState(tx, system); err != nil || st.Items == 0 {
+	if st, err := waits.LoadSystemState(tx, system); err != nil || st.Items == 0 {
 		return nil, err
 	}
 	const sample = 16
-	items, err := queue.FirstLiveItems(tx, system, sample)
+	items, err := waits.FirstLiveItems(tx, system, sample)
 	if err != nil {
 		return nil, err
 	}
 	var queued []crdt.RecordID
 	for _, it := range items {
-		if it.Kind == queue.ItemRecord {
+		if it.Kind == waits.ItemRecord {
 			queued = append(queued, crdt.RecordID([]byte(it.Name)))
 		} else if id, linked, err := shadow.ByKey(tx, system, connectors.Key(it.Name)); err != nil {
 			return nil, err
@@ -200,7 +198,7 @@ func filterWaiting(tx store.Tx, system string, ids []crdt.RecordID, nowMillis in
 		if !pending {
 			continue
 		}
-		held, err := holds.OfRecord(tx, system, id)
+		held, err := waits.HoldsOfRecord(tx, system, id)
 		if err != nil {
 			return nil, err
 		}
@@ -215,15 +213,15 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 	if open, err := intents.WriteOpen(tx, system, id); err != nil || open {
 		return open, err
 	}
-	if st, err := queue.LoadSystemState(tx, system); err != nil || st.Items == 0 {
+	if st, err := waits.LoadSystemState(tx, system); err != nil || st.Items == 0 {
 		return false, err
 	}
-	if queued, err := queue.IsWaiting(tx, system, queue.RecordItem(id), nowMillis); err != nil || queued {
+	if queued, err := waits.IsWaiting(tx, system, waits.RecordItem(id), nowMillis); err != nil || queued {
 		return queued, err
 	}
 	sh, linked, err := shadow.Get(tx, system, id)
 	if err != nil || !linked {
 		return false, err
 	}
-	return queue.IsWaiting(tx, system, queue.KeyItem(sh.Key), nowMillis)
+	return waits.IsWaiting(tx, system, waits.KeyItem(sh.Key), nowMillis)
 }

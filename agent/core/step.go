@@ -4,24 +4,20 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/heads"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/operator"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/amendments"
-	"github.com/entente-sync/entente/agent/internal/core/brakes"
-	"github.com/entente-sync/entente/agent/internal/core/erasure"
-	"github.com/entente-sync/entente/agent/internal/core/jobs"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/internal/core/operator"
-	"github.com/entente-sync/entente/agent/internal/core/pauses"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/refs"
-	"github.com/entente-sync/entente/agent/internal/core/sweep"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -38,7 +34,7 @@ var (
 	// ErrObsolete is returned for a handshake, with Config.Failover, if the store has unsent ops from
 	// before another copy was active. That copy may have captured the same edits, so the caller must
 	// rebuild the store instead of sending them.
-	ErrObsolete = hubsync.ErrObsolete
+	ErrObsolete = feed.ErrObsolete
 )
 
 // maxJournalPrune limits the journal rows that one Woken deletes.
@@ -81,7 +77,7 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 }
 
 func finish(t *txn.Txn) ([]effect.Effect, error) {
-	if err := amendments.Publish(t); err != nil {
+	if err := record.PublishAmendments(t); err != nil {
 		return nil, err
 	}
 	return t.Finish()
@@ -107,7 +103,7 @@ func handleEvent(t *txn.Txn, ev event.Event) error {
 
 // dispatchEvent passes any event except Opened to its handler.
 func dispatchEvent(t *txn.Txn, ev event.Event) error {
-	ev, err := pauses.DeferIfPaused(t, ev)
+	ev, err := scan.DeferIfPaused(t, ev)
 	if err != nil {
 		return err
 	}
@@ -116,13 +112,13 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	}
 	switch e := ev.(type) {
 	case event.Handshake:
-		return hubsync.HandleHandshake(t, e)
+		return feed.HandleHandshake(t, e)
 	case event.FeedBatch:
-		return hubsync.HandleFeedBatch(t, e)
+		return feed.HandleFeedBatch(t, e)
 	case event.ReseedAcked:
-		return hubsync.HandleReseedAcked(t, e)
+		return feed.HandleReseedAcked(t, e)
 	case event.Acked:
-		return hubsync.HandleAcked(t, e)
+		return feed.HandleAcked(t, e)
 	case event.Listed:
 		return handleListed(t, e)
 	case event.Hinted:
@@ -130,26 +126,26 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Vanished:
 		return handleVanished(t, e)
 	case event.Restored:
-		return brakes.StartRestoreCheck(t, e.System)
+		return waits.StartRestoreCheck(t, e.System)
 	case event.RestoreChecked:
 		return handleRestoreChecked(t, e)
 	case event.Sampled:
-		return brakes.HandleSampled(t, e)
+		return waits.HandleSampled(t, e)
 	case event.SyncRequested:
 		return operator.HandleSyncRequested(t, e)
 	case event.Observed:
 		if err := handleObserved(t, e); err != nil {
 			return err
 		}
-		return refs.WakeIfStalled(t, e.System, queue.KeyItem(e.Record.Key))
+		return refs.WakeIfStalled(t, e.System, waits.KeyItem(e.Record.Key))
 	case event.ReadFailed:
 		if err := handleReadFailed(t, e); err != nil {
 			return err
 		}
-		if err := sweep.HandleReadFailed(t, &e); err != nil {
+		if err := scan.HandleReadFailed(t, &e); err != nil {
 			return err
 		}
-		return refs.WakeIfStalled(t, e.System, queue.KeyItem(e.Key))
+		return refs.WakeIfStalled(t, e.System, waits.KeyItem(e.Key))
 	case event.Written:
 		return handleWritten(t, e)
 	case event.Results:
@@ -157,30 +153,30 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Found:
 		return handleFound(t, e)
 	case event.AttachmentRead:
-		return children.HandleAttachmentRead(t, e)
+		return entries.HandleAttachmentRead(t, e)
 	case event.AttachmentFetched:
-		return children.HandleAttachmentFetched(t, e)
+		return entries.HandleAttachmentFetched(t, e)
 	case event.ReleaseHoldCommand:
 		return operator.HandleReleaseHold(t, e)
 	case event.StartJobCommand:
-		return jobs.HandleStart(t, e)
+		return scan.HandleStartJob(t, e)
 	case event.SetJobStateCommand:
-		return jobs.HandleSetState(t, e)
+		return scan.HandleSetJobState(t, e)
 	case event.RereadFeed:
-		return hubsync.HandleRereadFeed(t, e)
+		return feed.HandleRereadFeed(t, e)
 	case event.JobListed:
 		if e.Job == 0 {
-			return sweep.HandleListed(t, e)
+			return scan.HandleSweepListed(t, e)
 		}
-		return jobs.HandleListed(t, e)
+		return scan.HandleJobListed(t, e)
 	case event.Inspected:
-		return sweep.HandleInspected(t, e)
+		return scan.HandleInspected(t, e)
 	case event.VerifyCommand:
-		return sweep.HandleVerify(t, e)
+		return scan.HandleVerify(t, e)
 	case event.RepairCommand:
-		return sweep.HandleRepair(t, e)
+		return scan.HandleRepair(t, e)
 	case event.CancelVerifyCommand:
-		return sweep.HandleCancel(t, e)
+		return scan.HandleCancel(t, e)
 	case event.ResolveHoldCommand:
 		return operator.HandleResolveHold(t, e)
 	case event.ResolveBrakeCommand:
@@ -203,8 +199,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return operator.HandlePause(t, e)
 	case event.ResumeCommand:
 		return operator.HandleResume(t, e)
-	case heads.Summarized:
-		return heads.Publish(t, e.Pact, &e.Summary)
+	case reports.Summarized:
+		return reports.PublishHead(t, e.Pact, &e.Summary)
 	case event.Woken:
 		return handleWoken(t)
 	}
@@ -242,7 +238,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	case event.EraseCommand:
 		p = t.Config.Pacts[e.Record.Pact]
 	case event.ResolveHoldCommand:
-		if h, _, err := holds.Load(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !holds.IsConflict(&h) {
+		if h, _, err := waits.LoadHold(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !waits.IsConflict(&h) {
 			return false, err
 		}
 		p = t.PactOf(e.System)
@@ -259,19 +255,19 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 
 // handleWoken does the periodic work.
 func handleWoken(t *txn.Txn) error {
-	if err := sweep.Advance(t); err != nil {
+	if err := scan.AdvanceSweep(t); err != nil {
 		return err
 	}
-	if err := hubsync.ProcessArrivedKeys(t); err != nil {
+	if err := feed.ProcessArrivedKeys(t); err != nil {
 		return err
 	}
-	if err := hubsync.HandleWoken(t); err != nil {
+	if err := feed.HandleWoken(t); err != nil {
 		return err
 	}
 	if err := links.AdvanceRefRewrite(t); err != nil {
 		return err
 	}
-	if err := holds.PruneRetried(t); err != nil {
+	if err := waits.PruneRetried(t); err != nil {
 		return err
 	}
 	more, err := journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), t.Config.JournalBytesOrDefault(), maxJournalPrune)

@@ -78,7 +78,7 @@ func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
 	acme.configure(func(sys *model.System) { sys.SweepInterval = time.Hour })
 	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
-		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
+		acme.sys.Create("jane", textFields("title", title, "status", "new"), time.Time{})
 	}
 	acme.runWithoutPolling(time.Second)
 	w.now += time.Hour.Milliseconds()

@@ -4,12 +4,10 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/brakes"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -22,12 +20,12 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
-	checking, err := brakes.IsCheckingRestore(t, e.System)
+	checking, err := waits.IsCheckingRestore(t, e.System)
 	if err != nil {
 		return err
 	}
 	if e.Restored && !checking {
-		if err := brakes.EngageOutgoing(t, e.System, model.BrakeDeleteOut); err != nil {
+		if err := waits.EngageOutgoing(t, e.System, model.BrakeDeleteOut); err != nil {
 			return err
 		}
 	}
@@ -41,21 +39,21 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 
 // handleRestoreChecked ends the check of a restored table once every listed or absent row has been read.
 func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
-	since, err := brakes.RestoreCheckStart(t.Tx, e.System)
+	since, err := waits.RestoreCheckStart(t.Tx, e.System)
 	if err != nil || since == 0 {
 		return err
 	}
 	if since > t.Now { // the clock was set back
-		return brakes.StartRestoreCheck(t, e.System)
+		return waits.StartRestoreCheck(t, e.System)
 	}
-	st, err := queue.LoadSystemState(t.Tx, e.System)
+	st, err := waits.LoadSystemState(t.Tx, e.System)
 	if err != nil || e.BeganMillis < since || st.ListedMillis < since {
 		return err
 	}
-	if unread, err := queue.HasUnreadLinked(t, e.System); err != nil || unread {
+	if unread, err := waits.HasUnreadLinked(t, e.System); err != nil || unread {
 		return err
 	}
-	return brakes.EndRestoreCheck(t, e.System)
+	return waits.EndRestoreCheck(t, e.System)
 }
 
 // CompareSample compares the results of reading the keys of shadow.Sample with their shadows.
@@ -117,13 +115,13 @@ func isBusy(tx store.Tx, system string, sh *shadow.Record, found bool) (bool, er
 	if err != nil {
 		return false, err
 	}
-	queued, err := queue.ReadPending(tx, system, sh.Key)
+	queued, err := waits.ReadPending(tx, system, sh.Key)
 	if err != nil {
 		return false, err
 	}
-	held, err := holds.OfRecord(tx, system, sh.ID)
-	if !found && slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Code == holds.CodeNotFound || h.Code == holds.CodeKeyReused }) {
+	held, err := waits.HoldsOfRecord(tx, system, sh.ID)
+	if !found && slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code == waits.CodeNotFound || h.Code == waits.CodeKeyReused }) {
 		return writing, err
 	}
-	return writing || queued || slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Outgoing }), err
+	return writing || queued || slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Outgoing }), err
 }

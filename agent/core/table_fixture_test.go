@@ -10,10 +10,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -298,8 +298,8 @@ func (db *database) wantRows(want ...string) {
 	}
 }
 
-func (s *site) allHolds() (all []holds.Hold) {
-	s.view(func(tx store.Tx) (err error) { all, err = holds.List(tx, ""); return err })
+func (s *site) allHolds() (all []waits.Hold) {
+	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, ""); return err })
 	return all
 }
 
@@ -328,7 +328,7 @@ func wantSynced(acme, globex *database, rows ...string) {
 func (s *site) choose(choice model.Choice, linkBy ...crdt.Field) {
 	s.w.t.Helper()
 	for _, h := range s.allHolds() {
-		if h.Code != holds.CodeFor(choice) {
+		if h.Code != waits.CodeFor(choice) {
 			continue
 		}
 		if r := s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Choice: choice, LinkBy: linkBy}); r.Refusal.Code != "" {

@@ -160,7 +160,7 @@ func TestRestoredTable(t *testing.T) {
 			}
 			dump, dumped := acme.sys.Snapshot(), acme.titles()
 			acme.edit(keys[1], "title", "edited")
-			added := acme.sys.Create("jane", fields("title", "added", "status", "new"), time.Time{})
+			added := acme.sys.Create("jane", textFields("title", "added", "status", "new"), time.Time{})
 			w.must(acme.sys.Delete(keys[2]))
 			acme.vanish(keys[2])
 			latest := globex.titles()

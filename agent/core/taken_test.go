@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -40,7 +40,7 @@ func newTakenWorld(t *testing.T, named bool) (w *world, acme, globex *site, a co
 // The change that frees a unique value may arrive after the one that takes it, as a delete usually does.
 func TestCreateWaitsForTakenValue(t *testing.T) {
 	w, acme, globex, a := newTakenWorld(t, true)
-	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "token"), time.Time{})
 	w.runFor(20 * time.Second)
 	if n := len(globex.sys.Keys()); n != 1 || !globex.holds()[""].Quiet {
 		t.Errorf("globex has %d tickets and the holds %+v; the second must wait quietly for its description", n, globex.holds())
@@ -68,13 +68,13 @@ func TestUpdateWaitsForTakenValue(t *testing.T) {
 
 func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
 	w, acme, globex, _ := newTakenWorld(t, true)
-	second := acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "token"), time.Time{})
+	second := acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "token"), time.Time{})
 	w.runFor(40 * time.Minute)
 	for i := range 3 { // each edit causes one attempt
 		before := globex.writes
 		acme.edit(second, "title", fmt.Sprint("title ", i))
 		w.runFor(10 * time.Second)
-		if h := globex.holds()[""]; h.Code != holds.CodeCreateRefused || h.Quiet || globex.writes != before+1 {
+		if h := globex.holds()[""]; h.Code != waits.CodeCreateRefused || h.Quiet || globex.writes != before+1 {
 			t.Errorf("%d writes, and the hold %+v", globex.writes-before, h)
 		}
 	}
@@ -141,7 +141,7 @@ func TestWritesWaitForForeignKeys(t *testing.T) {
 		}
 		return nil
 	}}
-	acme.sys.Create("jane", fields("title", "second", "status", "new", "description", "parent"), time.Time{})
+	acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "parent"), time.Time{})
 	w.runFor(10 * time.Second)
 	if n := len(globex.sys.Keys()); n != 1 || !globex.holds()[""].Quiet {
 		t.Errorf("globex has %d tickets and the holds %+v; the second must wait quietly, with all its fields", n, globex.holds())

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -65,8 +65,8 @@ func TestReturningCopySendsNothingTwice(t *testing.T) {
 
 			acme.loseStore()
 			w.runUntilIdle()
-			var held []holds.Hold
-			acme.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, "desk"); return err })
+			var held []waits.Hold
+			acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 			for _, h := range held { // an ambiguous number needs an operator
 				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}

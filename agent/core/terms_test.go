@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -43,7 +43,7 @@ func TestLateReaderAfterChangeOfTerms(t *testing.T) {
 			w := newWorld(t, 1, memory.All())
 			acme, globex := w.sites[0], w.sites[1]
 			w.sites = w.sites[:1]
-			values := fields("title", "printer", "description", "smokes", "status", "new")
+			values := textFields("title", "printer", "description", "smokes", "status", "new")
 			values["labels"] = value.List(value.Text("red"))
 			_, err := acme.sys.AddComment("jane", acme.sys.Create("jane", values, time.Time{}), "checked", false, time.Time{})
 			w.must(err)
@@ -91,5 +91,5 @@ func TestHostileOpOfFormerWriter(t *testing.T) {
 	for acme.work() {
 	}
 	acme.wantField(a, "title", "printer")
-	acme.wantHoldCodes(holds.CodeOpWithdrawnRight)
+	acme.wantHoldCodes(waits.CodeOpWithdrawnRight)
 }

@@ -41,7 +41,7 @@ func eachLimit(t *testing.T, test func(t *testing.T, w *world, acme, globex *sit
 func TestTruncationIsNotSentBack(t *testing.T) {
 	eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
 		full := numbered(40)
-		a := acme.sys.Create("jane", fields("title", full), time.Time{})
+		a := acme.sys.Create("jane", textFields("title", full), time.Time{})
 		w.runUntilIdle()
 		b := globex.sys.Keys()[0]
 		acme.wantField(a, "title", full)
@@ -76,7 +76,7 @@ func TestTruncationIsNotSentBack(t *testing.T) {
 func TestInsertionIntoTextThatFitKeepsItsEnd(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
 	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
-	a := acme.sys.Create("jane", fields("title", numbered(33)), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", numbered(33)), time.Time{})
 	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
 	globex.wantField(b, "title", numbered(33))
@@ -92,7 +92,7 @@ func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 	for _, word := range []string{"w0003", "three"} { // the second is an edit
 		t.Run(word, func(t *testing.T) {
 			eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
-				a := acme.sys.Create("jane", fields("title", numbered(40)), time.Time{})
+				a := acme.sys.Create("jane", textFields("title", numbered(40)), time.Time{})
 				w.runUntilIdle()
 				full := strings.Replace(numbered(40), "w0003", word, 1)
 				globex.edit(globex.sys.Keys()[0], "title", full[:200])
@@ -119,7 +119,7 @@ func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
 	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 	full := numbered(40)
-	a := acme.sys.Create("jane", fields("title", full), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", full), time.Time{})
 	w.runUntilIdle()
 	acme.edit(a, "title", strings.Replace(full, "w0001", "first", 1))
 	w.now += 5000
@@ -166,7 +166,7 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
 	const rules = "title: title, comments: comments"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
-	a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+	a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 	var want []string
 	add := func(n int) {
 		for range n {

@@ -16,7 +16,7 @@ import (
 
 func TestFutureEditIsClampedAndReported(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
-	w.must(acme.sys.Edit("jane", a, fields("title", "later"), time.UnixMilli(w.now).Add(time.Hour)))
+	w.must(acme.sys.Edit("jane", a, textFields("title", "later"), time.UnixMilli(w.now).Add(time.Hour)))
 	acme.readAndPublish(a)
 	if at := acme.register(a, "title").Op.Stamp.Millis(); at != w.now {
 		t.Errorf("the stamp is %d ms ahead", at-w.now)

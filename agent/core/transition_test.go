@@ -42,7 +42,7 @@ func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 			w, acme, globex := newWorkflowWorld(t, seed, caps)
 			globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Share: 0.2},
 				memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Share: 0.2})
-			a := acme.sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
+			a := acme.sys.Create("jane", textFields("title", "printer", "status", "done"), time.Time{})
 			for _, status := range []string{"done", "waiting", "open", "done"} {
 				acme.edit(a, "status", status)
 				for acme.list(); acme.feed() || acme.work() || acme.publish() || globex.feed(); {
@@ -141,7 +141,7 @@ func TestLateTransitionIsNotAnEdit(t *testing.T) {
 		acme.edit(a, "status", "done")
 		w.runSeconds(2)
 		globex.sys.SetFaults()
-		_, err := globex.conn.WriteOne(t.Context(), connectors.Write{Kind: connectors.WriteUpdate, Key: b, Fields: fields("status", "open")})
+		_, err := globex.conn.WriteOne(t.Context(), connectors.Write{Kind: connectors.WriteUpdate, Key: b, Fields: textFields("status", "open")})
 		w.must(err)
 		w.runUntilIdle()
 		globex.wantField(b, "status", "done")

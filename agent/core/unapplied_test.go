@@ -6,27 +6,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/heads"
+	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/published"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // unapplied returns what the site would put into its summary.
-func (s *site) unapplied() (changes []heads.Change) {
+func (s *site) unapplied() (changes []reports.Change) {
 	s.view(func(tx store.Tx) (err error) {
-		changes, _, err = published.Unapplied(txn.New(tx, s.cfg, s.w.now), "desk")
+		changes, _, err = reports.Unapplied(txn.New(tx, s.cfg, s.w.now), "desk")
 		return err
 	})
 	return changes
 }
 
 // ownChanges returns the claims that the site accepts.
-func (s *site) ownChanges(claims []heads.Change) (own []published.OwnChange) {
+func (s *site) ownChanges(claims []reports.Change) (own []reports.OwnChange) {
 	s.view(func(tx store.Tx) (err error) {
-		own, err = published.OwnChanges(txn.New(tx, s.cfg, s.w.now), tickets(), claims)
+		own, err = reports.OwnChanges(txn.New(tx, s.cfg, s.w.now), tickets(), claims)
 		return err
 	})
 	return own
@@ -45,7 +44,7 @@ func TestRefusedValueIsReportedUntilItArrives(t *testing.T) {
 	if got := globex.unapplied(); !maps.Equal(w.hub.authors, before) || !slices.Equal(got, report) {
 		t.Errorf("retries emitted ops or changed the report: %v and %v, before %v and %v", w.hub.authors, got, before, report)
 	}
-	if got := acme.ownChanges(report); len(got) != 1 || got[0].Reason != heads.ReasonRefused || got[0].Op.ID() != globex.holds()["title"].Version {
+	if got := acme.ownChanges(report); len(got) != 1 || got[0].Reason != reports.ReasonRefused || got[0].Op.ID() != globex.holds()["title"].Version {
 		t.Errorf("acme sees %+v", got)
 	}
 	if got := globex.ownChanges(report); len(got) != 0 {
@@ -74,8 +73,8 @@ func TestRefusedCommentsAreReportedOnceAndRetriedSlowly(t *testing.T) {
 	}
 	w.skip(time.Hour)
 	h := globex.heldChanges()[0]
-	if got := acme.ownChanges(globex.unapplied()); len(got) != len(keys) || !slices.ContainsFunc(got, func(c published.OwnChange) bool {
-		return c.Entry == h.Record && c.Record == h.Refusal.Parent && c.Reason == heads.ReasonRefused
+	if got := acme.ownChanges(globex.unapplied()); len(got) != len(keys) || !slices.ContainsFunc(got, func(c reports.OwnChange) bool {
+		return c.Entry == h.Record && c.Record == h.Refusal.Parent && c.Reason == reports.ReasonRefused
 	}) {
 		t.Errorf("acme sees %+v", got)
 	}

@@ -3,8 +3,8 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -50,7 +50,7 @@ func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantTitles()
 	globex.wantTitles("back again")
-	globex.wantOnlyHolds(1, holds.CodeDeletedElsewhere, "restored")
+	globex.wantOnlyHolds(1, waits.CodeDeletedElsewhere, "restored")
 }
 
 // An edit that lost to a delete stays the current version. Once the record is restored, the other site

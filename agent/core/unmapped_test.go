@@ -89,7 +89,7 @@ func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
 func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[0], "parent", string(keys[1]))
-	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
+	hidden := acme.sys.Create("jane", textFields("title", "secret"), time.Time{})
 	acme.setRestricted(hidden, true)
 	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))

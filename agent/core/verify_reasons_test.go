@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/store/verified"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -104,7 +104,7 @@ func TestAFailedDownloadKeepsItsCause(t *testing.T) {
 	_, err := acme.sys.AddAttachment("jane", a, "log.txt", []byte("log"), false, time.Time{})
 	w.must(err)
 	w.runFor(time.Minute)
-	if h := acme.holds()["uploads"]; h.Code != holds.CodeFileUnavailable || h.IsIntended() || strings.HasSuffix(h.Message, ": ") {
+	if h := acme.holds()["uploads"]; h.Code != waits.CodeFileUnavailable || h.IsIntended() || strings.HasSuffix(h.Message, ": ") {
 		t.Errorf("got the hold %+v", h)
 	}
 	acme.sys.SetFaults()

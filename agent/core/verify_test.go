@@ -9,18 +9,18 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/sweep"
-	"github.com/entente-sync/entente/agent/internal/store/verified"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) sweepStatus() (st sweep.Status) {
-	s.view(func(tx store.Tx) (err error) { st, _, err = sweep.StatusOf(tx, "desk"); return err })
+func (s *site) sweepStatus() (st scan.SweepStatus) {
+	s.view(func(tx store.Tx) (err error) { st, _, err = scan.SweepStatusOf(tx, "desk"); return err })
 	return st
 }
 
@@ -35,7 +35,7 @@ func (s *site) awaitVerify() (found []string) {
 	for seconds := 0; ; seconds++ {
 		for s.work() || s.publish() || s.feed() {
 		}
-		if s.sweepStatus().Phase == sweep.Idle {
+		if s.sweepStatus().Phase == scan.Idle {
 			break
 		}
 		if seconds == 300 {
@@ -45,7 +45,7 @@ func (s *site) awaitVerify() (found []string) {
 		s.step(event.Woken{NowMillis: s.clock()})
 	}
 	s.view(func(tx store.Tx) error {
-		return verified.Findings{System: "desk", Sweep: sweep.Requested}.Each(tx, nil, func(_ verified.Subject, f verified.Finding) error {
+		return verified.Findings{System: "desk", Sweep: scan.Requested}.Each(tx, nil, func(_ verified.Subject, f verified.Finding) error {
 			for _, d := range f.Differences {
 				field, _, _ := strings.Cut(string(d.Field), "/")
 				found = append(found, strings.Join(strings.Fields(fmt.Sprint(d.Kind, " ", field, " ", d.Reason, " ", d.Code)), " "))
@@ -115,7 +115,7 @@ func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
 		"an internal comment and an unshared record": {plant: func(acme, _ *site, a, _ connectors.Key) *site {
 			acme.internalComment(a, "private")
 			acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
-			acme.sys.Create("jane", fields("title", "private", "status", "new"), time.Time{})
+			acme.sys.Create("jane", textFields("title", "private", "status", "new"), time.Time{})
 			return acme
 		}},
 		"a missed edit": {
@@ -148,7 +148,7 @@ func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
 		},
 		"a missed record": {
 			plant: func(acme, _ *site, _, _ connectors.Key) *site {
-				acme.sys.Create("jane", fields("title", "missed", "status", "new"), time.Time{})
+				acme.sys.Create("jane", textFields("title", "missed", "status", "new"), time.Time{})
 				return acme
 			},
 			want: []string{"extra_record unsent"},
@@ -202,7 +202,7 @@ func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
 			plant: func(acme, globex *site, a, _ connectors.Key) *site {
 				globex.pause(0)
 				acme.edit(a, "title", "scanner")
-				acme.sys.Create("jane", fields("title", "second", "status", "new"), time.Time{})
+				acme.sys.Create("jane", textFields("title", "second", "status", "new"), time.Time{})
 				acme.w.runFor(10 * time.Second)
 				return globex
 			},
@@ -256,7 +256,7 @@ func TestVerifyWaitsForThePollThatReportsAnEdit(t *testing.T) {
 	acme.edit(a, "title", "scanner")
 	acme.startVerify(0, 0)
 	acme.runWithoutPolling(50 * time.Second)
-	if st := acme.sweepStatus(); st.WaitCode != sweep.WaitPoll {
+	if st := acme.sweepStatus(); st.WaitCode != scan.WaitPoll {
 		t.Fatalf("status: %+v", st)
 	}
 	w.runUntilIdle()
@@ -276,7 +276,7 @@ func TestVerifyWaitsOutALongLagOnlyForAnEditThatNoPollLists(t *testing.T) {
 		acme.startVerify(0, 0)
 		acme.runWithoutPolling(10 * time.Second)
 		w.runFor(time.Minute)
-		if st := acme.sweepStatus(); listed && st.Counts != (verified.Counts{Equal: 1}) || (st.Phase == sweep.Idle) != listed {
+		if st := acme.sweepStatus(); listed && st.Counts != (verified.Counts{Equal: 1}) || (st.Phase == scan.Idle) != listed {
 			t.Errorf("listed: %v; status after a minute: %+v", listed, st)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -25,7 +25,7 @@ func (s *site) failReadThrottled(key connectors.Key, wait time.Duration) {
 // Work scheduled by a clock that was years ahead sorts last in the queue, but is due.
 func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	other := acme.sys.Create("jane", fields("title", "other", "status", "new"), time.Time{})
+	other := acme.sys.Create("jane", textFields("title", "other", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	acme.edit(a, "title", "early")
 	w.clockAhead = 10 * 365 * 24 * time.Hour.Milliseconds()

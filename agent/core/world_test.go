@@ -14,11 +14,11 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -187,10 +187,10 @@ func (s *site) handshakeEvent() event.Handshake {
 // reseed uploads the agent's state if the hub is in a new epoch.
 func (s *site) reseed() {
 	for {
-		var part hubsync.ReseedPart
+		var part feed.ReseedPart
 		var open bool
 		s.view(func(tx store.Tx) (err error) {
-			part, open, err = hubsync.NextReseedPart(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
+			part, open, err = feed.NextReseedPart(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
 			return err
 		})
 		if !open {
@@ -595,11 +595,11 @@ func (w *world) runUntilIdle() {
 func (s *site) hasPendingWork() bool {
 	return slices.ContainsFunc(s.systems(), func(system string) bool {
 		var st core.SystemStatus
-		var open []holds.Hold
+		var open []waits.Hold
 		s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, system); return err })
-		s.view(func(tx store.Tx) (err error) { open, err = holds.List(tx, system); return err })
+		s.view(func(tx store.Tx) (err error) { open, err = waits.ListHolds(tx, system); return err })
 		// A failed write waits for its first retry in a quiet hold.
-		return st.Intents > 0 || st.Reads > 0 || slices.ContainsFunc(open, func(h holds.Hold) bool { return h.Code == holds.CodeFailed && h.Quiet })
+		return st.Intents > 0 || st.Reads > 0 || slices.ContainsFunc(open, func(h waits.Hold) bool { return h.Code == waits.CodeFailed && h.Quiet })
 	})
 }
 

@@ -1,18 +1,18 @@
 package core
 
 import (
-	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/creates"
-	"github.com/entente-sync/entente/agent/internal/core/erasure"
-	"github.com/entente-sync/entente/agent/internal/core/intents"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/internal/core/pipeline"
-	"github.com/entente-sync/entente/agent/internal/core/plan"
-	"github.com/entente-sync/entente/agent/internal/core/queue"
-	"github.com/entente-sync/entente/agent/internal/core/record"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -28,17 +28,17 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 	if err != nil || in == nil || in.State != plan.IntentInFlight {
 		return err
 	}
-	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
+	if err := waits.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
 		return err
 	}
 	if handled, err := erasure.HandleWritten(t, e, in); err != nil || handled {
 		return err
 	}
 	if in.DeletesDuplicate() {
-		return creates.HandleDuplicateDeleted(t, e, in)
+		return lifecycle.HandleDuplicateDeleted(t, e, in)
 	}
 	if in.UnsubscribesUnlinked() {
-		return creates.HandleUnsubscribed(t, e, in)
+		return lifecycle.HandleUnsubscribed(t, e, in)
 	}
 	if t.PactOf(system) == nil { // the binding was removed while the write was in flight
 		return intents.MarkInDoubt(t, system, in)
@@ -64,12 +64,12 @@ func handleWritten(t *txn.Txn, e event.Written) error {
 func handleCreated(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	key := e.Receipt.Key
 	if key != "" && e.Record != nil && e.Record.Key == key {
-		if err := queue.InvalidateRead(t, e.System, key); err != nil {
+		if err := waits.InvalidateRead(t, e.System, key); err != nil {
 			return err
 		}
 		return pipeline.IngestCreated(t, e.System, in, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead})
 	}
-	if err := creates.LinkCreatedRecord(t, e.System, in, key); err != nil {
+	if err := lifecycle.LinkCreatedRecord(t, e.System, in, key); err != nil {
 		return err
 	}
 	if err := intents.Save(t, e.System, in); err != nil {
@@ -81,11 +81,11 @@ func handleCreated(t *txn.Txn, e event.Written, in *plan.Intent) error {
 // readBackWrite confirms a write with the record that was read after it, or enqueues that read.
 // attempts is the number of earlier failures, which sets the backoff if the write must be retried.
 func readBackWrite(t *txn.Txn, e event.Written, in *plan.Intent, attempts uint64) error {
-	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
+	if err := waits.InvalidateRead(t, e.System, in.Key); err != nil {
 		return err
 	}
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || t.PactOf(e.System) == nil {
-		return queue.EnqueueNow(t, e.System, intents.WorkItem(in))
+		return waits.EnqueueNow(t, e.System, intents.WorkItem(in))
 	}
 	return pipeline.IngestWritten(t, e.System, in.Record, e.Record, record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: attempts})
 }
@@ -110,35 +110,35 @@ func handleWriteFailure(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}
-	if err := children.ClearFetchedFile(t, e.System, in); err != nil {
+	if err := entries.ClearFetchedFile(t, e.System, in); err != nil {
 		return err
 	}
 	it := intents.WorkItem(in)
 	switch e.Fault.Class {
 	case connectors.ClassConflict:
-		return queue.EnqueueNow(t, e.System, it)
+		return waits.EnqueueNow(t, e.System, it)
 	case connectors.ClassInvalid, connectors.ClassDenied:
 		return handleWriteRejected(t, e, in)
 	case connectors.ClassNotFound:
 		if in.Kind == connectors.WriteDelete {
-			return queue.EnqueueNow(t, e.System, it) // already deleted, or hidden
+			return waits.EnqueueNow(t, e.System, it) // already deleted, or hidden
 		}
 		if in.IsEntryWrite() && in.Kind != connectors.WriteAddEntry && in.Attempts >= maxEntryNotFound {
-			return children.HoldRejectedEntry(t, e, in)
+			return entries.HoldRejectedEntry(t, e, in)
 		}
 		if in.IsEntryWrite() { // the next read shows whether the record or the entry is missing
-			return queue.RetryLater(t, e.System, it, in.Attempts, 0)
+			return waits.RetryLater(t, e.System, it, in.Attempts, 0)
 		}
 		return links.HoldWriteNotFound(t, e, in)
 	}
-	state, _, err := queue.Load(t, e.System, it)
+	state, _, err := waits.LoadWork(t, e.System, it)
 	if err != nil {
 		return err
 	}
 	if state.Issued {
 		return nil // the read in flight leads to a retry
 	}
-	return queue.RetryLater(t, e.System, it, max(state.Attempts, in.Attempts), e.Fault.RetryAfter)
+	return waits.RetryLater(t, e.System, it, max(state.Attempts, in.Attempts), e.Fault.RetryAfter)
 }
 
 // readBackWithBackoff reads a record after an ambiguous write. That read repeats an update
@@ -147,17 +147,17 @@ func readBackWithBackoff(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
 		return readBackWrite(t, e, in, 0) // creates and new entries wait before their retry
 	}
-	it := queue.KeyItem(in.Key)
-	state, _, err := queue.Load(t, e.System, it)
+	it := waits.KeyItem(in.Key)
+	state, _, err := waits.LoadWork(t, e.System, it)
 	if err != nil {
 		return err
 	}
 	switch {
 	case state.Issued: // readBackWrite replaces the read in progress
 	case in.Attempts > 0:
-		return queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
+		return waits.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
 	case e.Record == nil:
-		return queue.RetryNow(t, e.System, it)
+		return waits.RetryNow(t, e.System, it)
 	}
 	return readBackWrite(t, e, in, in.Attempts+1)
 }

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -138,7 +138,7 @@ func (s *Service) OpenInvitation(ctx context.Context, req *adminv1.OpenInvitatio
 // codeFile keeps the code of OpenInvitation until that is accepted.
 type codeFile struct {
 	path string
-	key  *atrest.Key
+	key  *credentials.FileKey
 }
 
 func (f codeFile) store(code ledger.Code) error { return f.key.WriteFile(f.path, []byte(code.Text())) }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/ledger"
 )

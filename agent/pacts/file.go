@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -95,7 +95,7 @@ func (f *file) checkFormat() error {
 
 // CheckFormat returns an error that wraps crdt.ErrNewer if the file of a pact in a data directory has a newer format.
 // It changes nothing. Open reports all other problems.
-func CheckFormat(dataDir string, atRest *atrest.Key) error {
+func CheckFormat(dataDir string, atRest *credentials.FileKey) error {
 	entries, _ := os.ReadDir(filepath.Join(dataDir, dirName))
 	for _, e := range entries {
 		path := filepath.Join(dataDir, dirName, e.Name())
@@ -112,7 +112,7 @@ func CheckFormat(dataDir string, atRest *atrest.Key) error {
 }
 
 // decode fills an empty replica from its file. The error wraps crdt.ErrNewer for a newer format.
-func (r *replica) decode(content []byte, atRest *atrest.Key) error {
+func (r *replica) decode(content []byte, atRest *credentials.FileKey) error {
 	content, err := atRest.Decrypt(content)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (r *replica) decode(content []byte, atRest *atrest.Key) error {
 }
 
 // readReplicas reads all files in a data directory.
-func readReplicas(dataDir string, atRest *atrest.Key, id *ledger.Identity, nowMillis int64) (map[crdt.Pact]*replica, error) {
+func readReplicas(dataDir string, atRest *credentials.FileKey, id *ledger.Identity, nowMillis int64) (map[crdt.Pact]*replica, error) {
 	entries, err := os.ReadDir(filepath.Join(dataDir, dirName))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("read the pacts: %w", err)
@@ -170,7 +170,7 @@ func readReplicas(dataDir string, atRest *atrest.Key, id *ledger.Identity, nowMi
 
 // writeFile replaces the file of a pact, or deletes it if content is nil. If the old file is damaged,
 // it keeps a copy.
-func writeFile(dataDir string, atRest *atrest.Key, name crdt.Pact, content []byte, damaged bool) error {
+func writeFile(dataDir string, atRest *credentials.FileKey, name crdt.Pact, content []byte, damaged bool) error {
 	path := filePath(dataDir, name)
 	if err := atomicfile.MakeDirs(dataDir, dirName); err != nil {
 		return err

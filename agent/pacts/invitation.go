@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/ledger"
 )

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"

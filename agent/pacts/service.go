@@ -10,6 +10,8 @@
 // writes the file, and only then publishes the result. A separate goroutine uploads whatever the hub
 // lacks (sync.go), so the same code covers a new key, an unreachable hub, a restored one, and the hub
 // to which a pact has moved (home.go).
+//
+// Within agent, it may import admin/..., binding/..., health/..., keys/... and service/...
 package pacts
 
 import (
@@ -28,10 +30,10 @@ import (
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/entente-sync/entente/agent/atrest"
-	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/health/metrics"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/service"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -50,7 +52,7 @@ type Config struct {
 	// Former are the keys that Identity has replaced. They hand over the pacts that have no other member.
 	Former []*ledger.Identity
 	// AtRest encrypts the files. It may be nil.
-	AtRest *atrest.Key
+	AtRest *credentials.FileKey
 	// Hub is the agent's first hub. [Service.Follow] adds the others.
 	Hub Hub
 	// OwnHub lets an invitation also admit its site to the first hub. It may be nil.
@@ -70,7 +72,7 @@ type Config struct {
 }
 
 // Service manages the pacts of one agent. It is safe for concurrent use, and implements
-// supervisor.PactSource and adminv1.PactServiceHandler.
+// run.PactSource and adminv1.PactServiceHandler.
 type Service struct {
 	config  Config
 	self    ledger.PublicKey
@@ -116,7 +118,7 @@ func Open(c Config) (*Service, error) {
 
 // ReadActive returns the pacts that the agent with the given data directory and keys would run,
 // sorted by name. It writes nothing. A damaged file is an error.
-func ReadActive(dir string, id *ledger.Identity, atRest *atrest.Key) ([]*pact.Pact, error) {
+func ReadActive(dir string, id *ledger.Identity, atRest *credentials.FileKey) ([]*pact.Pact, error) {
 	s, err := Open(Config{Dir: dir, Identity: id, AtRest: atRest})
 	if err != nil {
 		return nil, err
@@ -132,7 +134,7 @@ func ReadActive(dir string, id *ledger.Identity, atRest *atrest.Key) ([]*pact.Pa
 
 // ReadHubs returns the name of the hub of each active pact that is not on the first hub. It writes
 // nothing.
-func ReadHubs(dir string, id *ledger.Identity, atRest *atrest.Key) (map[crdt.Pact]string, error) {
+func ReadHubs(dir string, id *ledger.Identity, atRest *credentials.FileKey) (map[crdt.Pact]string, error) {
 	s, err := Open(Config{Dir: dir, Identity: id, AtRest: atRest})
 	if err != nil {
 		return nil, err
@@ -191,9 +193,9 @@ func (s *Service) Notices() (lines []string) {
 
 // Count counts the pacts by state, and the proposals that need this site's answer. It does
 // not wait while a pact's file is being written, but returns the previous result then.
-func (s *Service) Count() (n monitor.PactCounts) {
+func (s *Service) Count() (n metrics.PactCounts) {
 	if !s.mu.TryLock() {
-		n, _ = s.counts.Load().(monitor.PactCounts)
+		n, _ = s.counts.Load().(metrics.PactCounts)
 		return n
 	}
 	defer s.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"

@@ -9,7 +9,7 @@ import (
 )
 
 // ConsentTimes has the Unix milliseconds at which the agent first saw each version of a consent. They
-// replace its stamps, which are not edit times unless the version is an unsubscribe; see ops.Emit.
+// replace its stamps, which are not edit times unless the version is an unsubscribe; see record.EmitOp.
 type ConsentTimes map[crdt.OpID]int64
 
 // LoadConsentTimes reads the times of a register from the journal. It returns nil unless the register

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/links"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -153,7 +153,7 @@ func (e *Env) isStored(tx store.Tx, p *pact.Pact, id crdt.RecordID) (bool, error
 		if err != nil {
 			return false, err
 		}
-		held, err := holds.OfRecord(tx, s.Name, id)
+		held, err := waits.HoldsOfRecord(tx, s.Name, id)
 		if err != nil {
 			return false, err
 		}

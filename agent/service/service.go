@@ -1,9 +1,3 @@
-// Package service contains the parts that the agent's admin services share: their view
-// of the agent ([Env]), the lookup of records by name, and the formatting of values.
-//
-// The subpackages status, holds, conflicts, history, undo, jobs, bindings and records
-// each implement one service of entente.admin.v1. A service reads the store directly,
-// and changes sync state only by sending a command to the engine.
 package service
 
 import (
@@ -16,14 +10,14 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/agent/audit"
+	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/pauses"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -82,7 +76,7 @@ func (s *System) RecordKey(id crdt.RecordID) crdt.Key { return recordKey(s.Pact,
 
 // IsPaused reports whether an operator has paused the system.
 func (s *System) IsPaused(tx store.Tx) (bool, error) {
-	_, paused, err := pauses.Get(tx, s.Name)
+	_, paused, err := scan.GetPause(tx, s.Name)
 	return paused, err
 }
 

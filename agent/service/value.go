@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/internal/core/dryrun"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -66,7 +66,7 @@ func RegisterValue(p *pact.Pact, key crdt.Key, v value.Value) *adminv1.FieldValu
 	_, isBaseline := key.Field.BaselineOf()
 	switch {
 	case IsEntry(p, key) && key.Field == pact.FieldEntry:
-		return &adminv1.FieldValue{Text: dryrun.EntryText(v)}
+		return &adminv1.FieldValue{Text: scan.EntryText(v)}
 	case isShare:
 		return &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_COUNTER_SHARE, Text: fmt.Sprintf("%+d", v.AsInt())}
 	case isBaseline:

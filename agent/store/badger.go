@@ -17,7 +17,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )

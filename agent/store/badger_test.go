@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/internal/store/storetest"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/storetest"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 

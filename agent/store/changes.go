@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 )
 
 // changes lists the writes that Badger does not have yet, by table, which is a key's first byte. No

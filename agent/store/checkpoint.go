@@ -8,7 +8,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 )
 
 // A commit writes only the log. A checkpoint later gives Badger the pointers of many commits in the

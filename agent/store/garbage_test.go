@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 

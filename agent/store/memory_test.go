@@ -3,8 +3,8 @@ package store_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/internal/store/storetest"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/storetest"
 )
 
 func TestMemory(t *testing.T) {

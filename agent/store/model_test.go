@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
+	"github.com/entente-sync/entente/proto/platform/badgertest"
 )
 
 func openStore(t *testing.T, dir string) *Badger {

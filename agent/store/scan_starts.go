@@ -3,7 +3,7 @@ package store
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 )
 
 // startFinder lets scans skip deleted rows, which stay in Badger until a compaction. Every scan of a

@@ -1,6 +1,8 @@
 // Package store is the agent's durable, ordered key-value store with transactions. [Open] returns
 // the on-disk implementation and [NewMemory] an in-memory one. The subpackages define typed tables
 // on top of a [Tx].
+//
+// Within agent, it may import rowlog.
 package store
 
 import (

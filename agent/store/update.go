@@ -6,7 +6,7 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/store/internal/rowlog"
+	"github.com/entente-sync/entente/agent/store/rowlog"
 )
 
 // index is the latest state of the store, with the writes of the running update. Only that may use it.

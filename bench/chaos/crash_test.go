@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/chaos"
-	"github.com/entente-sync/entente/bench/internal/ledger"
+	"github.com/entente-sync/entente/bench/chaos/ledger"
 )
 
 // number returns the positive integer in an environment variable, or a default.

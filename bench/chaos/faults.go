@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/bench/chaos/cluster"
 	"github.com/entente-sync/entente/bench/chaos/disk"
-	"github.com/entente-sync/entente/bench/internal/cluster"
-	"github.com/entente-sync/entente/bench/internal/ledger"
+	"github.com/entente-sync/entente/bench/chaos/ledger"
 )
 
 // step is an action at a time within a round.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/internal/load"
+	"github.com/entente-sync/entente/bench/chaos/load"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )

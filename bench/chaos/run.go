@@ -13,11 +13,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/entente-sync/entente/bench/chaos/cluster"
 	"github.com/entente-sync/entente/bench/chaos/disk"
-	"github.com/entente-sync/entente/bench/internal/cluster"
-	"github.com/entente-sync/entente/bench/internal/ledger"
-	"github.com/entente-sync/entente/bench/internal/load"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/chaos/ledger"
+	"github.com/entente-sync/entente/bench/chaos/load"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 )
@@ -93,7 +93,7 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 	began := time.Now()
 	if cfg.Binary == "" {
 		cfg.Binary = filepath.Join(cfg.Dir, "entente")
-		if err := testbin.Install(ctx, cfg.Root, cfg.Binary); err != nil {
+		if err := rig.InstallBinary(ctx, cfg.Root, cfg.Binary); err != nil {
 			return nil, err
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
 )
 

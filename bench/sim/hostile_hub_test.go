@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/heads"
-	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/bench/internal/scenario"
-	"github.com/entente-sync/entente/bench/internal/trace"
+	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/sim/trace"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -261,7 +261,7 @@ func TestHostileHubAcknowledgesBeyondItsFeed(t *testing.T) {
 		w.sync()
 		w.inject(a) // a heartbeat
 		w.wantAlarms(a)
-		w.advance(heads.MaxFeedLag.Milliseconds())
+		w.advance(reports.MaxFeedLag.Milliseconds())
 		w.inject(a)
 		w.wantAlarms(a, "feed.truncated")
 	})
@@ -275,7 +275,7 @@ func TestHostileHubRollsBackWithoutNewEpoch(t *testing.T) {
 		w.hub.boot(w.hub.replay(nil, w.hub.backup))
 		w.globex.connect()
 		w.wantAlarms(w.globex) // a node that lags looks the same at first
-		w.advance(heads.MaxFeedLag.Milliseconds())
+		w.advance(reports.MaxFeedLag.Milliseconds())
 		w.globex.connect()
 		w.wantAlarms(w.globex, "feed.truncated")
 
@@ -294,7 +294,7 @@ func TestHostileHubShowsDifferentHistories(t *testing.T) {
 		w.editText(w.globex, w.globex.systems[0].profile.Description)
 		w.sync()
 		for _, pair := range [][2]*agent{{w.acme, w.globex}, {w.globex, w.acme}} {
-			if alarms := pair[0].headStatus().Alarms; !slices.ContainsFunc(alarms, func(a heads.Alarm) bool { return a.Partner == pair[1].name() }) {
+			if alarms := pair[0].headStatus().Alarms; !slices.ContainsFunc(alarms, func(a reports.Alarm) bool { return a.Partner == pair[1].name() }) {
 				t.Errorf("%s does not report %s: %v", pair[0].site(), pair[1].site(), alarms)
 			}
 		}
@@ -444,9 +444,9 @@ func TestRefusedReseedRaisesNoAlarm(t *testing.T) {
 		w.restoreHub()
 		a := w.acme
 		a.connect()
-		var part hubsync.ReseedPart
+		var part feed.ReseedPart
 		a.view(func(tx store.Tx) (err error) {
-			part, _, err = hubsync.NextReseedPart(tx, scenario.PactName, 3, 1<<20, wire.OpBytes) // more than the lease and the head
+			part, _, err = feed.NextReseedPart(tx, scenario.PactName, 3, 1<<20, wire.OpBytes) // more than the lease and the head
 			return err
 		})
 		a.step(event.ReseedAcked{NowMillis: a.clock(), Pact: scenario.PactName, Epoch: a.session.epoch, Next: part.Next, Refused: len(part.Registers)})

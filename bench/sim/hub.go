@@ -5,12 +5,12 @@ import (
 	"errors"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/admission"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/state/statetest"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -24,7 +24,7 @@ type hub struct {
 	w              *world
 	log            [][]byte
 	machine        *state.Machine
-	admission      *admission.Admission
+	admission      *service.Admission
 	lastCheckpoint *state.Image // a copy of the state, or nil
 	backup         int          // number of log entries in the backup; 0 if there is none
 	epochs         uint64
@@ -48,21 +48,21 @@ func newHub(w *world) *hub {
 // boot starts the hub process on the state m.
 func (h *hub) boot(m *state.Machine) {
 	h.machine = m
-	h.admission = admission.New(admission.Config{
+	h.admission = service.NewAdmission(service.AdmissionConfig{
 		Log: h, State: m, Now: func() time.Time { return time.UnixMilli(h.w.nowMillis) }, Self: "n1",
-		AgentAddress: func(string) string { return "" }, SiteRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30},
-		PactRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, OnPublishResult: func(wire.BatchResult) {},
+		AgentAddress: func(string) string { return "" }, SiteRate: service.Rate{Ops: 1 << 20, Bytes: 1 << 30},
+		PactRate: service.Rate{Ops: 1 << 20, Bytes: 1 << 30}, OnPublishResult: func(wire.BatchResult) {},
 		OnReseedResult: func(wire.BatchResult, bool) {},
 	})
 }
 
-// Leader implements admission.Log.
+// Leader implements service.AdmissionLog.
 func (h *hub) Leader() string { return "n1" }
 
 // errLeadershipLost is returned for a proposal that may have been applied.
 var errLeadershipLost = errors.New("leadership lost during the proposal")
 
-// ProposeAsync implements admission.Log. It commits and applies the command at once. With network
+// ProposeAsync implements service.AdmissionLog. It commits and applies the command at once. With network
 // faults it may reject the command, or apply it and return an error.
 func (h *hub) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if h.w.faultOccurs(h.w.plan.NetworkFaults, 40) {

@@ -2,8 +2,8 @@ package sim
 
 import (
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/identity"

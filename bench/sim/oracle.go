@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -28,7 +28,7 @@ type finalState struct {
 	deleted   map[crdt.RecordID]bool
 	links     map[*system]map[crdt.RecordID]connectors.Key // including deleted records
 	ids       map[place]crdt.RecordID
-	holds     map[*system]map[sharedField]holds.Hold
+	holds     map[*system]map[sharedField]waits.Hold
 }
 
 type sharedField struct {
@@ -40,7 +40,7 @@ type sharedField struct {
 func (w *world) readFinalState() *finalState {
 	f := &finalState{
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
-		links: map[*system]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*system]map[sharedField]holds.Hold{},
+		links: map[*system]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*system]map[sharedField]waits.Hold{},
 	}
 	stored, err := statetest.Registers(w.hub.machine)
 	if err != nil {
@@ -170,12 +170,12 @@ func (f *finalState) checkLinks(sys *system) {
 			f.links[sys][id], f.ids[place{sys, key}] = key, id
 			return nil
 		}
-		held, err := holds.List(tx, sys.name)
+		held, err := waits.ListHolds(tx, sys.name)
 		if err != nil {
 			return err
 		}
 		for _, key := range sys.mem.Keys() {
-			if slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Key == key && f.holdsOnlyCopy(sys, &h) }) {
+			if slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Key == key && f.holdsOnlyCopy(sys, &h) }) {
 				continue
 			}
 			if err := link(key, false); err != nil {
@@ -205,9 +205,9 @@ func (f *finalState) deletedByUsers(sys *system) []place {
 
 // checkHolds fills f.holds, and fails on a hold that the scenario does not justify.
 func (f *finalState) checkHolds(sys *system) {
-	f.holds[sys] = map[sharedField]holds.Hold{}
+	f.holds[sys] = map[sharedField]waits.Hold{}
 	sys.agent.view(func(tx store.Tx) error {
-		held, err := holds.List(tx, sys.name)
+		held, err := waits.ListHolds(tx, sys.name)
 		if err != nil {
 			return err
 		}
@@ -456,7 +456,7 @@ func (f *finalState) checkDurability() {
 }
 
 // missingElsewhere reports whether the system that a hold names has no copy of the record.
-func (f *finalState) missingElsewhere(h *holds.Hold) bool {
+func (f *finalState) missingElsewhere(h *waits.Hold) bool {
 	site, name, _ := h.Field.AbsenceOf()
 	return slices.ContainsFunc(f.systems, func(sys *system) bool {
 		key, linked := f.links[sys][h.Record]

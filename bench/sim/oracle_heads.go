@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/heads"
+	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 )
 
 // headInterval is short, so that many heads are emitted and compared while faults are active.
@@ -20,9 +20,9 @@ func (a *agent) checkNoFalseAlarm(n effect.Notice) {
 	}
 }
 
-func (a *agent) headStatus() (s heads.Status) {
+func (a *agent) headStatus() (s reports.HeadStatus) {
 	a.view(func(tx store.Tx) (err error) {
-		s, err = heads.StatusOf(tx, a.cfg, a.cfg.Pacts[scenario.PactName])
+		s, err = reports.HeadStatusOf(tx, a.cfg, a.cfg.Pacts[scenario.PactName])
 		return err
 	})
 	return s
@@ -36,7 +36,7 @@ func (w *world) checkHeadsMatch(a *agent) {
 		w.fail("no false alarm", []string{"~head/", "alarm"}, "%s has the alarms %v", a.site(), s.Alarms)
 	}
 	for _, other := range w.agents {
-		matches := func(p heads.Partner) bool { return p.Name == other.name() && p.Digest == s.Digest }
+		matches := func(p reports.Partner) bool { return p.Name == other.name() && p.Digest == s.Digest }
 		if other != a && !slices.ContainsFunc(s.Partners, matches) {
 			w.fail("heads match", []string{"~head/"}, "%s has the digest %s, but no such head of %s: %v", a.site(), s.Digest, other.site(), s.Partners)
 		}

@@ -1,10 +1,10 @@
 package sim
 
 import (
-	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -59,7 +59,7 @@ func (f *finalState) parentOf(id crdt.RecordID) (parent crdt.RecordID) {
 
 // isDanglingRef reports whether a hold on the parent field is justified: the record or its parent
 // was deleted in some system, possibly before it was shared.
-func (f *finalState) isDanglingRef(sys *system, h *holds.Hold) bool {
+func (f *finalState) isDanglingRef(sys *system, h *waits.Hold) bool {
 	if h.Field != "parent" {
 		return false
 	}

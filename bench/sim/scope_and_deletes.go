@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )

@@ -4,12 +4,12 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -121,10 +121,10 @@ func (a *agent) reseed() bool {
 	if a.session == nil {
 		return false
 	}
-	var part hubsync.ReseedPart
+	var part feed.ReseedPart
 	reseeding := false
 	a.view(func(tx store.Tx) (err error) {
-		part, reseeding, err = hubsync.NextReseedPart(tx, scenario.PactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
+		part, reseeding, err = feed.NextReseedPart(tx, scenario.PactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
 		return err
 	})
 	if !reseeding {
@@ -168,7 +168,7 @@ func (a *agent) reseed() bool {
 
 // isReseeding reports whether a reseed must finish before the agent publishes or reads the feed.
 func (a *agent) isReseeding() (reseeding bool) {
-	a.view(func(tx store.Tx) (err error) { reseeding, err = hubsync.ReseedOpen(tx, scenario.PactName); return err })
+	a.view(func(tx store.Tx) (err error) { reseeding, err = feed.ReseedOpen(tx, scenario.PactName); return err })
 	return reseeding
 }
 

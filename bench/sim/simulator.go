@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"runtime/debug"
 
-	"github.com/entente-sync/entente/bench/internal/scenario"
-	"github.com/entente-sync/entente/bench/internal/trace"
+	"github.com/entente-sync/entente/bench/sim/scenario"
+	"github.com/entente-sync/entente/bench/sim/trace"
 )
 
 // Simulator runs seeds. It is safe for concurrent use.

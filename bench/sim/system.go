@@ -10,10 +10,10 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/bench/internal/scenario"
+	"github.com/entente-sync/entente/bench/sim/scenario"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -254,8 +254,8 @@ func (sys *system) records() (all []connectors.Record) {
 // hasHold reports whether a record has a hold with the given code.
 func (sys *system) hasHold(id crdt.RecordID, code string) (held bool) {
 	sys.agent.view(func(tx store.Tx) error {
-		all, err := holds.List(tx, sys.name)
-		held = slices.ContainsFunc(all, func(h holds.Hold) bool { return h.Record == id && h.Code == code })
+		all, err := waits.ListHolds(tx, sys.name)
+		held = slices.ContainsFunc(all, func(h waits.Hold) bool { return h.Record == id && h.Code == code })
 		return err
 	})
 	return held

@@ -1,4 +1,6 @@
 // Command entente is the hub, the agent and the tools around them in one binary.
+//
+// Within cmd/entente, it may import cli/... and interrupt.
 package main
 
 import (
@@ -7,7 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/internal/interrupt"
+	"github.com/entente-sync/entente/cmd/entente/interrupt"
 )
 
 func main() {

@@ -1,4 +1,6 @@
 // Package all lists the connectors that users can name in configuration files.
+//
+// Within connectors, it may import everything.
 package all
 
 import (

@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/recording"
-	"github.com/entente-sync/entente/connectors/kit/recording/recordingtest"
+	"github.com/entente-sync/entente/connectors/kit/recordingtest"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"

@@ -5,6 +5,8 @@
 // A record's key is the work item's ID. Its fields have their reference names, such as
 // System.Title, and links to other work items are the fields parent, children, related,
 // predecessors and successors.
+//
+// Within connectors, it may import connectors, kit/... and markup.
 package azuredevops
 
 import (

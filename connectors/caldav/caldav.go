@@ -6,6 +6,8 @@
 // choose the name of a new event themselves (names.go).
 //
 // To-dos and journal entries are outside the scope.
+//
+// Within connectors, it may import connectors, kit/... and event.
 package caldav
 
 import (
@@ -20,7 +22,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/caldav/internal/event"
+	"github.com/entente-sync/entente/connectors/caldav/event"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )

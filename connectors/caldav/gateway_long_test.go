@@ -1,4 +1,4 @@
-//go:build system && long && !short
+//go:build servers && long
 
 package caldav
 

@@ -15,7 +15,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/caldav/internal/event"
+	"github.com/entente-sync/entente/connectors/caldav/event"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/caldav/internal/event"
+	"github.com/entente-sync/entente/connectors/caldav/event"
 )
 
 // The agent puts a new event under a name that has its correlation key. A server may list it under another:

@@ -8,6 +8,8 @@
 // optional interfaces and its Capabilities. A feature that works without being
 // declared is a failure too, because the agent would never use it. The cases run
 // one at a time and make few calls, so that they also suit a slow real system.
+//
+// Within connectors, it may import connectors, kit/..., markup and sim/simkit.
 package conformance
 
 import (

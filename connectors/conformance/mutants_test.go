@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/connectors/sim/memory/memorytest"
+	"github.com/entente-sync/entente/connectors/sim/memorytest"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

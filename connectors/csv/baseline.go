@@ -9,9 +9,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
-	"github.com/entente-sync/entente/connectors/csv/internal/volume"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
+	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
 )
 
 // learnNotations finds out how this version writes the numbers and dates of each column, from the cells whose

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/crdt/value/literal"

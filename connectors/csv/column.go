@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

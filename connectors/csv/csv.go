@@ -8,6 +8,8 @@
 // missing row for a deletion; see load.go and pending.go. It has no types either, so a spreadsheet
 // reformats what it saves. The connector therefore keeps the rows of the last version in Env.State, and
 // compares each new version with them; see baseline.go, rekey.go and cells.go.
+//
+// Within connectors, it may import connectors, kit/..., reformat, sheet and volume.
 package csv
 
 import (
@@ -23,8 +25,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
-	"github.com/entente-sync/entente/connectors/csv/internal/volume"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
+	"github.com/entente-sync/entente/connectors/csv/volume"
 )
 
 // Values of Scope.Access.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
 )
 
 var (

@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/volume"
+	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 )
 

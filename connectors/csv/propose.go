@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
 )
 
 var (

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
 )
 
 // maxPairs limits the comparisons of each row with each candidate. Rows beyond it are held.

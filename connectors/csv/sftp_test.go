@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package csv_test
 
@@ -14,16 +14,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func TestConformance(t *testing.T) {
-	t.Run("directory", runOnDirectory)
-	t.Run("openssh", func(t *testing.T) {
-		server := sftptest.Start(t)
-		d, badAuth := driver(t, server.Dir, server.Env, csv.ReadWrite), server.Env.Auth
-		key, _ := sftptest.NewKey(t)
-		badAuth.Secret = connectors.NewSecret(key)
-		d.Scope.BadAuth = &badAuth
-		conformance.Run(t, d)
-	})
+func TestConformanceOnOpenSSH(t *testing.T) {
+	server := sftptest.Start(t)
+	d, badAuth := driver(t, server.Dir, server.Env, csv.ReadWrite), server.Env.Auth
+	key, _ := sftptest.NewKey(t)
+	badAuth.Secret = connectors.NewSecret(key)
+	d.Scope.BadAuth = &badAuth
+	conformance.Run(t, d)
 }
 
 func TestOpenSSH(t *testing.T) {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/reformat"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
-	"github.com/entente-sync/entente/connectors/csv/internal/volume"
+	"github.com/entente-sync/entente/connectors/csv/reformat"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
+	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/crdt/value"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/csv/internal/sheet"
-	"github.com/entente-sync/entente/connectors/csv/internal/volume"
+	"github.com/entente-sync/entente/connectors/csv/sheet"
+	"github.com/entente-sync/entente/connectors/csv/volume"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -4,6 +4,8 @@
 // A connection runs one copy of the program. It starts it at the first call, and again at the next call
 // after it has failed. Its objects are [connectors.Deferred], because only the program knows their
 // capabilities. Responses are not trusted to be well formed.
+//
+// Within connectors, it may import connectors and child.
 package external
 
 import (

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/connectors/sim/memory/memorytest"
+	"github.com/entente-sync/entente/connectors/sim/memorytest"
 	"github.com/entente-sync/entente/crdt/value"
 	pb "github.com/entente-sync/entente/proto/entente/connector/v1"
 )

@@ -4,6 +4,8 @@
 // Listings use the REST API, because conditional requests cost no quota there.
 // Reads use GraphQL, which returns many issues with their comments and timelines
 // in one call. See https://docs.github.com/rest/issues.
+//
+// Within connectors, it may import connectors and kit/...
 package github
 
 import (

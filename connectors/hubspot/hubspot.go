@@ -6,6 +6,8 @@
 // docs/connectors/hubspot.md for fields, scopes and limits.
 //
 // API reference: https://developers.hubspot.com/docs/api-reference/overview
+//
+// Within connectors, it may import connectors and kit/...
 package hubspot
 
 import (

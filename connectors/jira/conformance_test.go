@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
-	"github.com/entente-sync/entente/connectors/sim/jirasim/jirasimtest"
+	"github.com/entente-sync/entente/connectors/sim/jirasimtest"
 )
 
 // TestConformance validates all Cloud traffic against Atlassian's description.

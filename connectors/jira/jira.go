@@ -9,6 +9,8 @@
 // API references:
 //   - https://developer.atlassian.com/cloud/jira/platform/rest/v3/
 //   - https://developer.atlassian.com/server/jira/platform/rest/
+//
+// Within connectors, it may import connectors, kit/... and markup.
 package jira
 
 import (

@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
-	"github.com/entente-sync/entente/connectors/sim/jirasim/jirasimtest"
+	"github.com/entente-sync/entente/connectors/sim/jirasimtest"
 )
 
 // TestConformance validates all Cloud traffic against Atlassian's descriptions of the

@@ -2,6 +2,8 @@
 //
 // A request is a Jira issue, so package jira holds the implementation, and package
 // jirasim the simulators. See docs/connectors/jsm.md for fields and limits.
+//
+// Within connectors, it may import connectors and jira.
 package jsm
 
 import (

@@ -6,6 +6,8 @@
 // records instead. See docs/connectors/mailchimp.md for fields and limits.
 //
 // API reference: https://mailchimp.com/developer/marketing/api/
+//
+// Within connectors, it may import connectors and kit/...
 package mailchimp
 
 import (

@@ -3,7 +3,7 @@ package markup
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
+	"github.com/entente-sync/entente/connectors/markup/scan"
 )
 
 // convert converts a text for a system that has no previous text.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 )
 
 // maxAllocated is the bound on all memory that converting tree.UnitBytes may allocate.

@@ -14,7 +14,9 @@
 //
 // The package does no I/O. Its functions are safe for concurrent use, accept any input and never
 // panic. Each format is implemented by a package under internal, and all share the document model
-// in internal/tree.
+// in package tree.
+//
+// Within connectors, it may import adf, commonmark, html, patch, scan, textile, tree, urls and wiki.
 package markup
 
 import (
@@ -23,12 +25,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/adf"
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/html"
-	"github.com/entente-sync/entente/connectors/markup/internal/textile"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
-	"github.com/entente-sync/entente/connectors/markup/internal/wiki"
+	"github.com/entente-sync/entente/connectors/markup/adf"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/html"
+	"github.com/entente-sync/entente/connectors/markup/textile"
+	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/connectors/markup/wiki"
 )
 
 // Format is a markup language.

@@ -5,9 +5,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
-	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/connectors/markup/treetest"
 )
 
 func TestMain(m *testing.M) { treetest.RunWithFixedSeed(m) }

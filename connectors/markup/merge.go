@@ -4,10 +4,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/patch"
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/patch"
+	"github.com/entente-sync/entente/connectors/markup/scan"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 

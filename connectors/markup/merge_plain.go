@@ -6,8 +6,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 )
 
 // Merge applies an edit that was made in a plain text system to the rich text. before

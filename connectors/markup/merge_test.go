@@ -5,10 +5,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
-	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/scan"
+	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/connectors/markup/treetest"
 )
 
 func TestMergeKeepsFormatting(t *testing.T) {

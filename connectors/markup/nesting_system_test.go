@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package markup
 
@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 )
 
 // drawTextileBlocks draws blocks with plain content, in the nestings that Textile can express.

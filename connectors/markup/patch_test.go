@@ -10,10 +10,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/commonmark"
-	"github.com/entente-sync/entente/connectors/markup/internal/patch"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
-	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
+	"github.com/entente-sync/entente/connectors/markup/commonmark"
+	"github.com/entente-sync/entente/connectors/markup/patch"
+	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/connectors/markup/treetest"
 )
 
 func mustRead(t rapid.TB, f Format, text string) string {

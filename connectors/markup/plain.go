@@ -3,9 +3,9 @@ package markup
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
-	"github.com/entente-sync/entente/connectors/markup/internal/textile"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/scan"
+	"github.com/entente-sync/entente/connectors/markup/textile"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 )
 
 // InertPlain makes the macros, mentions and links in a plain text inert, for a Redmine without text

@@ -3,8 +3,8 @@ package markup
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/scan"
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
+	"github.com/entente-sync/entente/connectors/markup/scan"
+	"github.com/entente-sync/entente/connectors/markup/tree"
 )
 
 // invisible normalizes the characters that editors insert and readers cannot see.

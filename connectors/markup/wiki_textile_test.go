@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/connectors/markup/internal/tree"
-	"github.com/entente-sync/entente/connectors/markup/internal/treetest"
+	"github.com/entente-sync/entente/connectors/markup/tree"
+	"github.com/entente-sync/entente/connectors/markup/treetest"
 )
 
 // isInexact reports whether a node has an image or a URL that a dialect must encode.

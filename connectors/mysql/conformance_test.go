@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package mysql_test
 
@@ -9,7 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
-	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/mysql"
 	"github.com/entente-sync/entente/crdt/value"
 )

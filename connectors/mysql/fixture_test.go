@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package mysql_test
 
@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/mysql"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/crdt/value"

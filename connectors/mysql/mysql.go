@@ -3,6 +3,8 @@
 //
 // Changes come from the binary log or from polling. In both modes records are read from the table; the
 // binary log supplies only their keys.
+//
+// Within connectors, it may import connectors and kit/...
 package mysql
 
 import (

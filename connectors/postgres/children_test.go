@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package postgres_test
 
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/postgres"
 )
 

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package postgres_test
 
@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
-	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/crdt/value"
 )

@@ -9,6 +9,8 @@
 // A server never outlives the process that started it. A watchdog process holds the
 // other end of a pipe. When the pipe closes, through Close or because that process
 // died, the watchdog kills the server's process group and removes its directory.
+//
+// It imports nothing else of connectors.
 package realtest
 
 import (

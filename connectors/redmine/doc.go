@@ -17,4 +17,6 @@
 //   - By default, an issue with subtasks derives its priority, dates and % done from
 //     them without a journal entry, which would look like an edit by a user.
 //   - A deleted issue returns 404 like a hidden one, so deletions cannot be proven.
+//
+// Within connectors, it may import connectors, kit/... and markup.
 package redmine

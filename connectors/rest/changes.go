@@ -11,7 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 )
 
 const cursorVersion = 1

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
-	"github.com/entente-sync/entente/connectors/rest/internal/template"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/template"
 )
 
 // compiler validates and compiles settings. It keeps the first error, after which its results must

@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 )
 
 type errorRule struct {

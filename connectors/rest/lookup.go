@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 )
 
 const lookupTTL = 5 * time.Minute

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 )
 
 // Values of Update.Send.

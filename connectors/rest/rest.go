@@ -1,5 +1,7 @@
 // Package rest syncs any JSON API that its [Options] describe: REST, GraphQL or JSON-RPC. It has no
 // code for a particular vendor. docs/connectors/rest.md explains the settings.
+//
+// Within connectors, it may import connectors, kit/..., jsonpath and template.
 package rest
 
 import (
@@ -13,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/rest/internal/template"
+	"github.com/entente-sync/entente/connectors/rest/template"
 )
 
 const objectType = "record"

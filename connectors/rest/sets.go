@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/rest/internal/template"
+	"github.com/entente-sync/entente/connectors/rest/template"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 	_ "time/tzdata" // Windows and small containers have no zone database
 
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

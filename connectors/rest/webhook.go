@@ -20,8 +20,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/signature"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
-	"github.com/entente-sync/entente/connectors/rest/internal/template"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/template"
 )
 
 var hashes = map[string]func() hash.Hash{"hmac_sha256": sha256.New, "hmac_sha1": sha1.New, "hmac_sha512": sha512.New}

@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/rest/internal/jsonpath"
-	"github.com/entente-sync/entente/connectors/rest/internal/template"
+	"github.com/entente-sync/entente/connectors/rest/jsonpath"
+	"github.com/entente-sync/entente/connectors/rest/template"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

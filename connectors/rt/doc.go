@@ -22,4 +22,6 @@
 //     from a create, and cannot undo the ticket-wide SquelchMailTo.
 //   - A merged ticket's address returns the ticket that it was merged into, whose
 //     history then includes the merged ticket's transactions.
+//
+// Within connectors, it may import connectors, kit/... and markup.
 package rt

@@ -10,6 +10,8 @@
 //   - atlas.en-us.object_reference.meta/object_reference/
 //   - atlas.en-us.api_asynch.meta/api_asynch/
 //   - platform/pub-sub-api/
+//
+// Within connectors, it may import connectors, kit/... and pubsub.
 package salesforce
 
 import (

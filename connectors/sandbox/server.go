@@ -4,6 +4,8 @@
 //
 // The connector shows the cheapest use of the port: listings carry records and
 // tombstones, and writes return the record.
+//
+// Within connectors, it may import connectors, kit/... and sim/memory.
 package sandbox
 
 import (

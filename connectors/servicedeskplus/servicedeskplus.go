@@ -8,6 +8,8 @@
 // API references:
 //   - https://www.manageengine.com/products/service-desk/sdpod-v3-api/
 //   - https://www.manageengine.com/products/service-desk/sdpop-v3-api/
+//
+// Within connectors, it may import connectors and kit/...
 package servicedeskplus
 
 import (

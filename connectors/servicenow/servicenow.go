@@ -8,6 +8,8 @@
 //
 // API references, below https://www.servicenow.com/docs/r/api-reference/rest-apis/:
 // c_TableAPI.html, c_AttachmentAPI.html and batch-api.html.
+//
+// Within connectors, it may import connectors and kit/...
 package servicenow
 
 import (

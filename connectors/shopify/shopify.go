@@ -6,6 +6,8 @@
 // seconds. See docs/connectors/shopify.md for fields, permissions and limits.
 //
 // API reference: https://shopify.dev/docs/api/admin-graphql/2026-07
+//
+// Within connectors, it may import connectors and kit/...
 package shopify
 
 import (

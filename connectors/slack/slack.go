@@ -4,6 +4,8 @@
 // The Web API has no idempotency keys. Each message therefore carries metadata that
 // identifies it, and the connector looks for that before it posts. It keeps no
 // durable state. See https://docs.slack.dev/messaging/message-metadata.
+//
+// Within connectors, it may import connectors and kit/...
 package slack
 
 import (

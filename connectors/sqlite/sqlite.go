@@ -1,5 +1,7 @@
 // Package sqlite syncs the rows of tables in an SQLite database file, by polling. Package sqltable
 // describes its records.
+//
+// Within connectors, it may import connectors and kit/...
 package sqlite
 
 import (

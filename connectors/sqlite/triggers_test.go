@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
-	"github.com/entente-sync/entente/connectors/kit/sqlkit/sqltest"
+	"github.com/entente-sync/entente/connectors/kit/sqltest"
 	"github.com/entente-sync/entente/connectors/sqlite"
 	"github.com/entente-sync/entente/crdt/value"
 )

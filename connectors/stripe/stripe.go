@@ -5,6 +5,8 @@
 // days. Records have no revision. See docs/connectors/stripe.md for fields and limits.
 //
 // API reference: https://docs.stripe.com/api
+//
+// Within connectors, it may import connectors and kit/...
 package stripe
 
 import (

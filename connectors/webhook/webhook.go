@@ -1,6 +1,8 @@
 // Package webhook sends records to an HTTP endpoint as signed JSON events. It is
 // write-only, and follows Standard Webhooks 1.0 (https://www.standardwebhooks.com):
 // a retry has the same webhook-id, by which the receiver drops duplicates.
+//
+// Within connectors, it may import connectors and kit/...
 package webhook
 
 import (

@@ -7,6 +7,8 @@
 // limits are in docs/connectors/woocommerce.md.
 //
 // API reference: https://woocommerce.github.io/woocommerce-rest-api-docs/
+//
+// Within connectors, it may import connectors and kit/...
 package woocommerce
 
 import (

@@ -6,6 +6,8 @@
 // docs/connectors/zendesk.md for fields, permissions and limits.
 //
 // API reference: https://developer.zendesk.com/api-reference/ticketing/introduction/
+//
+// Within connectors, it may import connectors and kit/...
 package zendesk
 
 import (

@@ -1,6 +1,8 @@
 // Package hlc computes hybrid logical clock stamps. A stamp is a pure function of the edit's time
 // and its base. Because stamps carry the time of the edit, they increase along the edits of one
 // register, but not across all ops of an author.
+//
+// Within crdt, it may import crdt.
 package hlc
 
 import (

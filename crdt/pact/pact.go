@@ -1,6 +1,8 @@
 // Package pact defines the agreement between sites: the record types, their typed fields, write and
 // delete permissions, and limits. The hub and the agents check ops with the same functions, such as
 // [Pact.CheckOp]. The package does no I/O; pact files are parsed elsewhere.
+//
+// Within crdt, it may import crdt and value/...
 package pact
 
 import (

@@ -1,5 +1,7 @@
 // Package quota defines how the hub and the agents measure the bytes that a member stores in a
 // pact, and the limits that follow from those of pact.Pact.StorageLimits.
+//
+// Within crdt, it may import crdt.
 package quota
 
 import "github.com/entente-sync/entente/crdt"

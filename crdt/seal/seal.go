@@ -1,5 +1,7 @@
 // Package seal encrypts values into envelopes that only holders of a key can read. The hub stores
 // and merges envelopes without opening them. See crdt.Plain for unencrypted envelopes.
+//
+// Within crdt, it may import crdt and value/...
 package seal
 
 import (

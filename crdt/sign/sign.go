@@ -8,6 +8,8 @@
 // An op's digest does not cover its proof, so an equal digest never replaces verification. Without
 // the private key, nobody can derive a second valid proof from a given one: the encoding has no
 // unused bits, and crypto/ed25519 accepts only canonical signatures. The package is deterministic.
+//
+// Within crdt, it may import crdt.
 package sign
 
 import (

@@ -1,6 +1,8 @@
 // Package value defines the dynamically typed values that are synced between systems, and their
 // canonical encoding. Equal values have equal encodings, so they can be compared and hashed without
 // knowing their type.
+//
+// It imports nothing else of crdt.
 package value
 
 import (

@@ -97,7 +97,7 @@ func thirdPartyNotices(p platform) ([]byte, error) {
 
 // appendConsoleLicenses appends the licenses of the scripts, icons and font that the console embeds.
 func appendConsoleLicenses(text []byte) ([]byte, error) {
-	const dir = "cmd/entente/internal/console/web/static/vendor"
+	const dir = "cmd/entente/console/web/static/vendor"
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err

@@ -1,6 +1,8 @@
 // Package admin connects a hub node to its admin socket. The API is defined in
 // proto/entente/admin/v1/hub*.proto. A node serves Handler on the listener from Listen,
 // and the CLI calls it through a Client.
+//
+// Within hub, it may import backup/..., replica/... and state/...
 package admin
 
 import (
@@ -15,9 +17,9 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"

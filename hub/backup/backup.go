@@ -8,6 +8,8 @@
 // turns the last node of a cluster that has lost its quorum into a new cluster.
 //
 // The messages are defined in proto/entente/storage/v1/storage.proto.
+//
+// Within hub, it may import replica/..., state/... and store.
 package backup
 
 import (
@@ -22,8 +24,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
@@ -95,7 +96,7 @@ func (h *Header) encode() ([]byte, error) {
 	}
 	b := binary.BigEndian.AppendUint32(append([]byte(magic), Format), uint32(len(body)))
 	b = append(b, body...)
-	return binary.BigEndian.AppendUint32(b, codec.Checksum(b)), nil
+	return binary.BigEndian.AppendUint32(b, command.Checksum(b)), nil
 }
 
 // readHeader returns the header and its raw bytes.
@@ -122,7 +123,7 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 		return h, nil, err
 	}
 	body := rest[:size]
-	if codec.Checksum(head, body) != binary.BigEndian.Uint32(rest[size:]) {
+	if command.Checksum(head, body) != binary.BigEndian.Uint32(rest[size:]) {
 		return h, nil, newError(CodeDamaged, errors.New("the header does not match its checksum"))
 	}
 	var m storagev1.BackupHeader

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
+	"github.com/entente-sync/entente/hub/backup/backuptest"
 )
 
 func TestDirectory(t *testing.T) {

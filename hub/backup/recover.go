@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/replica/fsm"
+	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // RecoverOptions configures Recover.

@@ -16,7 +16,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // Schedule specifies when backups are made, where they are stored, and how long they are kept.

@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
+	"github.com/entente-sync/entente/hub/backup/backuptest"
 	"github.com/entente-sync/entente/hub/store"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/hub/backup/backuptest"
 	"github.com/entente-sync/entente/hub/config"
-	"github.com/entente-sync/entente/hub/internal/backup/backuptest"
 )
 
 // S3 credentials are read from their files for every request, so they can be rotated without a

@@ -12,8 +12,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/enroll"
-	"github.com/entente-sync/entente/hub/internal/cluster"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -28,8 +27,8 @@ type clusterFile struct {
 }
 
 // load validates the section and fills in cfg, except for its TLS. It writes nothing.
-func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config) enroll.SelfIssuer {
-	s := enroll.SelfIssuer{CA: enroll.CADir(r.Path(f.CA)), Dir: cfg.Dir, Name: f.Name}
+func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config) cluster.SelfIssuer {
+	s := cluster.SelfIssuer{CA: cluster.CADir(r.Path(f.CA)), Dir: cfg.Dir, Name: f.Name}
 	if s.Name == "" {
 		host, _ := os.Hostname() // without one, the next check fails
 		s.Name, _, _ = strings.Cut(host, ".")
@@ -40,12 +39,12 @@ func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config
 			"has no entry for this node, %q", s.Name)
 	}
 	cfg.Peers = f.loadPeers(r, hasNodePort)
-	s.Hosts = enroll.Hosts(self.Nodes, self.Agents)
+	s.Hosts = cluster.Hosts(self.Nodes, self.Agents)
 	for i, address := range f.Public {
 		if err := hubdial.CheckAddress(address); err != nil {
 			r.Doc.Fail("yaml.value", fmt.Sprintf("/cluster/public_addresses/%d", i), "", "%v", err)
 		} else if !strings.Contains(address, "://") {
-			s.Hosts = append(s.Hosts, enroll.Hosts(address)...)
+			s.Hosts = append(s.Hosts, cluster.Hosts(address)...)
 		}
 	}
 	slices.Sort(s.Hosts)
@@ -61,7 +60,7 @@ func (f *clusterFile) load(r *configfile.File, hasNodePort bool, cfg *hub.Config
 		}
 	}
 	cfg.PublicAddresses = f.Public
-	cfg.Dir, cfg.CertificateFile, cfg.IssuerFile = s.DataDir(), s.CertFile(), filepath.Join(string(s.CA), enroll.IssuerFile)
+	cfg.Dir, cfg.CertificateFile, cfg.IssuerFile = s.DataDir(), s.CertFile(), filepath.Join(string(s.CA), cluster.IssuerFile)
 	cfg.KeyFile = s.KeyFile()
 	return s
 }
@@ -71,7 +70,7 @@ func (f *clusterFile) loadPeers(r *configfile.File, hasNodePort bool) (peers []c
 	needsNodePort := len(f.Nodes) > 1
 	for _, name := range slices.Sorted(maps.Keys(f.Nodes)) {
 		p, at := f.Nodes[name], "/cluster/nodes/"+name
-		if err := enroll.CheckBaseName(name); err != nil {
+		if err := cluster.CheckBaseName(name); err != nil {
 			r.Doc.Fail("config.invalid", at, "", "%v", err)
 		}
 		r.CheckAddress(at+"/agents", p.Agents)
@@ -89,7 +88,7 @@ func (f *clusterFile) loadPeers(r *configfile.File, hasNodePort bool) (peers []c
 }
 
 // selfIssue creates or renews the node's certificate, and loads it.
-func selfIssue(r *configfile.File, s enroll.SelfIssuer, log *slog.Logger) (*tls.Config, error) {
+func selfIssue(r *configfile.File, s cluster.SelfIssuer, log *slog.Logger) (*tls.Config, error) {
 	if err := s.Ensure(); err != nil {
 		r.Doc.Fail("config.invalid", "/cluster", "dir must be writable and belong to this node, and cluster.ca to its hub",
 			"cannot prepare the node's certificate: %v", err)

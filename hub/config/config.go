@@ -1,5 +1,7 @@
 // Package config loads the configuration file of a hub node, and the files that it refers to. Start with
 // LoadHub. Errors in the file wrap configfile.ErrInvalid and include the line and column.
+//
+// Within hub, it may import hub, backup/..., replica/... and cluster.
 package config
 
 import (

@@ -16,8 +16,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/config"
-	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/platform/configfile"
@@ -108,12 +108,12 @@ func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	issuer, err := enroll.EncodeIssuer(ca)
+	issuer, err := cluster.EncodeIssuer(ca)
 	if err != nil {
 		t.Fatal(err)
 	}
 	put("certs/ca.crt", ca.CertPEM())
-	put("certs/"+enroll.IssuerFile, issuer)
+	put("certs/"+cluster.IssuerFile, issuer)
 	put("certs/hub.id", []byte(strings.Repeat("a", 32)))
 	t.Chdir(dir)
 	return ca

@@ -1,5 +1,7 @@
 // Package hubtest runs hubs of one or more nodes in the test process, over loopback and with a test
 // CA. Call Start, then Cluster.Leader to wait until the hub is usable.
+//
+// Within hub, it may import hub and cluster.
 package hubtest
 
 import (
@@ -23,8 +25,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/enroll"
-	"github.com/entente-sync/entente/hub/internal/cluster"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -111,9 +112,9 @@ func StartStable(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hu
 
 func (c *Cluster) add(name string) *Node {
 	n := &Node{Name: name, Dir: filepath.Join(c.root, name), nodeListener: listen(c.tb, ""), agentListener: listen(c.tb, "")}
-	n.peer = cluster.Peer{Name: enroll.BaseName(name), NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
+	n.peer = cluster.Peer{Name: cluster.BaseName(name), NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
 	n.tls = c.TLS(identity.Node{Hub: c.id, Name: name})
-	issuer, err := enroll.EncodeIssuer(c.authority)
+	issuer, err := cluster.EncodeIssuer(c.authority)
 	check(c.tb, err)
 	check(c.tb, os.WriteFile(n.IssuerFile(), issuer, 0o600))
 	c.nodes = append(c.nodes, n)
@@ -123,7 +124,7 @@ func (c *Cluster) add(name string) *Node {
 	return n
 }
 
-// Join starts a new node, which joins the hub. If name is the result of enroll.NewMemberName for a
+// Join starts a new node, which joins the hub. If name is the result of cluster.NewMemberName for a
 // stopped node, the new node replaces that one.
 func (c *Cluster) Join(name string) *Node {
 	c.tb.Helper()
@@ -170,7 +171,7 @@ func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 func (c *Cluster) RootCA() *authority.Authority { return c.rootCA }
 
 // IssuerFile returns the path of the node's intermediate CA.
-func (n *Node) IssuerFile() string { return n.Dir + "-" + enroll.IssuerFile }
+func (n *Node) IssuerFile() string { return n.Dir + "-" + cluster.IssuerFile }
 
 // Authority returns the cluster's intermediate CA.
 func (c *Cluster) Authority() *authority.Authority { return c.authority }

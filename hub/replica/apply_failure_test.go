@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package replica
 
@@ -14,8 +14,8 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // ErrDisputed reports that the nodes hold different states and none has a majority.

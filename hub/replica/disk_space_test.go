@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package replica
 
@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // fakeSpace is a volume of 1000 MiB whose free space the test sets.

@@ -1,8 +1,8 @@
 package replica
 
 import (
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // dispute is a period in which the nodes' states differ and none has a majority (see ErrDisputed).

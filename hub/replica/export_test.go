@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package replica
 
@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/store"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // quantumBytes is how much a pact, or a site within a pact, may send per turn. It is small compared

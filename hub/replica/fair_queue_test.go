@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 func newProposal(pact crdt.Pact, site crdt.Site, bytes int) (proposal, chan outcome) {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package replica
 
@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/transport"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // These tests cover known pitfalls of the Raft libraries.

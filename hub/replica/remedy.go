@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"

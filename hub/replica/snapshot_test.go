@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package replica
 
@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/fsm"
 )
 
 // writeReceivedSnapshot writes a snapshot of from into a stopped node's directory, as if the node had crashed after

@@ -5,8 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
@@ -212,11 +211,11 @@ func validAgent(site crdt.Site, name crdt.AgentName) bool {
 
 // appendSum appends the input of Membership.sum.
 func (a *AgentState) appendSum(b []byte) []byte {
-	b = codec.AppendBytes(codec.AppendBytes(codec.AppendBytes(b, string(a.Site)), string(a.Name)), a.RevokeReason)
+	b = command.AppendBytes(command.AppendBytes(command.AppendBytes(b, string(a.Site)), string(a.Name)), a.RevokeReason)
 	b = append(append(append(b, a.KeyHash[:]...), a.Fingerprint[:]...), a.TokenHash[:]...)
 	b = append(b, boolByte(a.TokenUsed))
 	for _, millis := range []int64{a.EnrolledMillis, a.RevokedMillis, a.TokenExpiresMillis} {
-		b = codec.AppendFixed64(b, uint64(millis))
+		b = command.AppendFixed64(b, uint64(millis))
 	}
 	return b
 }

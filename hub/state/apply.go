@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // ErrPartialApply means that Apply stopped within an entry, because the store has failed. The last

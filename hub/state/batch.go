@@ -6,7 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // maxBatchBytes limits the memory that a batch keeps for stored changes and for its buffer.
@@ -364,7 +364,7 @@ func (b *batch) incompleteRecords(p *pactState) (keys []crdt.Key) {
 	b.flush()
 	prefix := pactKey(kindIncomplete, p.pact.Name)
 	b.ok(scanRows(b.read(), prefix, nil, func(key, _ []byte, _ rowSum) error {
-		in := codec.NewReader(key[len(prefix):])
+		in := command.NewReader(key[len(prefix):])
 		k := crdt.Key{Type: crdt.Type(in.String(crdt.TypeBytesMax))}
 		copy(k.Record[:], in.Take(len(k.Record)))
 		keys = append(keys, k)

@@ -5,13 +5,12 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 func withChecksum(body []byte) []byte {
 	b := append([]byte(nil), body...)
-	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
+	return binary.BigEndian.AppendUint32(b, command.Checksum(b))
 }
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // A change row takes no more versions once it has reached one of these limits.
@@ -47,17 +47,17 @@ type versionRef struct {
 }
 
 func (r versionRef) append(b []byte) []byte {
-	return append(codec.AppendUvarint(b, uint64(r.offset)), byte(r.offset-r.change))
+	return append(command.AppendUvarint(b, uint64(r.offset)), byte(r.offset-r.change))
 }
 
-func readVersionRef(in *codec.Reader) versionRef {
+func readVersionRef(in *command.Reader) versionRef {
 	offset := in.Uvarint(math.MaxUint64)
 	return versionRef{crdt.Offset(offset), crdt.Offset(offset - in.Uvarint(min(offset, maxChangeVersions-1)))}
 }
 
 func (c *change) append(b []byte) []byte {
-	b = codec.AppendUvarint(b, uint64(c.millis))
-	b = codec.AppendUvarint(b, uint64(len(c.versions)))
+	b = command.AppendUvarint(b, uint64(c.millis))
+	b = command.AppendUvarint(b, uint64(len(c.versions)))
 	for _, v := range c.versions {
 		b = append(b, byte(v.offset-c.first), boolByte(v.linked))
 		b = v.replaced.append(appendPosition(b, v.origin))
@@ -67,7 +67,7 @@ func (c *change) append(b []byte) []byte {
 
 // decodeChange decodes a row, except for its ops. The result aliases content.
 func decodeChange(first crdt.Offset, content []byte) (*change, error) {
-	in := codec.NewReader(content)
+	in := command.NewReader(content)
 	c := &change{first: first, millis: int64(in.Uvarint(math.MaxInt64))}
 	c.versions = make([]storedVersion, in.Uvarint(maxChangeVersions))
 	for i := range c.versions {

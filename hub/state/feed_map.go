@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // feedMapSpan is the number of offsets in a feedMap.
@@ -40,11 +40,11 @@ func (f *feedMap) ref(o crdt.Offset) versionRef {
 }
 
 func (f *feedMap) append(b []byte) []byte {
-	return append(append(codec.AppendUvarint(b, uint64(f.last)), f.current[:]...), f.starts[:]...)
+	return append(append(command.AppendUvarint(b, uint64(f.last)), f.current[:]...), f.starts[:]...)
 }
 
 func decodeFeedMap(content []byte) (*feedMap, error) {
-	in := codec.NewReader(content)
+	in := command.NewReader(content)
 	f := &feedMap{last: crdt.Offset(in.Uvarint(math.MaxUint64))}
 	copy(f.current[:], in.Take(len(f.current)))
 	copy(f.starts[:], in.Take(len(f.starts)))

@@ -8,9 +8,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/state/statetest"
 )
 
@@ -108,7 +107,7 @@ func check(t tb, err error) {
 
 // resealed returns a row with other content and a valid checksum.
 func resealed(row state.Row, content []byte) state.Row {
-	return state.Row{Key: row.Key, Value: binary.BigEndian.AppendUint32(slices.Clone(content), codec.Checksum(row.Key, content))}
+	return state.Row{Key: row.Key, Value: binary.BigEndian.AppendUint32(slices.Clone(content), command.Checksum(row.Key, content))}
 }
 
 // tampered returns a row with a changed byte and a valid checksum.

@@ -2,7 +2,7 @@ package state
 
 import (
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // The history has no rows of its own. A replaced version stays in its change row, and its successor

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 
@@ -122,19 +122,19 @@ func (ls *Ledgers) with(name crdt.Pact, s *LedgerState) *Ledgers {
 // encode returns the stored form of the ledger. See docs/develop/formats.md.
 func (s *LedgerState) encode(entries []ledger.Entry) []byte {
 	b := make([]byte, 0, s.bytes+4*len(entries)+256)
-	b = codec.AppendFixed64(codec.AppendBytes(append(b, boolByte(s.Erased)), s.creator), uint64(s.invitedIn))
-	b = codec.AppendUvarint(b, uint64(len(s.charges)))
+	b = command.AppendFixed64(command.AppendBytes(append(b, boolByte(s.Erased)), s.creator), uint64(s.invitedIn))
+	b = command.AppendUvarint(b, uint64(len(s.charges)))
 	for _, site := range slices.Sorted(maps.Keys(s.charges)) {
-		b = codec.AppendUvarint(codec.AppendBytes(b, site), uint64(s.charges[site]))
+		b = command.AppendUvarint(command.AppendBytes(b, site), uint64(s.charges[site]))
 	}
 	for _, e := range entries {
-		b = codec.AppendBytes(b, e)
+		b = command.AppendBytes(b, e)
 	}
 	return b
 }
 
 func decodeLedger(name crdt.Pact, b []byte) (*LedgerState, error) {
-	r := codec.NewReader(b)
+	r := command.NewReader(b)
 	s := &LedgerState{
 		Erased: r.Uvarint(1) == 1, creator: crdt.Site(r.String(crdt.NameBytesMax)), invitedIn: crdt.Epoch(r.Fixed64()),
 		charges: map[crdt.Site]int{},

@@ -7,6 +7,8 @@
 // Records and their ops are rows of a [Store], which Apply reads and writes through a batch. Ledgers,
 // authors and other small parts are in memory. [Machine.Save] adds them to the store, and
 // [Machine.Load] continues from the rows as they were at a Save.
+//
+// Within hub, it may import command.
 package state
 
 import (
@@ -18,7 +20,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 )
 

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/state/statetest"
 )
 

@@ -6,8 +6,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 const (
@@ -74,10 +73,10 @@ func (ms *Membership) sum() (sum [sha256.Size]byte) {
 	for i := range ms.Nodes {
 		n := &ms.Nodes[i]
 		for _, s := range []string{n.Name, n.NodeAddress, n.AgentAddress, n.Software, n.RemovalReason} {
-			b = codec.AppendBytes(b, s)
+			b = command.AppendBytes(b, s)
 		}
-		b = codec.AppendFixed64(append(b, byte(n.FeatureVersion), boolByte(n.Removed)), uint64(n.ExpiresMillis))
-		b = codec.AppendFixed64(b, uint64(n.UpdatedMillis))
+		b = command.AppendFixed64(append(b, byte(n.FeatureVersion), boolByte(n.Removed)), uint64(n.ExpiresMillis))
+		b = command.AppendFixed64(b, uint64(n.UpdatedMillis))
 	}
 	b = append(b, 0) // separator; names are never empty
 	for i := range ms.Agents {

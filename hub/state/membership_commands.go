@@ -3,7 +3,7 @@ package state
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // applyNode applies a Node command. If it returns a reason, the caller must discard ms.

@@ -12,8 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
-	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
@@ -21,8 +20,8 @@ import (
 
 // unmarshalRow decodes the content of a row, whose checksum has been verified.
 func unmarshalRow(content []byte, m proto.Message) error {
-	err := codec.Unmarshal(content, m)
-	if errors.Is(err, codec.ErrUnknownField) {
+	err := command.Unmarshal(content, m)
+	if errors.Is(err, command.ErrUnknownField) {
 		return fmt.Errorf("%w: %w", ErrNewer, err)
 	}
 	return asDamage(err)

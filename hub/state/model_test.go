@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // model is a naive reference implementation of the merge rules. It keeps a list of all versions and

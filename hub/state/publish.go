@@ -3,7 +3,7 @@ package state
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) CommandResult {

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // pendingReseed is the part of a reseed that an agent has yet to send.

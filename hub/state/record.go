@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // These limits bound the row of a record, which every op of that record reads and writes.
@@ -110,19 +110,19 @@ func (r *record) conflictPreds(field crdt.Field) []crdt.OpID {
 
 func (r *record) append(b []byte) []byte {
 	b = append(b, boolByte(r.deleted), boolByte(r.erased), boolByte(r.created), boolByte(r.hasOverflow))
-	b = codec.AppendUvarint(b, uint64(len(r.inline)))
+	b = command.AppendUvarint(b, uint64(len(r.inline)))
 	for _, reg := range r.inline {
 		b = reg.append(b)
 	}
 	for _, c := range r.conflicts {
-		b = codec.AppendBytes(b, c.name)
+		b = command.AppendBytes(b, c.name)
 		b = appendOpID(appendOpID(b, c.loser), c.pred)
 	}
 	return b
 }
 
 func (r *record) decode(content []byte) error {
-	in := codec.NewReader(content)
+	in := command.NewReader(content)
 	r.recordFlags = recordFlags{deleted: in.Bool(), erased: in.Bool(), created: in.Bool(), hasOverflow: in.Bool()}
 	registers := make([]register, in.Uvarint(maxInlineRegisters))
 	r.inline = make([]*register, len(registers))
@@ -140,18 +140,18 @@ func (r *record) decode(content []byte) error {
 }
 
 func (r *register) append(b []byte) []byte {
-	b = codec.AppendBytes(b, r.field)
+	b = command.AppendBytes(b, r.field)
 	b = r.at.append(b)
 	b = append(b, r.digest[:]...)
-	b = codec.AppendFixed64(b, uint64(r.stamp))
-	b = codec.AppendUvarint(b, uint64(r.author))
-	b = codec.AppendUvarint(b, uint64(r.seq))
+	b = command.AppendFixed64(b, uint64(r.stamp))
+	b = command.AppendUvarint(b, uint64(r.author))
+	b = command.AppendUvarint(b, uint64(r.seq))
 	b = appendPosition(b, r.origin)
-	b = codec.AppendUvarint(b, uint64(r.size))
+	b = command.AppendUvarint(b, uint64(r.size))
 	return append(b, boolByte(r.predPending))
 }
 
-func (r *register) read(in *codec.Reader) {
+func (r *register) read(in *command.Reader) {
 	r.field = crdt.Field(in.String(crdt.FieldBytesMax))
 	r.at = readVersionRef(in)
 	copy(r.digest[:], in.Take(len(r.digest)))
@@ -164,7 +164,7 @@ func (r *register) read(in *codec.Reader) {
 }
 
 func decodeOverflow(content []byte, sum rowSum) (*register, error) {
-	in, reg := codec.NewReader(content), &register{stored: sum}
+	in, reg := command.NewReader(content), &register{stored: sum}
 	if reg.read(in); !in.Done() {
 		return nil, malformedRow("register")
 	}
@@ -172,19 +172,19 @@ func decodeOverflow(content []byte, sum rowSum) (*register, error) {
 }
 
 func appendPosition(b []byte, p crdt.Position) []byte {
-	return codec.AppendUvarint(codec.AppendFixed64(b, uint64(p.Epoch)), uint64(p.Offset))
+	return command.AppendUvarint(command.AppendFixed64(b, uint64(p.Epoch)), uint64(p.Offset))
 }
 
-func readPosition(in *codec.Reader) crdt.Position {
+func readPosition(in *command.Reader) crdt.Position {
 	return crdt.Position{Epoch: crdt.Epoch(in.Fixed64()), Offset: crdt.Offset(in.Uvarint(math.MaxUint64))}
 }
 
 func appendOpID(b []byte, id crdt.OpID) []byte {
-	b = codec.AppendBytes(codec.AppendBytes(b, id.Author.Site), id.Author.Agent)
-	return codec.AppendUvarint(codec.AppendUvarint(b, id.Author.Incarnation), uint64(id.Seq))
+	b = command.AppendBytes(command.AppendBytes(b, id.Author.Site), id.Author.Agent)
+	return command.AppendUvarint(command.AppendUvarint(b, id.Author.Incarnation), uint64(id.Seq))
 }
 
-func readOpID(in *codec.Reader) (id crdt.OpID) {
+func readOpID(in *command.Reader) (id crdt.OpID) {
 	id.Author.Site = crdt.Site(in.String(crdt.NameBytesMax))
 	id.Author.Agent = crdt.AgentName(in.String(crdt.NameBytesMax))
 	id.Author.Incarnation = in.Uvarint(math.MaxUint64)

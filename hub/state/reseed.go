@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // After a hub is restored from a backup or rebuilt, agents reseed it with the registers that they

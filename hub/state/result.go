@@ -2,7 +2,7 @@ package state
 
 import (
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // Outcome is the result of one op. The values equal those of package wire.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/internal/codec"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // ErrDamaged means that stored state is malformed or does not match its Meta, for example because
@@ -61,22 +61,22 @@ const (
 // pactKey returns the prefix of a pact's keys of one kind.
 func pactKey(kind byte, name crdt.Pact) []byte {
 	const suffixBytes = 32 // enough for most keys
-	return codec.AppendBytes(append(make([]byte, 0, 2+len(name)+suffixBytes), kind), name)
+	return command.AppendBytes(append(make([]byte, 0, 2+len(name)+suffixBytes), kind), name)
 }
 
 // numberKey returns a key that sorts by n within its pact and kind.
 func numberKey[N ~uint64](kind byte, name crdt.Pact, n N) []byte {
-	return codec.AppendFixed64(pactKey(kind, name), uint64(n))
+	return command.AppendFixed64(pactKey(kind, name), uint64(n))
 }
 
 // recordKey returns the key of a record's row of one kind, or the prefix of its overflow rows.
 func recordKey(kind byte, k *crdt.Key) []byte {
-	return append(codec.AppendBytes(pactKey(kind, k.Pact), k.Type), k.Record[:]...)
+	return append(command.AppendBytes(pactKey(kind, k.Pact), k.Type), k.Record[:]...)
 }
 
 // splitKey returns the pact of a key, and a reader for the rest of the key.
-func splitKey(key []byte) (crdt.Pact, *codec.Reader) {
-	r := codec.NewReader(key[1:])
+func splitKey(key []byte) (crdt.Pact, *command.Reader) {
+	r := command.NewReader(key[1:])
 	return crdt.Pact(r.String(crdt.NameBytesMax + 1)), r
 }
 
@@ -88,7 +88,7 @@ const checksumBytes = 4
 
 // sealRow appends the checksum to the value that starts at b[start], and returns the row's sum.
 func sealRow(key, b []byte, start int) ([]byte, rowSum) {
-	sum := codec.Checksum(key, b[start:])
+	sum := command.Checksum(key, b[start:])
 	return binary.BigEndian.AppendUint32(b, sum), 1<<32 + rowSum(sum)
 }
 
@@ -101,7 +101,7 @@ func newRow(key, content []byte) Row {
 // openRow verifies a row, and returns its value without the checksum.
 func openRow(key, value []byte) ([]byte, rowSum, error) {
 	n := len(value) - checksumBytes
-	if len(key) == 0 || n < 0 || binary.BigEndian.Uint32(value[n:]) != codec.Checksum(key, value[:n]) {
+	if len(key) == 0 || n < 0 || binary.BigEndian.Uint32(value[n:]) != command.Checksum(key, value[:n]) {
 		return nil, 0, fmt.Errorf("%w: a row of %d bytes does not match its checksum", ErrDamaged, len(value))
 	}
 	return value[:n:n], 1<<32 + rowSum(binary.BigEndian.Uint32(value[n:])), nil

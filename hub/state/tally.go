@@ -1,6 +1,6 @@
 package state
 
-import "github.com/entente-sync/entente/hub/command"
+import "github.com/entente-sync/entente/hub/state/command"
 
 // tally checks whether this replica has diverged: it compares the digest that it recorded at the
 // last Audit with that of the majority in c. It does not rely on the vote under this node's name,

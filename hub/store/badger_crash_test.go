@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
+	"github.com/entente-sync/entente/proto/platform/badgertest"
 )
 
 // A power loss can undo directory changes that were not synced. Badger's manifest then names a

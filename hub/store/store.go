@@ -6,6 +6,8 @@
 //
 // A snapshot is the whole state as one stream, for lagging peers and for backups. Stream writes one, and
 // Restore replaces the store with one.
+//
+// Within hub, it may import state/...
 package store
 
 import (

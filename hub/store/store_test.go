@@ -14,7 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/platform/badgerdir/badgertest"
+	"github.com/entente-sync/entente/proto/platform/badgertest"
 )
 
 var smallOptions = Options{MemTableBytes: 1 << 20}

@@ -15,6 +15,8 @@
 //
 // Handlers return an [*Error], and the client receives an equal one. They identify
 // the user with [CallerFrom] and page their lists with [Paginate].
+//
+// Within proto, it may import entente/... and platform/...
 package adminrpc
 
 import (

@@ -2,6 +2,8 @@
 // same mutual TLS from the agent to the node, on one of two paths: directly over TCP, or inside a
 // WebSocket (RFC 6455), which passes load balancers and proxies that terminate TLS. Either path may
 // go through an HTTP CONNECT proxy. See docs/operate/firewalls.md.
+//
+// Within proto, it may import identity/...
 package hubdial
 
 import (

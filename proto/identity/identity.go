@@ -5,6 +5,8 @@
 //
 // A certificate has exactly one role. The roles are distinct types, so that an agent cannot be
 // mistaken for a node. The package does not verify certificates; crypto/tls does that.
+//
+// It imports nothing else of proto.
 package identity
 
 import (

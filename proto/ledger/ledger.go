@@ -10,6 +10,8 @@
 // itself has signed, so a chain that lists it is one that it has agreed to.
 //
 // The package uses no clock or I/O. Callers provide the secrets; only HPKE draws random bytes.
+//
+// Within proto, it may import entente/...
 package ledger
 
 import (

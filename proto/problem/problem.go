@@ -3,6 +3,8 @@
 //
 // Each process decides its list in one pure function. Everything else only renders the list, and has no
 // thresholds of its own.
+//
+// Within proto, it may import entente/...
 package problem
 
 import (

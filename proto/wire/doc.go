@@ -10,4 +10,6 @@
 // Both sides enforce the limits of sync.proto here: sizes, counts, enum values and names. Whether a
 // site may write an op is decided by the hub's state machine and by each receiving agent, because
 // such a refusal consumes the op's sequence number (seq) and must be in the log.
+//
+// Within proto, it may import entente/..., ledger/... and hubdial.
 package wire

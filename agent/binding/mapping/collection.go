@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/binding/expr"
-	"github.com/entente-sync/entente/agent/internal/notemark"
+	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/threeway"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -148,12 +148,12 @@ func (r *Rule) putInto(v, old value.Value) (next value.Value, changed bool, p *m
 // putItems returns the local list old with the items of v. Existing items keep their order, and new
 // ones follow them.
 func (r *Rule) putItems(v, old value.Value) (next value.Value, changed bool, p *model.Problem) {
-	local, want := threeway.Elements(old), threeway.Elements(v)
+	local, want := plan.MergeElements(old), plan.MergeElements(v)
 	decoded := make([]value.Value, len(local))
 	for i := range local {
 		decoded[i], _ = r.decodeMap(entries(local[i])) // an invalid part is overwritten
 	}
-	sources := threeway.Pair(r.Field.Key, decoded, want)
+	sources := plan.PairItems(r.Field.Key, decoded, want)
 	for j := range want {
 		if !slices.Contains(sources, j) {
 			local, sources, changed = append(local, value.Null()), append(sources, j), true

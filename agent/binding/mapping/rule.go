@@ -4,6 +4,8 @@
 // and validates them from a binding file. The conversions cover tables, expressions, people, sets,
 // structured values, rich text formats and length limits. They are pure functions. A value that cannot be converted
 // results in a model.Problem, which quotes no field values other than those looked up in a table.
+//
+// Within agent, it may import core/... and expr.
 package mapping
 
 import (
@@ -13,8 +15,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/binding/expr"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/pact"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/internal/binding/tables"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/binding/tables"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"

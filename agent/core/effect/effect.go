@@ -1,5 +1,7 @@
 // Package effect defines the outputs of core.Step: the calls that the driver must make, the notices
 // that it logs and counts, and the results of an operator's commands. Effects are plain values.
+//
+// Within agent, it may import model.
 package effect
 
 import (

@@ -57,7 +57,7 @@ const (
 	NoticeOversize NoticeKind = "oversize"
 	// NoticeRestricted means that a record in scope is not shared, because it is restricted. Its hold is quiet.
 	NoticeRestricted NoticeKind = "restricted"
-	// NoticeUnapplied means that a received version cannot be applied; see [published.UnappliedHolds].
+	// NoticeUnapplied means that a received version cannot be applied; see [reports.UnappliedHolds].
 	NoticeUnapplied NoticeKind = "unapplied"
 	// NoticeCommand means that staff have written a command in a note.
 	NoticeCommand NoticeKind = "command"
@@ -71,7 +71,7 @@ const (
 	NoticeConflict NoticeKind = "conflicted"
 	// NoticeDropped means that an op from the feed was not stored.
 	NoticeDropped NoticeKind = "dropped"
-	// NoticeAlarm means that there is evidence against the hub; see package heads.
+	// NoticeAlarm means that there is evidence against the hub; see package reports.
 	NoticeAlarm NoticeKind = "alarm"
 	// NoticeAlarmCleared means that an alarm has ended.
 	NoticeAlarmCleared NoticeKind = "alarm_cleared"

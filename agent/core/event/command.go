@@ -100,7 +100,7 @@ type VerifyCommand struct {
 	System      string
 	Sample      uint64 // the number of records to compare; 0 means all
 	SinceMillis int64  // excludes the records that were last changed earlier
-	// Accept lists the fields for holds.AcceptLimitation, which the operator By has acknowledged.
+	// Accept lists the fields for waits.AcceptLimitation, which the operator By has acknowledged.
 	Accept []crdt.Field
 	By     string
 }

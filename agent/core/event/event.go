@@ -1,5 +1,7 @@
 // Package event defines the inputs of core.Step: the results of the driver's calls to a system, the
 // hub's responses, and the commands of an operator. Events are plain values.
+//
+// Within agent, it may import model.
 package event
 
 import (

@@ -13,7 +13,7 @@ type AuthorState struct {
 }
 
 // Handshake reports that a hub accepted the agent for one pact. A new epoch resets the feed cursor
-// and starts a reseed. The driver must finish that (see [hubsync.NextReseedPart]) before it publishes, and
+// and starts a reseed. The driver must finish that (see [feed.NextReseedPart]) before it publishes, and
 // then subscribe from [txn.Cursor].
 type Handshake struct {
 	NowMillis int64
@@ -59,12 +59,12 @@ type UnverifiedOp struct {
 	Err error
 }
 
-// ReseedAcked is the hub's response to one [hubsync.ReseedPart]. It may be delivered more than once.
+// ReseedAcked is the hub's response to one [feed.ReseedPart]. It may be delivered more than once.
 type ReseedAcked struct {
 	NowMillis         int64
 	Pact              crdt.Pact
 	Epoch             crdt.Epoch
-	Next              []byte // hubsync.ReseedPart.Next of that part
+	Next              []byte // feed.ReseedPart.Next of that part
 	Accepted, Refused int    // numbers of registers
 	Done              bool   // the hub accepted the last part
 }

@@ -1,7 +1,3 @@
-// Package model defines the types that the driver and all packages of the core share: the [Config]
-// of a step, the [Binding] interface through which the core maps fields, the [Tuple] of local
-// values that a binding converts, the [Fault] of a failed call, and the kinds of brakes and jobs.
-// It is pure and stores nothing in the agent's database.
 package model
 
 import (
@@ -9,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -104,7 +100,7 @@ type System struct {
 	// RefusalGrace is how long the hold of a refused write is quiet, because a retry may succeed.
 	RefusalGrace time.Duration
 	// OnInitialSync decides the fields of a record that exists on both sides and has no shadow.
-	// Empty means InitialSyncNewest, except for the rows of a primary key; see existing.InitialSyncPolicy.
+	// Empty means InitialSyncNewest, except for the rows of a primary key; see links.InitialSyncPolicy.
 	OnInitialSync InitialSyncPolicy
 	// OnExisting applies if the record type has no key, and this system and another both had records before they
 	// were bound. It is ChooseAsk, ChooseCopy or ChooseLink. Empty means that the system takes no part in that decision.

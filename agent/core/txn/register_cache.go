@@ -143,7 +143,7 @@ func pendingEntries(t *Txn, key *crdt.Key) ([]*outbox.Entry, error) {
 	return c.pending, err
 }
 
-// AppendOp calls [outbox.Outbox.Append], sets op.Seq and updates the cache. New ops go through ops.Emit.
+// AppendOp calls [outbox.Outbox.Append], sets op.Seq and updates the cache. New ops go through record.EmitOp.
 func (t *Txn) AppendOp(op *crdt.Op, finish func(*crdt.Op) error) error {
 	if _, err := pendingEntries(t, &op.Key); err != nil {
 		return err

@@ -12,7 +12,7 @@ type Offer struct {
 	System string
 	Record crdt.RecordID
 	Key    connectors.Key // "" if the record is not linked
-	Fresh  bool           // see queue.IsFresh
+	Fresh  bool           // see waits.IsFresh
 }
 
 // Offer makes the step either start the write for o, or queue its record. Most writes thus need no

@@ -5,6 +5,8 @@
 // Every function of the core that reads or writes state takes a [Txn]. Shadows and journal lines
 // are buffered, and [Txn.Finish] stores them and returns the effects. A dry run uses a Txn whose
 // writes stay in memory.
+//
+// Within agent, it may import keys/..., store/..., effect, model and plan.
 package txn
 
 import (
@@ -18,8 +20,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/internal/core/checkpoint"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
@@ -55,7 +56,7 @@ type Txn struct {
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	journal journal.Batch
 	offers  []Offer
-	batches map[string]*checkpoint.Batch // by system
+	batches map[string]*model.AmendmentBatch // by system
 
 	bound struct { // the last result of SystemsOf
 		pact    crdt.Pact
@@ -121,20 +122,20 @@ func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
 	}
 }
 
-// AmendmentBatch returns the step's batch for a system. Package amendments fills and publishes it.
-func (t *Txn) AmendmentBatch(system string) *checkpoint.Batch {
+// AmendmentBatch returns the step's batch for a system. Package record fills and publishes it.
+func (t *Txn) AmendmentBatch(system string) *model.AmendmentBatch {
 	if t.batches == nil {
-		t.batches = map[string]*checkpoint.Batch{}
+		t.batches = map[string]*model.AmendmentBatch{}
 	}
 	if t.batches[system] == nil {
-		t.batches[system] = new(checkpoint.Batch)
+		t.batches[system] = new(model.AmendmentBatch)
 	}
 	return t.batches[system]
 }
 
 // AmendmentBatches returns the results of AmendmentBatch, ordered by system.
-func (t *Txn) AmendmentBatches() iter.Seq2[string, *checkpoint.Batch] {
-	return func(yield func(string, *checkpoint.Batch) bool) {
+func (t *Txn) AmendmentBatches() iter.Seq2[string, *model.AmendmentBatch] {
+	return func(yield func(string, *model.AmendmentBatch) bool) {
 		for _, system := range slices.Sorted(maps.Keys(t.batches)) {
 			if !yield(system, t.batches[system]) {
 				return

@@ -1,7 +1,7 @@
 package txn
 
 import (
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"

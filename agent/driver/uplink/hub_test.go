@@ -20,9 +20,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/driver/uplink"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/wire"
@@ -185,7 +185,7 @@ type agent struct {
 	events       []event.Event
 	feedDelay    time.Duration // duration of a FeedBatch step
 	pendingCount int           // calls of Pending for helpdesk
-	reseeds      map[crdt.Pact][]hubsync.ReseedPart
+	reseeds      map[crdt.Pact][]feed.ReseedPart
 }
 
 // opKey identifies an op across outboxes.
@@ -280,12 +280,12 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 	return after, ops, next, nil
 }
 
-func (a *agent) NextReseed(pact crdt.Pact) (hubsync.ReseedPart, bool, error) {
+func (a *agent) NextReseed(pact crdt.Pact) (feed.ReseedPart, bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	parts := a.reseeds[pact]
 	if len(parts) == 0 {
-		return hubsync.ReseedPart{}, false, nil
+		return feed.ReseedPart{}, false, nil
 	}
 	return parts[0], true, nil
 }

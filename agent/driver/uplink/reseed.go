@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
@@ -91,7 +91,7 @@ func sendReseedBatch(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.Bat
 	return result, err
 }
 
-func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *hubsync.ReseedPart) wire.ReseedBatch {
+func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *feed.ReseedPart) wire.ReseedBatch {
 	o := wire.ReseedBatch{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.ReseedRegister, len(part.Registers))}
 	for i := range part.Registers {
 		o.Registers[i] = wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin}
@@ -104,7 +104,7 @@ func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *hubsync.R
 
 // handleReseedResult passes the result of a part to the core. It returns false and a delay if the
 // part must be sent again.
-func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *hubsync.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
+func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *feed.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
 	ev := event.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/wire"
@@ -19,9 +19,9 @@ import (
 
 // partsOf splits a reseed of n registers of helpdesk into parts of two. The last part ends the
 // reseed.
-func partsOf(n int) (parts []hubsync.ReseedPart) {
+func partsOf(n int) (parts []feed.ReseedPart) {
 	for from := 0; from < n; from += 2 {
-		part := hubsync.ReseedPart{Next: []byte{byte(from + 2)}}
+		part := feed.ReseedPart{Next: []byte{byte(from + 2)}}
 		for i := from; i < min(from+2, n); i++ {
 			op := crdttest.Op(crdt.StampOf(1000, uint16(i)), "acme", crdt.Seq(i+1), "held")
 			op.Key.Pact = helpdesk
@@ -37,7 +37,7 @@ func partsOf(n int) (parts []hubsync.ReseedPart) {
 
 // withReseed prepares an agent that has n registers to upload.
 func withReseed(n int) func(*config, *agent) {
-	return func(_ *config, a *agent) { a.reseeds = map[crdt.Pact][]hubsync.ReseedPart{helpdesk: partsOf(n)} }
+	return func(_ *config, a *agent) { a.reseeds = map[crdt.Pact][]feed.ReseedPart{helpdesk: partsOf(n)} }
 }
 
 // received records the parts that a scripted hub receives, in order.
@@ -271,7 +271,7 @@ func TestReseedRejectsOversizedRegister(t *testing.T) {
 	prepare := func(_ *config, a *agent) {
 		part := partsOf(1)[0]
 		part.Registers[0].Op.Value = make([]byte, crdt.ValueBytesMax+1)
-		a.reseeds = map[crdt.Pact][]hubsync.ReseedPart{helpdesk: {part}}
+		a.reseeds = map[crdt.Pact][]feed.ReseedPart{helpdesk: {part}}
 	}
 	withLoop(t, h, prepare, func(t *testing.T, w *fixture) {
 		if s := w.loop.Status(); !strings.Contains(s.Problem, string(wire.ReasonOpOversize)) || len(r.parts()) != 0 {

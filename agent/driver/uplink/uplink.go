@@ -1,6 +1,3 @@
-// Package uplink connects an agent to its hub. In each session, it dials a node, performs the
-// handshake, publishes the outbox in order, and passes the feed to the core. It makes no sync
-// decisions and has no durable state: each new session resumes from the agent's store.
 package uplink
 
 import (
@@ -18,7 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -46,7 +43,7 @@ type Store interface {
 	Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error)
 	// NextReseed returns the next part to upload to a hub with a new epoch. active is false if no
 	// reseed is in progress. Pending returns nothing during a reseed.
-	NextReseed(pact crdt.Pact) (part hubsync.ReseedPart, active bool, err error)
+	NextReseed(pact crdt.Pact) (part feed.ReseedPart, active bool, err error)
 }
 
 // Dialer connects to one node of the hub. The loop closes the connection.

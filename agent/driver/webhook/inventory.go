@@ -9,7 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 )
 
 // subscription is a webhook that may exist at a vendor.
@@ -29,7 +29,7 @@ type subscription struct {
 // the agent forget one. An operator removes a file to end the attempts.
 type inventory struct {
 	name   string
-	atRest *atrest.Key // a relay URL is a secret
+	atRest *credentials.FileKey // a relay URL is a secret
 }
 
 func (dir inventory) path(s subscription) string {

@@ -17,7 +17,7 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
@@ -49,7 +49,7 @@ type RelayKey [32]byte
 // LoadRelayKey reads the key in a file. If the file does not exist, it creates it with a key that derives
 // from the agent's secret seed, so that an agent that has lost its disk finds its webhooks again and can
 // delete them. With a zero seed, the key is random. atRest may be nil.
-func LoadRelayKey(path string, seed [32]byte, atRest *atrest.Key) (key RelayKey, err error) {
+func LoadRelayKey(path string, seed [32]byte, atRest *credentials.FileKey) (key RelayKey, err error) {
 	stored, err := atRest.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):

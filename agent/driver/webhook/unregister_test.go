@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/atrest"
 	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -103,8 +103,8 @@ func TestOperatorIsAskedToDeleteHandMadeWebhook(t *testing.T) {
 }
 
 func TestInventoryIsEncryptedAtRest(t *testing.T) {
-	text, _ := atrest.Generate()
-	key, err := atrest.Parse(text)
+	text, _ := credentials.GenerateFileKey()
+	key, err := credentials.ParseFileKey(text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +112,7 @@ func TestInventoryIsEncryptedAtRest(t *testing.T) {
 	f.runOnce(t, dir, true, encrypt)
 	files, _ := filepath.Glob(filepath.Join(dir, "*"))
 	for _, path := range files {
-		if content, err := os.ReadFile(path); !atrest.IsEncrypted(content) {
+		if content, err := os.ReadFile(path); !credentials.IsEncrypted(content) {
 			t.Errorf("%s is not encrypted: %v", path, err)
 		}
 	}

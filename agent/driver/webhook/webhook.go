@@ -4,6 +4,8 @@
 //
 // A webhook only makes the agent read sooner. Polling finds every change, so a
 // delivery that is lost or rejected delays an edit but never loses it.
+//
+// Within agent, it may import admin/... and keys/...
 package webhook
 
 import (
@@ -19,7 +21,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/atrest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/publichttp"
@@ -91,7 +93,7 @@ type Config struct {
 	// Dir is the directory that lists the webhooks at the vendors. It is created on demand.
 	Dir string
 	// AtRest encrypts the files in Dir. It may be nil.
-	AtRest *atrest.Key
+	AtRest *credentials.FileKey
 	// Unregister deletes the webhook of a system, given its System.Settings. The system and its
 	// connection may no longer be configured.
 	Unregister func(ctx context.Context, settings, url string) error

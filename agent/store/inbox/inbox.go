@@ -1,6 +1,8 @@
 // Package inbox stores the state that an agent has received from the hub: the position in each
 // pact's feed and the newest version of every register. Its functions operate on a [store.Tx] and
 // make no sync decisions.
+//
+// Within agent, it may import keys/..., store and table.
 package inbox
 
 import (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/store/storetest"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -115,13 +115,13 @@ func TestChildren(t *testing.T) {
 }
 
 func TestRowsRoundTrip(t *testing.T) {
-	tabletest.Check(t, feeds, feed())
+	storetest.CheckRows(t, feeds, feed())
 	r := register(5, 7)
 	r.Op = sign(t, r.Op)[0]
 	row := recordRow{registers: []crdt.Register{r}}
-	tabletest.Check(t, spilled, row)
+	storetest.CheckRows(t, spilled, row)
 	row.spilled = true
-	tabletest.Check(t, records, row)
+	storetest.CheckRows(t, records, row)
 }
 
 // A bucket depends only on the newest versions, not on their order or on the versions they replaced.
@@ -154,11 +154,11 @@ func TestBucketsSummarizeTheNewestVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	tabletest.Check(t, buckets, &want)
+	storetest.CheckRows(t, buckets, &want)
 	schema := new(agentv1.Buckets)
 	for _, b := range want {
 		ops := b.Ops.Bytes()
 		schema.Buckets = append(schema.Buckets, &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low})
 	}
-	tabletest.CheckSchema(t, buckets, &want, table.Buckets, schema)
+	storetest.CheckSchema(t, buckets, &want, table.Buckets, schema)
 }

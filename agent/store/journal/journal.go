@@ -1,10 +1,3 @@
-// Package journal stores the timeline of each record: the edits that the agent captured, received,
-// wrote or held, and why. It serves diagnostics and undo; syncing never reads it. It stores no
-// field values, only the IDs of the ops that hold them. Its functions operate on a [store.Tx].
-//
-// A row costs far more than a line, so the lines of one step share a page, and each pact's pages are
-// numbered in sequence. After a number of pages, an index by record is written for all of them at
-// once. A reader looks the record up in each index, and searches the pages that follow the last one.
 package journal
 
 import (

@@ -11,8 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/storetest"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -36,7 +36,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tabletest.Check(t, pages, p)
+	storetest.CheckRows(t, pages, p)
 	var got []Line
 	err = store.NewMemory().Update(func(tx store.Tx) error {
 		return errors.Join(b.Store(tx, 5), Scan(tx, "p", crdt.RecordID{1}, 0, func(l Line) error { got = append(got, l); return nil }))

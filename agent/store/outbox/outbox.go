@@ -6,6 +6,8 @@
 // An op is immutable once it has a sequence number, because the hub may already have it under that
 // ID. To change an op, the agent reissues it as a new op at the end. Only its proof is added later,
 // by [Outbox.SignNew] in the same transaction.
+//
+// Within agent, it may import store and table.
 package outbox
 
 import (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/store/storetest"
 
 	"pgregory.net/rapid"
 
@@ -189,11 +189,11 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
 	p := &[pageSize]slot{3: {Entry: e, spilled: true, indexed: true}}
-	tabletest.Check(t, pages, p)
+	storetest.CheckRows(t, pages, p)
 	p[4].Entry, p[5].Entry = Entry{Position: 4, Op: e.Op}, Entry{Position: 5, Op: e.Op, After: previousID(&e.Op)}
-	tabletest.Check(t, pages, p)
-	tabletest.Check(t, ackRows, acks{1: 300})
-	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
+	storetest.CheckRows(t, pages, p)
+	storetest.CheckRows(t, ackRows, acks{1: 300})
+	storetest.CheckRows(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
 
 	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
 	ops[0].Seq, ops[1].Seq, ops[2].Seq = 1, 2, 3
@@ -204,11 +204,11 @@ func TestRowsRoundTrip(t *testing.T) {
 	for i, position := range []uint64{1, 2, 31} {
 		p[position].Entry = Entry{Position: position, Op: ops[i], After: previousID(&ops[i])}
 	}
-	tabletest.Check(t, pages, p)
-	tabletest.Check(t, opRows, ops[0])
+	storetest.CheckRows(t, pages, p)
+	storetest.CheckRows(t, opRows, ops[0])
 	row := &tagRow{tags: []byte("abcd")}
 	row.addToFilter(row.tags)
-	tabletest.Check(t, tags, row)
+	storetest.CheckRows(t, tags, row)
 }
 
 // While a long outbox drains and grows, its entries alternate between tagged and indexed.

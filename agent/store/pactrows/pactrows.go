@@ -2,6 +2,8 @@
 //
 // Rows are keyed by the name of a pact or a system. Both names can be used again after a pact has
 // ended, so the store also keeps the ID of each pact and the pact of each system.
+//
+// Within agent, it may import store and table.
 package pactrows
 
 import (

@@ -3,10 +3,12 @@
 // that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
 // functions operate on a [store.Tx] and make no sync decisions.
 //
+// Within agent, it may import store and table.
+//
 // # Lifecycle
 //
 // A linked record is in one [State], which only [Record.Apply] can change. Package
-// agent/internal/core/lifecycle decides which [Trigger] a read causes.
+// agent/core/lifecycle decides which [Trigger] a read causes.
 //
 //	           +-- OnRestricted ---> Restricted ------- OnUnrestricted ---+
 //	Synced ----+-- OnLeftScope ----> OutOfScope ------- OnEnteredScope ---+--> Synced

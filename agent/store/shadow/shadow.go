@@ -1,7 +1,6 @@
 package shadow
 
 import (
-	"github.com/entente-sync/entente/agent/internal/store/sorted"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -139,7 +138,7 @@ type Record struct {
 	Carrier crdt.RecordID
 	// Follows is set for a follower. Its ID then is a placeholder, which has no register but the link.
 	Follows Followed
-	Fields  sorted.Map[crdt.Field, Field]
+	Fields  SortedMap[crdt.Field, Field]
 }
 
 // Get returns the shadow of a record in one system.

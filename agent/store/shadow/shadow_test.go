@@ -8,9 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/internal/store/table/tabletest"
+	"github.com/entente-sync/entente/agent/store/storetest"
 
-	"github.com/entente-sync/entente/agent/internal/store/sorted"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -21,7 +20,7 @@ import (
 func sample() *Record {
 	return &Record{
 		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Exempt: true,
-		Fields: sorted.From(map[crdt.Field]Field{
+		Fields: SortedMapOf(map[crdt.Field]Field{
 			"title": {
 				Observed: ValuesOf(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()}),
 				Version: Version{
@@ -51,9 +50,9 @@ func TestRowsRoundTrip(t *testing.T) {
 	r.Fields.Set("with another source", Field{Version: Version{Origin: crdt.Position{Epoch: 6}}})
 	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})
 	r.Fields.Set("without a source", Field{Version: Version{Stamp: 1}})
-	tabletest.Check(t, records, r)
-	tabletest.Check(t, links, link{record: r.ID, inactive: true})
-	tabletest.Check(t, entryLinks, EntryLink{
+	storetest.CheckRows(t, records, r)
+	storetest.CheckRows(t, links, link{record: r.ID, inactive: true})
+	storetest.CheckRows(t, entryLinks, EntryLink{
 		Child: r.ID, ObservedDigest: "o", SharedDigest: "s", MissingMillis: 1, Gone: true, AtMillis: -1, CreatedHere: true, Duplicate: true,
 	})
 }
@@ -62,7 +61,7 @@ func TestRowsMatchSchema(t *testing.T) {
 	r := sample()
 	r.Number, r.KeySpace, r.FieldSerial, r.Partial = "INC12", "space", 3, true
 	r.Fields.Set("url", Field{Version: r.Fields.Get("title").Version, Reverts: 1})
-	tabletest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
+	storetest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
 		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
 		State: uint32(OutOfScope), Exempt: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,
 		Sources: []*agentv1.Shadow_Source{{Site: "acme", Agent: "main", Incarnation: 1, Epoch: 4}},
@@ -77,7 +76,7 @@ func TestRowsMatchSchema(t *testing.T) {
 			{Name: "url", Source: 1, Seq: 2, Stamp: 3, OriginOffset: 5, Details: &agentv1.ShadowFieldDetails{Reverts: 1}},
 		},
 	})
-	tabletest.CheckSchema(t, links, link{record: r.ID, inactive: true}, table.Links, &agentv1.Link{Record: r.ID[:], Inactive: true})
+	storetest.CheckSchema(t, links, link{record: r.ID, inactive: true}, table.Links, &agentv1.Link{Record: r.ID[:], Inactive: true})
 }
 
 func TestValues(t *testing.T) {

@@ -48,23 +48,19 @@ var (
 	NaturalIDs       = defineRefs('g', "natural IDs of unlinked records", system, localKey)
 
 	// agent/store/journal
-	JournalPages   = define[agentv1.JournalPage]('J', "journal pages", pact, number("part"))
-	JournalIndexes = define[agentv1.JournalIndex]('j', "journal indexes", pact, text("hash prefix"), number("part"))
-	JournalTimes   = define[agentv1.JournalPart]('K', "journal times", number("time"), pact, number("part"))
-	JournalStates  = define[agentv1.JournalState](':', "journal states", pact)
-
-	// agent/internal/store/revision
+	JournalPages    = define[agentv1.JournalPage]('J', "journal pages", pact, number("part"))
+	JournalIndexes  = define[agentv1.JournalIndex]('j', "journal indexes", pact, text("hash prefix"), number("part"))
+	JournalTimes    = define[agentv1.JournalPart]('K', "journal times", number("time"), pact, number("part"))
+	JournalStates   = define[agentv1.JournalState](':', "journal states", pact)
 	BindingVersions = define[agentv1.BindingVersion]('v', "binding versions", system, number("number"))
 	ActiveBindings  = define[agentv1.ActiveBinding]('V', "active bindings", system)
+	Undos           = define[agentv1.Undo]('u', "undos", number("number"))
 
 	// agent/store/pactrows
 	PactOrigins  = define[agentv1.PactOrigin]('{', "pact origins", pact)
 	BoundSystems = define[agentv1.BoundSystem]('}', "bound systems", system)
 
-	// agent/internal/store/undone
-	Undos = define[agentv1.Undo]('u', "undos", number("number"))
-
-	// agent/internal/store/verified
+	// agent/store/verified
 	VerifyResults = define[agentv1.VerifyResult](0x90, "verify results", system)
 	Findings      = define[agentv1.Finding](0x91, "findings", system, text("sweep"), localKey, record)
 
@@ -72,100 +68,86 @@ var (
 	Identity   = define[agentv1.Identity]('a', "identity")
 	ErasedKeys = define[agentv1.ErasedKey]('4', "erased keys", system, id("key hash"))
 
-	// agent/internal/core/queue
+	// agent/core/waits
 	SystemStates = define[agentv1.SystemState]('s', "system states", system)
 	Work         = define[agentv1.WorkState]('w', "work", system, text("item"))
 	LiveQueue    = define[agentv1.Marker]('q', "live queue", system, number("due time"), text("item"))
 	BacklogQueue = define[agentv1.Marker]('Q', "backlog queue", system, number("due time"), text("item"))
 	Tombstones   = define[agentv1.Tombstone]('t', "tombstones", system, localKey)
-
-	// agent/core/holds
 	Holds        = define[agentv1.Hold]('h', "holds", system, record, field)
 	Resolutions  = define[agentv1.Resolution]('y', "resolutions", system, record, field)
 	AlertCounts  = define[agentv1.AlertCount]('?', "alert counts", system, text("code"), text("cause"))
 	RetriedHolds = define[agentv1.RetriedHold](';', "retried holds", system, record, field)
+	Brakes       = define[agentv1.Brake]('z', "brakes", system, text("kind"))
+	BrakePasses  = define[agentv1.BrakePass]('P', "brake passes", system, record, field)
 
 	RefusalIndex   = define[agentv1.Marker]('/', "refusal index", system, text("index"), number("order"), record, field)
 	RefusalGroups  = define[agentv1.RefusalGroup]('\\', "refusal groups", system, text("group"))
 	RefusedRecords = define[agentv1.RefusedRecord]('"', "refused records", system, record)
 
-	// agent/internal/core/brakes
-	Brakes      = define[agentv1.Brake]('z', "brakes", system, text("kind"))
-	BrakePasses = define[agentv1.BrakePass]('P', "brake passes", system, record, field)
-
-	// agent/internal/core/intents
+	// agent/core/intents
 	Intents            = define[agentv1.Intent]('i', "intents", system, record)
 	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
 
-	// agent/internal/core/amendments
+	// agent/core/record
 	RecoveredCarriers = defineRefs('3', "recovered carriers", system, record)
 
-	// agent/internal/core/refs
+	// agent/core/refs
 	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), text("referring system"), text("referring record"))
 	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)
 
-	// agent/internal/core/conflicts
+	// agent/core/fields
 	DefendedEdits     = define[agentv1.DefendedEdit]('C', "defended edits", system, record, field)
 	OverwrittenValues = define[agentv1.OverwrittenValue]('`', "overwritten values", system, record, field, number("number"))
+	SyncLoops         = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
 
-	// agent/internal/core/fields
-	SyncLoops = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
+	// agent/core/links
+	RefRewrites     = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)
+	Survivors       = defineRefs('>', "merge survivors", system, id("merged record"))
+	MergedRecords   = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
+	ExistingRecords = define[agentv1.Marker]('T', "existing records", system, text("kind"), text("item"))
 
-	// agent/internal/core/links
-	RefRewrites   = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)
-	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
-	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
-
-	// agent/core/children
+	// agent/core/entries
 	FileSums     = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
 	FetchedFiles = define[agentv1.Marker]('G', "fetched files", system, id("child"))
 	Rechecks     = define[agentv1.Recheck]('|', "rechecks", system)
 
-	// agent/internal/core/erasure
+	// agent/core/erasure
 	Erasures    = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
 	DueErasures = define[agentv1.Marker]('6', "due erasures", pact, number("due time"), text("type"), record)
 	DuePurges   = define[agentv1.Marker]('7', "due purges", pact, text("type"), record)
 	Expiries    = define[agentv1.Marker]('0', "expiries", pact, number("time of the delete"), text("type"), record)
 
-	// agent/internal/core/existing
-	ExistingRecords = define[agentv1.Marker]('T', "existing records", system, text("kind"), text("item"))
-
-	// agent/internal/core/creates
+	// agent/core/lifecycle
 	Duplicates     = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 	CreateSearches = define[agentv1.CreateSearch]('\'', "create searches", system, record)
 
-	// agent/internal/core/commands
-	Commands = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
-
-	// agent/internal/core/pipeline
+	// agent/core/pipeline
+	Commands        = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
 
-	// agent/internal/core/jobs
-	Jobs     = define[agentv1.Job]('b', "jobs", system)
-	JobItems = define[agentv1.JobItem]('B', "job items", system, localKey)
-
-	// agent/internal/core/sweep
+	// agent/core/scan
+	Jobs         = define[agentv1.Job]('b', "jobs", system)
+	JobItems     = define[agentv1.JobItem]('B', "job items", system, localKey)
 	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system, text("sweep"))
 	SweptRecords = define[agentv1.Marker]('m', "swept records", system, text("sweep"), localKey)
+	Pauses       = define[agentv1.Pause]('H', "pauses", system)
 
-	// agent/internal/core/disclosure
+	// agent/core/feed
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)
 	DueDisclosures  = define[agentv1.Marker]('9', "due disclosures", pact, text("type"), record)
 
-	// agent/internal/core/pauses
-	Pauses = define[agentv1.Pause]('H', "pauses", system)
-
-	// agent/core/heads
+	// agent/core/reports
 	HeadStates   = define[agentv1.HeadState](')', "head states", pact)
 	PartnerHeads = define[agentv1.PartnerHead]('[', "partner heads", pact, text("site"), text("agent"))
 	LostOps      = define[agentv1.LostOp](']', "lost ops", pact, text("type"), record, field)
 
-	// agent/internal/notes
+	// agent/driver/notes
 	NoteTasks = define[agentv1.NoteTask]('&', "note tasks", system, record, text("subject"))
 
-	// agent/internal/driver/mirror
+	// agent/driver/systemio
 	MirrorRecords = define[agentv1.MirrorRecord]('X', "mirror records", system, localKey)
 	MirrorKeys    = define[agentv1.MirrorKey]('Y', "mirror keys", system, text("correlation key"))
 	MirrorWrites  = define[agentv1.MirrorWrite]('Z', "mirror writes", system, text("local or correlation key"))

@@ -1,4 +1,4 @@
-//go:build browser
+//go:build long
 
 // Package systems_test runs business systems for the browser tests, without any agent or hub. It is a test binary
 // because the real servers need a testing.T.

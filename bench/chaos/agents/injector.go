@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/pair"
-	"github.com/entente-sync/entente/bench/internal/tcpproxy"
+	"github.com/entente-sync/entente/bench/rig/tcpproxy"
 )
 
 // injector injects faults. It is not safe for concurrent use.

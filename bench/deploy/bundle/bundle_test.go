@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package bundle_test
 
@@ -15,14 +15,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestBundleHasNoCanaries(t *testing.T) {
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
-	secrets := []string{"canary", deploytest.SystemToken, "Urgent", "PRIVATE KEY"}
-	pair := deploytest.NewPair(t, binary, func(site string) string {
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
+	secrets := []string{"canary", rig.TrackerToken, "Urgent", "PRIVATE KEY"}
+	pair := rig.NewPair(t, binary, func(site string) string {
 		secrets = append(secrets, hub.Token(site))
 		return secrets[len(secrets)-1]
 	})
@@ -32,7 +32,7 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	// A comment, a conflict about the title, a hold, a pause and a rejected file all quote a canary.
 	key := acme.System.Create("canary title")
 	acme.System.Comment(key, "canary comment by canary@example.com")
-	deploytest.Eventually(t, "the copy", func() error {
+	rig.Eventually(t, "the copy", func() error {
 		if copies := globex.System.Tickets()["canary title"]; len(copies) == 0 || len(copies[0].Comments) == 0 {
 			return errors.New("incomplete")
 		}
@@ -48,14 +48,14 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	acme.System.Edit(key, "priority", "Urgent")
 	await(t, acme.Agent, "Urgent", "holds", "show", "--json")
 	await(t, acme.Agent, "", "agent", "pause", "tracker", "--reason", "canary reason")
-	deploytest.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(deploytest.Binding, "new: New", "canary: New", 1))
+	rig.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(rig.PairBinding, "new: New", "canary: New", 1))
 	await(t, globex.Agent, "canary", "agent", "reload")
 
-	for _, server := range []*deploytest.Server{acme.Agent, globex.Agent, hub} {
+	for _, server := range []*rig.Server{acme.Agent, globex.Agent, hub} {
 		secrets = append(secrets, server.Dir) // as a home directory, it would name a person
 		secrets = append(secrets, keyLines(t, server.Dir)...)
 	}
-	check := func(server *deploytest.Server, role string, want map[string]string) {
+	check := func(server *rig.Server, role string, want map[string]string) {
 		t.Helper()
 		files := collect(t, server, role)
 		for name, text := range files {
@@ -81,17 +81,17 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	})
 	check(globex.Agent, "agent", map[string]string{"status.json": `"code": "config\.rejected"`, "doctor.json": `"failed"`, "log.jsonl": "was not applied"})
 	check(hub, "hub", map[string]string{"members.json": "MEMBER_ROLE_LEADER", "pacts.json": "globex", "digests.json": "tickets", "metrics.txt": "entente_hub_"})
-	if err := errors.Join(hub.Stop(deploytest.Timeout), acme.Agent.Stop(deploytest.Timeout)); err != nil {
+	if err := errors.Join(hub.Stop(rig.Timeout), acme.Agent.Stop(rig.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	check(hub, "hub", map[string]string{"manifest.json": "admin.not_running", "config.json": `listen\.agents`, "log.jsonl": "hub node stopped"})
 }
 
 // await runs a command until its output contains want, or if that is empty, until it succeeds.
-func await(t *testing.T, s *deploytest.Server, want string, args ...string) {
+func await(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
-	deploytest.Eventually(t, strings.Join(args, " "), func() error {
-		out, err := deploytest.Try(t, s.Dir, s.Command[0], args...)
+	rig.Eventually(t, strings.Join(args, " "), func() error {
+		out, err := rig.Try(t, s.Dir, s.Command[0], args...)
 		if want == "" && err != nil || !strings.Contains(out, want) {
 			return errors.New(out)
 		}
@@ -119,7 +119,7 @@ func keyLines(t *testing.T, dir string) (lines []string) {
 }
 
 // collect returns the uncompressed files of a new bundle.
-func collect(t *testing.T, s *deploytest.Server, role string) map[string]string {
+func collect(t *testing.T, s *rig.Server, role string) map[string]string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "bundle.zip")
 	s.Entente("debug", "bundle", path, "-f", s.Dir, "--log", role+".log")

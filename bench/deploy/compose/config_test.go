@@ -1,4 +1,4 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package compose
 
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // service is a service in the output of "docker-compose config".
@@ -32,7 +32,7 @@ func loadServices(t *testing.T) map[string]service {
 	t.Helper()
 	t.Setenv("IMAGE", "")
 	var project struct{ Services map[string]service }
-	out := deploytest.Run(t, deploytest.Root(t, "deploy", "compose"), deploytest.Tool(t, "docker-compose"), "config", "--format", "json")
+	out := rig.Run(t, rig.Root(t, "deploy", "compose"), rig.Tool(t, "docker-compose"), "config", "--format", "json")
 	if err := json.Unmarshal([]byte(out), &project); err != nil || len(project.Services) == 0 {
 		t.Fatalf("%v:\n%s", err, out)
 	}

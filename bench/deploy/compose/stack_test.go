@@ -13,7 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // The published ports.
@@ -49,8 +50,8 @@ func TestImageAndComposeOnDocker(t *testing.T) {
 // buildImage runs make image on the host, because the guest has no Go, and the build that it asks for in the guest.
 func (e *engine) buildImage(release deploytest.Release) {
 	dir := e.t.TempDir()
-	deploytest.WriteFile(e.t, filepath.Join(dir, "engine"), `cd "${0%/*}"; printf '%q ' "$@" >arguments; tar -cPI "gzip -1" -f context "${@: -1}"`)
-	deploytest.Run(e.t, release.Source, "make", "image", "VERSION="+release.Version, "IMAGE=entente:latest", "ENGINE=bash "+dir+"/engine")
+	rig.WriteFile(e.t, filepath.Join(dir, "engine"), `cd "${0%/*}"; printf '%q ' "$@" >arguments; tar -cPI "gzip -1" -f context "${@: -1}"`)
+	rig.Run(e.t, release.Source, "make", "image", "VERSION="+release.Version, "IMAGE=entente:latest", "ENGINE=bash "+dir+"/engine")
 	e.Upload(filepath.Join(dir, "context"), "context")
 	arguments, err := os.ReadFile(filepath.Join(dir, "arguments"))
 	e.must(err)
@@ -64,7 +65,7 @@ func (e *engine) runContainer() {
 		e.Await(`test "$(sqlite3 -readonly sync/copy.db 'SELECT group_concat(name) FROM customers')" = ` + want)
 	}
 	e.Sh(`mkdir sync; sqlite3 sync/shop.db "CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO customers VALUES (1, 'Ana')"; ` + run)
-	deploytest.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login >/dev/null; docker exec sync entente agent console"))
+	rig.CheckConsoleCanEdit(e.t, e.Client(), e.Await("docker logs sync 2>&1 | grep /login >/dev/null; docker exec sync entente agent console"))
 	e.Sh("docker exec sync entente sync create shop.db copy.db --yes")
 	awaitNames("Ana")
 	const stop = `docker stop sync; test "$(docker wait sync)" = 0; docker rm sync; `
@@ -100,7 +101,7 @@ const override = `services:
 // runStack follows docs/operate/compose.md.
 func (e *engine) runStack(release deploytest.Release) {
 	t := e.t
-	e.Pipe(strings.NewReader(deploytest.Run(t, release.Source, "tar", "-c", "deploy/compose", "deploy/prometheus", "deploy/grafana")), "tar -x")
+	e.Pipe(strings.NewReader(rig.Run(t, release.Source, "tar", "-c", "deploy/compose", "deploy/prometheus", "deploy/grafana")), "tar -x")
 	e.Pipe(strings.NewReader(override), "cat >deploy/compose/compose.override.yaml")
 	start := time.Now()
 	e.Sh(compose + "up --detach")
@@ -115,7 +116,7 @@ func (e *engine) runStack(release deploytest.Release) {
 	}
 	t.Log(e.Sh(compose + "exec acme entente status; docker compose exec hub1 entente hub members"))
 	for site, system := range map[string]string{"acme": "tracker", "globex": "desk"} {
-		deploytest.CheckConsoleCanEdit(t, e.Client(), e.Sh(compose+"exec "+site+" entente agent console"), system)
+		rig.CheckConsoleCanEdit(t, e.Client(), e.Sh(compose+"exec "+site+" entente agent console"), system)
 	}
 
 	e.Sh(compose + "stop hub1")

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
 )
 
 // client is psql or sqlite3 in the guest.

@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestMain(m *testing.M) { deploytest.RunWithReleases(m) }
@@ -60,7 +61,7 @@ func TestPackageSurvivesPowerCutsAndAnUpgrade(t *testing.T) {
 	m.wantVersion(current)
 	m.awaitProgress("the upgrade")
 	m.Sh("sudo systemctl reload entente-agent")
-	deploytest.CheckConsoleCanEdit(t, m.Client(), m.Sh(packaged+"agent console"))
+	rig.CheckConsoleCanEdit(t, m.Client(), m.Sh(packaged+"agent console"))
 	m.Sh("sudo systemctl kill --signal=KILL entente-agent entente-hub; systemctl --user kill --signal=KILL entente")
 	m.Await(packaged + "pact list; " + single + "pact list")
 	m.awaitProgress("killing the services")
@@ -70,13 +71,13 @@ func TestPackageSurvivesPowerCutsAndAnUpgrade(t *testing.T) {
 	m.moveToSystemService()
 	m.Sh(`sudo apt purge -y entente
 		if systemctl is-active entente-agent entente-hub; then exit 1; fi
-		sudo test -s /var/lib/entente/agent/credentials/agent.key`)
+		sudo test -s /var/lib/entente/agent/keys/credentials/agent.key`)
 }
 
 // pageCommands returns the commands between two texts of a page in docs/operate.
 func pageCommands(t *testing.T, page, from, to string) (commands []string) {
 	t.Helper()
-	data, err := os.ReadFile(deploytest.Root(t, "docs", "operate", page))
+	data, err := os.ReadFile(rig.Root(t, "docs", "operate", page))
 	must(t, err)
 	_, text, _ := strings.Cut(strings.ReplaceAll(string(data), "\\\n", ""), from)
 	text, _, found := strings.Cut(text, to)

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/page"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestAgentChartInstalls(t *testing.T) {
@@ -32,9 +32,9 @@ func TestAgentChartInstalls(t *testing.T) {
 		return k.Kubectl("get", "statefulset", "agent", "-n", ns, "-o", "jsonpath={.metadata.generation}")
 	}
 	before := generation()
-	deploytest.WriteFile(t, filepath.Join(k.Dir, "binding.yaml"), deploytest.Binding)
+	rig.WriteFile(t, filepath.Join(k.Dir, "binding.yaml"), rig.PairBinding)
 	k.Helm(slices.Concat([]string{"upgrade"}, release, []string{"--reuse-values", "--set-file", "bindings.main=binding.yaml"})...)
-	if got := k.Kubectl("get", "configmap", "agent-bindings", "-n", ns, "-o", `jsonpath={.data.main\.yaml}`); got != deploytest.Binding {
+	if got := k.Kubectl("get", "configmap", "agent-bindings", "-n", ns, "-o", `jsonpath={.data.main\.yaml}`); got != rig.PairBinding {
 		t.Errorf("the binding is %q", got)
 	}
 	if generation() != before {
@@ -53,23 +53,23 @@ func TestAgentChartInstalls(t *testing.T) {
 
 // prepareAgentSection provides what the agent's section of the page gets from a hub, Jira and a pod.
 func prepareAgentSection(t *testing.T, p *page.Page) {
-	p.Set("TOKEN", deploytest.StartHub(t, deploytest.Binary(t)).Token("acme"))
+	p.Set("TOKEN", rig.StartHub(t, rig.Binary(t)).Token("acme"))
 	acme := p.Terminal("acme")
 	acme.Write("jira-token", "secret")
-	acme.Write("jira.yaml", deploytest.Binding)
-	agentMust(t, os.Symlink(deploytest.Root(t, "deploy"), filepath.Join(acme.Dir, "deploy")))
+	acme.Write("jira.yaml", rig.PairBinding)
+	agentMust(t, os.Symlink(rig.Root(t, "deploy"), filepath.Join(acme.Dir, "deploy")))
 }
 
 // TestAgentChartSyncs follows the agent's section of docs/operate/kubernetes.md with one replica, then
 // two, then one again. Each is a local process with the rendered command, environment, user and volumes.
 func TestAgentChartSyncs(t *testing.T) {
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary)
-	pair := deploytest.NewPair(t, binary, hub.Token)
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary)
+	pair := rig.NewPair(t, binary, hub.Token)
 	acme, globex := pair.Acme, pair.Globex
 	globex.Agent.Start()
 
-	secrets := map[string]map[string]string{"tracker": {"token": deploytest.SystemToken}, "acme-credentials": {}}
+	secrets := map[string]map[string]string{"tracker": {"token": rig.TrackerToken}, "acme-credentials": {}}
 	files, err := filepath.Glob(filepath.Join(acme.Agent.Dir, "data", "credentials", "*"))
 	agentMust(t, err)
 	for _, file := range files {
@@ -92,12 +92,12 @@ func TestAgentChartSyncs(t *testing.T) {
 	agentMust(t, os.Remove(filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml")))
 	globex.Agent.Entente("pact", "accept", code, "--from", "tracker", "--yes")
 	var binding string
-	deploytest.Eventually(t, "an active pact", func() (err error) {
+	rig.Eventually(t, "an active pact", func() (err error) {
 		binding, err = active.try("binding", "init", "--from", "tracker", "--pact", "ticket", "-f", "-")
 		return err
 	})
 	file := filepath.Join(t.TempDir(), "binding.yaml")
-	deploytest.WriteFile(t, file, binding)
+	rig.WriteFile(t, file, binding)
 	values = append(values, "--set-file", "bindings.main="+file)
 	one := deploytest.RenderChart(t, agentChart, "agent", values...)
 	two := deploytest.RenderChart(t, agentChart, "agent", append(values, "--set", "replicas=2")...)
@@ -105,7 +105,7 @@ func TestAgentChartSyncs(t *testing.T) {
 
 	syncs := func(title string) {
 		acme.System.Create(title)
-		deploytest.Eventually(t, title, func() error {
+		rig.Eventually(t, title, func() error {
 			if n := len(globex.System.Tickets()[title]); n != 1 {
 				return fmt.Errorf("the partner has %d copies", n)
 			}
@@ -123,7 +123,7 @@ func TestAgentChartSyncs(t *testing.T) {
 	active.exec("agent", "reload")
 	standby.await(standby.container.ReadinessProbe.HTTPGet.Path)
 	active.await("/activez")
-	agentMust(t, active.process.Stop(deploytest.Timeout))
+	agentMust(t, active.process.Stop(rig.Timeout))
 	standby.awaitStatus("month end")
 	standby.exec("agent", "resume", "tracker")
 	syncs("after the failover")
@@ -133,7 +133,7 @@ func TestAgentChartSyncs(t *testing.T) {
 	first.start()
 	second.exec("agent", "pause", "tracker", "--reason", "year end")
 	first.updateVolumes(one, secrets)
-	agentMust(t, second.process.Stop(deploytest.Timeout))
+	agentMust(t, second.process.Stop(rig.Timeout))
 	first.awaitStatus("year end")
 	first.exec("agent", "resume", "tracker")
 	syncs("with one replica")
@@ -147,7 +147,7 @@ type agentPod struct {
 	t            *testing.T
 	dir, metrics string
 	jail         deploytest.Jail
-	process      *process.Process
+	process      *rig.Process
 	container    struct {
 		Args         []string
 		Env          []struct{ Name, Value string }
@@ -168,7 +168,7 @@ type agentProbe struct {
 const imageEntrypoint = "/usr/bin/entente"
 
 func startAgentPod(t *testing.T, binary string, objects deploytest.Objects, secrets map[string]map[string]string) *agentPod {
-	p := &agentPod{t: t, dir: deploytest.Dir(t), metrics: deploytest.FreeAddress(t)}
+	p := &agentPod{t: t, dir: rig.Dir(t), metrics: rig.FreeAddress(t)}
 	set := objects.Find(t, "StatefulSet", "")
 	set.Decode(t, &p.container, "spec", "template", "spec", "containers", 0)
 	set.Decode(t, &p.jail.UID, "spec", "template", "spec", "securityContext", "runAsUser")
@@ -197,7 +197,7 @@ func (p *agentPod) start() {
 
 func (p *agentPod) awaitStatus(want string) {
 	p.t.Helper()
-	deploytest.Eventually(p.t, want+" in the status", func() error {
+	rig.Eventually(p.t, want+" in the status", func() error {
 		if out, _ := p.try("status"); !strings.Contains(out, want) {
 			return errors.New(out)
 		}
@@ -252,7 +252,7 @@ func (p *agentPod) writeVolume(dir string, files map[string]string, mode os.File
 	agentMust(p.t, os.Mkdir(filepath.Join(dir, version), 0o755))
 	for name, text := range files {
 		path := filepath.Join(dir, version, name)
-		deploytest.WriteFile(p.t, path, text)
+		rig.WriteFile(p.t, path, text)
 		agentMust(p.t, os.Chmod(path, mode))
 	}
 	agentMust(p.t, os.Symlink(version, filepath.Join(dir, "..data_tmp")))
@@ -267,11 +267,11 @@ func (p *agentPod) writeVolume(dir string, files map[string]string, mode os.File
 
 func (p *agentPod) await(path string) {
 	p.t.Helper()
-	deploytest.Eventually(p.t, "the pod's "+path, func() error {
+	rig.Eventually(p.t, "the pod's "+path, func() error {
 		if code := p.process.ExitCode(); code >= 0 {
 			p.t.Fatalf("the agent exited with %d", code)
 		}
-		_, err := deploytest.Get("http://" + p.metrics + path)
+		_, err := rig.Get("http://" + p.metrics + path)
 		return err
 	})
 }
@@ -279,7 +279,7 @@ func (p *agentPod) await(path string) {
 // try is like "kubectl exec POD -- entente ARGS".
 func (p *agentPod) try(args ...string) (string, error) {
 	command := p.jail.Command(p.t, append([]string{imageEntrypoint}, args...)...)
-	return deploytest.Try(p.t, p.dir, command[0], command[1:]...)
+	return rig.Try(p.t, p.dir, command[0], command[1:]...)
 }
 
 func (p *agentPod) exec(args ...string) string {

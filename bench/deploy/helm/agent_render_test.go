@@ -1,4 +1,4 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package helm
 
@@ -10,8 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )
@@ -21,12 +22,12 @@ const consoleValues = "console.service.enabled=true,config.console.listen=:7490,
 
 // agentValues returns Helm's flags for the least values, followed by flags.
 func agentValues(t *testing.T, flags ...string) []string {
-	return append([]string{"-f", deploytest.Root(t, "bench/deploy/helm/testdata/agent.yaml")}, flags...)
+	return append([]string{"-f", rig.Root(t, "bench/deploy/helm/testdata/agent.yaml")}, flags...)
 }
 
 // allAgentValues is like agentValues with every part of the chart enabled.
 func allAgentValues(t *testing.T, flags ...string) []string {
-	return append(agentValues(t, "-f", deploytest.Root(t, "bench/deploy/helm/testdata/agent-all.yaml")), flags...)
+	return append(agentValues(t, "-f", rig.Root(t, "bench/deploy/helm/testdata/agent-all.yaml")), flags...)
 }
 
 func renderWholeAgent(t *testing.T, flags ...string) deploytest.Objects {
@@ -37,17 +38,17 @@ func renderWholeAgent(t *testing.T, flags ...string) deploytest.Objects {
 
 func TestAgentChartLint(t *testing.T) {
 	t.Parallel()
-	deploytest.Run(t, "", deploytest.Tool(t, "helm"), append([]string{"lint", "--strict", deploytest.Chart(t, agentChart)}, agentValues(t)...)...)
+	rig.Run(t, "", rig.Tool(t, "helm"), append([]string{"lint", "--strict", deploytest.Chart(t, agentChart)}, agentValues(t)...)...)
 }
 
 func TestAgentChartConfig(t *testing.T) {
 	t.Parallel()
 	objects := renderWholeAgent(t)
 	path := filepath.Join(t.TempDir(), "agent.yaml")
-	deploytest.WriteFile(t, path, objects.Find(t, "ConfigMap", "agent").Get("data", "agent.yaml").(string))
+	rig.WriteFile(t, path, objects.Find(t, "ConfigMap", "agent").Get("data", "agent.yaml").(string))
 	specs, err := all.Specs()
 	agentMust(t, err)
-	settings, err := cliconfig.Settings(path, specs)
+	settings, err := cmdutil.Settings(path, specs)
 	agentMust(t, err)
 	for key, want := range map[string]string{
 		"metadata.site":                        "acme",

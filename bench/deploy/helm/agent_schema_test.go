@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/connectors/all"
 )
 

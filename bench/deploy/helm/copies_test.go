@@ -8,7 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var update = flag.Bool("update", false, "rewrite the charts' copies of the rules and dashboards, and the agent chart's schema")
@@ -22,8 +23,8 @@ func TestChartCopies(t *testing.T) {
 	for _, chart := range charts {
 		name := filepath.Base(chart)
 		for file, source := range map[string]string{
-			"rules.yaml":     deploytest.Root(t, "deploy", "prometheus", name+".rules.yaml"),
-			"dashboard.json": deploytest.Root(t, "deploy", "grafana", strings.TrimPrefix(name, "entente-")+".json"),
+			"rules.yaml":     rig.Root(t, "deploy", "prometheus", name+".rules.yaml"),
+			"dashboard.json": rig.Root(t, "deploy", "grafana", strings.TrimPrefix(name, "entente-")+".json"),
 		} {
 			want, err := os.ReadFile(source)
 			if err != nil {
@@ -31,7 +32,7 @@ func TestChartCopies(t *testing.T) {
 			}
 			path := filepath.Join(chart, "files", file)
 			if *update {
-				deploytest.WriteFile(t, path, string(want))
+				rig.WriteFile(t, path, string(want))
 			}
 			if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s differs from %s (read error: %v); run make generate", path, source, err)

@@ -9,8 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // TestHubChartOnAPIServer installs and upgrades the chart on a real API server. No pod runs.
@@ -87,11 +88,11 @@ func TestHubChartOnAPIServer(t *testing.T) {
 func TestKubernetesPage(t *testing.T) {
 	k := deploytest.StartKubernetes(t)
 	k.InstallMonitoringCRDs()
-	t.Setenv("PATH", filepath.Dir(deploytest.Tool(t, "helm"))+":"+os.Getenv("PATH"))
+	t.Setenv("PATH", filepath.Dir(rig.Tool(t, "helm"))+":"+os.Getenv("PATH"))
 	p := page.New(t, "docs/operate/kubernetes.md")
 	p.Env = append(p.Env, "KUBECONFIG="+k.Kubeconfig)
 	p.Run(page.Hooks{"checkout": func() {
-		if err := os.Symlink(deploytest.Root(t, "deploy"), filepath.Join(p.Terminals["operator"].Dir, "deploy")); err != nil {
+		if err := os.Symlink(rig.Root(t, "deploy"), filepath.Join(p.Terminals["operator"].Dir, "deploy")); err != nil {
 			t.Fatal(err)
 		}
 	}, "agent prerequisites": func() { prepareAgentSection(t, p) }})

@@ -13,7 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var memberLine = regexp.MustCompile(`(?m)^((hub-\d)-\w+) +(\w+) `)
@@ -29,7 +30,7 @@ func (h *localHub) awaitVoters() map[string]string {
 		via = name
 	}
 	members := map[string]string{}
-	deploytest.Eventually(h.t, "all pods to vote", func() error {
+	rig.Eventually(h.t, "all pods to vote", func() error {
 		out := h.exec(via, "hub", "members")
 		lines := memberLine.FindAllStringSubmatch(out, -1)
 		clear(members)
@@ -48,8 +49,8 @@ func (h *localHub) awaitVoters() map[string]string {
 
 // startAgents pairs two agents. Acme's is outside the cluster and knows only the load balancer.
 // Globex's is inside, and uses the DNS names of the first three pods.
-func (h *localHub) startAgents() *deploytest.Pair {
-	p := deploytest.NewPair(h.t, h.binary, func(site string) string {
+func (h *localHub) startAgents() *rig.Pair {
+	p := rig.NewPair(h.t, h.binary, func(site string) string {
 		return strings.TrimSpace(h.exec("hub-0", "hub", "token", "create", "--site", site))
 	})
 	inside := p.Globex.Agent
@@ -64,9 +65,9 @@ func (h *localHub) startAgents() *deploytest.Pair {
 }
 
 // underLoad calls change while both agents sync edits, and fails if one is lost or duplicated.
-func underLoad(t *testing.T, p *deploytest.Pair, what string, change func(*deploytest.Load)) {
+func underLoad(t *testing.T, p *rig.Pair, what string, change func(*rig.Load)) {
 	t.Helper()
-	load, began := deploytest.StartLoad(t, p.Acme.System, p.Globex.System, 200*time.Millisecond), time.Now()
+	load, began := rig.StartLoad(t, p.Acme.System, p.Globex.System, 200*time.Millisecond), time.Now()
 	load.AwaitProgress(10)
 	change(load)
 	load.AwaitProgress(10)
@@ -90,13 +91,13 @@ func TestHubChartAsProcesses(t *testing.T) {
 	}
 	agents := h.startAgents()
 
-	underLoad(t, agents, "upgrade of the nodes, with one rollback, and then of the agents", func(load *deploytest.Load) {
+	underLoad(t, agents, "upgrade of the nodes, with one rollback, and then of the agents", func(load *rig.Load) {
 		h.upgradeAll(load, agents, current)
 	})
 	agents.Acme.Agent.CheckInSync()
 	agents.Globex.Agent.CheckInSync()
 
-	underLoad(t, agents, "loss of the first pod's volume", func(*deploytest.Load) {
+	underLoad(t, agents, "loss of the first pod's volume", func(*rig.Load) {
 		h.destroy("hub-0")
 		h.start("hub-0")
 		if h.awaitVoters()["hub-0"] == founders["hub-0"] {
@@ -104,7 +105,7 @@ func TestHubChartAsProcesses(t *testing.T) {
 		}
 	})
 
-	underLoad(t, agents, "scaling from 3 to 5 and back", func(*deploytest.Load) {
+	underLoad(t, agents, "scaling from 3 to 5 and back", func(*rig.Load) {
 		h.upgrade("--set=replicas=5")
 		h.start("hub-3", "hub-4") // the others still have the old config
 		members := h.awaitVoters()
@@ -125,7 +126,7 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 		return
 	}
 	// Acme's agent uses the Service behind the Ingress, without the Ingress's TLS.
-	h := newLocalHub(t, build{binary: deploytest.Binary(t), chart: hubChart},
+	h := newLocalHub(t, build{binary: rig.Binary(t), chart: hubChart},
 		"--set=ingress.enabled=true,ingress.webSocketHost="+balancerHost+",publicAddresses={ws://"+balancerHost+":7480/entente}",
 		"--set=backup.enabled=true,backup.plain=true,backup.every=1m,backup.existingClaim=backups")
 	h.upgrade("--set=replicas=1")
@@ -138,12 +139,12 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 		return h.runToEnd(bytes.NewReader(stdin), h.objects.Find(t, "Job", ""), "spec", "template", "spec")
 	}
 
-	underLoad(t, agents, "scaling from 1 to 3", func(*deploytest.Load) {
+	underLoad(t, agents, "scaling from 1 to 3", func(*rig.Load) {
 		h.upgrade()
 		h.start("hub-1", "hub-2")
 		h.awaitVoters()
 	})
-	underLoad(t, agents, "rollback to one replica, and its remedy", func(*deploytest.Load) {
+	underLoad(t, agents, "rollback to one replica, and its remedy", func(*rig.Load) {
 		h.stop("hub-2")
 		h.stop("hub-1")
 		h.stop("hub-0")
@@ -154,7 +155,7 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 		h.awaitVoters()
 	})
 	var backup []byte
-	deploytest.Eventually(t, "a scheduled backup", func() (err error) {
+	rig.Eventually(t, "a scheduled backup", func() (err error) {
 		files, _ := filepath.Glob(filepath.Join(h.dir, "claims", "backups", "*.backup")) // the pattern is valid
 		if len(files) == 0 {
 			return os.ErrNotExist
@@ -164,20 +165,20 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 	})
 
 	expiries := func() []string {
-		metrics, err := deploytest.Get("http://" + h.pods["hub-1"].address("metrics") + "/metrics")
+		metrics, err := rig.Get("http://" + h.pods["hub-1"].address("metrics") + "/metrics")
 		if err != nil {
 			t.Fatal(err)
 		}
 		return regexp.MustCompile(`(?m)^entente_hub_certificate_expiry_timestamp_seconds\{certificate="issuer".*$`).FindAllString(metrics, -1)
 	}
 	before := expiries()
-	deploytest.Run(t, h.dir, h.binary, "hub", "cert", "renew", "--dir", "secrets/hub-ca", "--root-key-file", "root.key")
+	rig.Run(t, h.dir, h.binary, "hub", "cert", "renew", "--dir", "secrets/hub-ca", "--root-key-file", "root.key")
 	h.volume(h.pods["hub-1"], "ca") // sets the new file's mode
 	if after := expiries(); len(after) == 0 || slices.Equal(before, after) {
 		t.Errorf("the renewed intermediate is not in use: %q, then %q", before, after)
 	}
 
-	underLoad(t, agents, "recovery on the last pod", func(*deploytest.Load) {
+	underLoad(t, agents, "recovery on the last pod", func(*rig.Load) {
 		h.destroy("hub-0", "hub-1")
 		h.stop("hub-2")
 		id, err := os.ReadFile(filepath.Join(h.dir, "secrets", "hub-ca", "hub.id"))
@@ -189,10 +190,10 @@ func TestHubChartMaintenanceAsProcesses(t *testing.T) {
 		h.awaitVoters()
 	})
 
-	underLoad(t, agents, "restore of an older backup", func(*deploytest.Load) {
+	underLoad(t, agents, "restore of an older backup", func(*rig.Load) {
 		h.destroy("hub-0", "hub-1", "hub-2")
 		h.start("hub-0", "hub-1", "hub-2")
-		deploytest.Eventually(t, "the refusal to found the hub again", func() error {
+		rig.Eventually(t, "the refusal to found the hub again", func() error {
 			log, err := os.ReadFile(filepath.Join(h.dir, "hub-0.log"))
 			if err == nil && !bytes.Contains(log, []byte("backup.hub_existed")) {
 				return fmt.Errorf("the log is:\n%s", log)

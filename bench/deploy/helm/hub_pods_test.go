@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // This file does the work of a kubelet, of cluster DNS and of a load balancer for the hub chart. It
@@ -39,11 +39,11 @@ func inPrivateNetwork(t *testing.T) bool {
 			ip link add br0 address 02:00:00:00:00:01 type bridge; ip address add $1/24 dev br0; ip link set br0 up`, bridgeIP)
 		return true
 	}
-	deploytest.Tool(t, "helm")
-	deploytest.Tool(t, "ip")
+	rig.Tool(t, "helm")
+	rig.Tool(t, "ip")
 	cmd := exec.CommandContext(t.Context(), "unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
 		os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
-	cmd.Env = append(os.Environ(), marker+"=1", "TEST_ENTENTE_BINARY="+deploytest.Binary(t), "NO_PROXY=*", "no_proxy=*", "HTTP_PROXY=", "http_proxy=")
+	cmd.Env = append(os.Environ(), marker+"=1", "TEST_ENTENTE_BINARY="+rig.Binary(t), "NO_PROXY=*", "no_proxy=*", "HTTP_PROXY=", "http_proxy=")
 	out, err := cmd.CombinedOutput()
 	t.Logf("%s", out)
 	if err != nil {
@@ -54,7 +54,7 @@ func inPrivateNetwork(t *testing.T) bool {
 
 func shell(t *testing.T, script string, args ...string) {
 	t.Helper()
-	deploytest.Run(t, "/", "sh", append([]string{"-ec", script, "sh"}, args...)...)
+	rig.Run(t, "/", "sh", append([]string{"-ec", script, "sh"}, args...)...)
 }
 
 // hubPodSpec has the fields of a pod that localHub acts on.
@@ -110,7 +110,7 @@ type hubProbe struct {
 }
 
 type localPod struct {
-	*process.Process
+	*rig.Process
 	name, ip    string
 	spec        hubPodSpec
 	link        string // the pod's port of the bridge
@@ -129,7 +129,7 @@ func (p *localPod) address(port string) string {
 }
 
 func (p *localPod) probe(probe hubProbe) error {
-	_, err := deploytest.Get("http://" + p.address(probe.Get.Port) + probe.Get.Path)
+	_, err := rig.Get("http://" + p.address(probe.Get.Port) + probe.Get.Path)
 	return err
 }
 
@@ -152,8 +152,8 @@ type localHub struct {
 // newLocalHub creates the Secret hub-ca and starts the load balancer. This process can resolve only
 // the load balancer's name, like a machine outside the cluster.
 func newLocalHub(t *testing.T, b build, values ...string) *localHub {
-	h := &localHub{t: t, values: values, dir: deploytest.Dir(t), build: b, pods: map[string]*localPod{}}
-	deploytest.Run(t, h.dir, h.binary, "hub", "cert", "init", "--dir", "secrets/hub-ca", "--root-key-file", "root.key")
+	h := &localHub{t: t, values: values, dir: rig.Dir(t), build: b, pods: map[string]*localPod{}}
+	rig.Run(t, h.dir, h.binary, "hub", "cert", "init", "--dir", "secrets/hub-ca", "--root-key-file", "root.key")
 	shell(t, `cd $1; echo "$2" > outside-hosts; mount --bind outside-hosts /etc/hosts; touch hosts; chmod 644 hosts`, h.dir, bridgeIP+" "+balancerHost)
 	h.upgrade()
 	for _, o := range h.objects {
@@ -219,7 +219,7 @@ func (h *localHub) setPod(name string, p *localPod) {
 	for _, p := range h.pods {
 		fmt.Fprintf(&hosts, "%s %s.%s.entente.svc.cluster.local\n", p.ip, p.name, h.objects.Find(h.t, "StatefulSet", "hub").Get("spec", "serviceName"))
 	}
-	deploytest.WriteFile(h.t, filepath.Join(h.dir, "hosts"), hosts.String())
+	rig.WriteFile(h.t, filepath.Join(h.dir, "hosts"), hosts.String())
 }
 
 // volume returns the directory of a volume of p, with the ownership that fsGroup gives it.
@@ -237,7 +237,7 @@ func (h *localHub) volume(p *localPod, name string) string {
 			h.objects.Find(h.t, "ConfigMap", v.ConfigMap.Name).Decode(h.t, &files, "data")
 			dir = filepath.Join(h.dir, "configmaps", p.ip)
 			for file, text := range files {
-				deploytest.WriteFile(h.t, filepath.Join(dir, file), text)
+				rig.WriteFile(h.t, filepath.Join(dir, file), text)
 			}
 			shell(h.t, `chmod 644 $1/*`, dir)
 			return dir
@@ -282,7 +282,7 @@ func (h *localHub) start(names ...string) {
 	for _, name := range names {
 		p := h.create(name, h.objects.Find(h.t, "StatefulSet", "hub"), "spec", "template", "spec")
 		var err error
-		if p.Process, err = process.Start(h.dir, name, p.program, slices.Concat(p.enter, p.spec.Containers[0].Args)...); err != nil {
+		if p.Process, err = rig.StartProcess(h.dir, name, p.program, slices.Concat(p.enter, p.spec.Containers[0].Args)...); err != nil {
 			h.t.Fatal(err)
 		}
 		h.t.Cleanup(func() { _ = p.Kill() })
@@ -294,7 +294,7 @@ func (h *localHub) start(names ...string) {
 func (h *localHub) await(name string, probe hubProbe) {
 	h.t.Helper()
 	p := h.pods[name]
-	deploytest.Eventually(h.t, name+probe.Get.Path, func() error {
+	rig.Eventually(h.t, name+probe.Get.Path, func() error {
 		if code := p.ExitCode(); code >= 0 {
 			h.t.Fatalf("%s exited with %d", name, code)
 		}
@@ -338,7 +338,7 @@ func (h *localHub) release(p *localPod) {
 // exec is like "kubectl exec NAME -- entente ARGS".
 func (h *localHub) exec(name string, args ...string) string {
 	h.t.Helper()
-	return deploytest.Run(h.t, h.dir, h.pods[name].program, slices.Concat(h.pods[name].enter, args)...)
+	return rig.Run(h.t, h.dir, h.pods[name].program, slices.Concat(h.pods[name].enter, args)...)
 }
 
 // runToEnd runs a pod that must exit with 0, and returns its output.

@@ -1,4 +1,4 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package helm
 
@@ -10,13 +10,14 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/config"
-	"github.com/entente-sync/entente/hub/enroll"
 )
 
 func allHubValues(t *testing.T) string {
-	return "--values=" + deploytest.Root(t, "bench", "deploy", "helm", "testdata", "hub-all.yaml")
+	return "--values=" + rig.Root(t, "bench", "deploy", "helm", "testdata", "hub-all.yaml")
 }
 
 func renderHub(t *testing.T, args ...string) deploytest.Objects {
@@ -31,7 +32,7 @@ func renderHubChart(t *testing.T, chart string, args ...string) deploytest.Objec
 }
 
 func TestHubChartLint(t *testing.T) {
-	deploytest.Run(t, ".", deploytest.Tool(t, "helm"), "lint", "--strict", deploytest.Chart(t, hubChart), allHubValues(t))
+	rig.Run(t, ".", rig.Tool(t, "helm"), "lint", "--strict", deploytest.Chart(t, hubChart), allHubValues(t))
 }
 
 func TestHubChartRejectsBadValues(t *testing.T) {
@@ -67,11 +68,11 @@ func TestHubChartRejectsBadValues(t *testing.T) {
 
 func TestHubChartConfigLoads(t *testing.T) {
 	root := t.TempDir()
-	if _, err := enroll.CADir(filepath.Join(root, "etc/entente/ca")).Create(func(string) error { return nil }); err != nil {
+	if _, err := cluster.CADir(filepath.Join(root, "etc/entente/ca")).Create(func(string) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
-	deploytest.WriteFile(t, filepath.Join(root, "etc/entente/s3/access-key"), "id")
-	deploytest.WriteFile(t, filepath.Join(root, "etc/entente/s3/secret-key"), "secret")
+	rig.WriteFile(t, filepath.Join(root, "etc/entente/s3/access-key"), "id")
+	rig.WriteFile(t, filepath.Join(root, "etc/entente/s3/secret-key"), "secret")
 	t.Setenv("ENTENTE_CLUSTER_NAME", "hub-0")
 	postQuantum, err := age.GenerateHybridIdentity()
 	if err != nil {
@@ -90,7 +91,7 @@ func TestHubChartConfigLoads(t *testing.T) {
 		objects := renderHub(t, c.values)
 		text, _ := objects.Find(t, "ConfigMap", "hub").Get("data", "hub.yaml").(string)
 		path := filepath.Join(root, "hub.yaml")
-		deploytest.WriteFile(t, path, strings.ReplaceAll(text, " /etc/", " "+root+"/etc/"))
+		rig.WriteFile(t, path, strings.ReplaceAll(text, " /etc/", " "+root+"/etc/"))
 		loaded, err := config.LoadHub(path, nil, nil)
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", c.values, err, text)

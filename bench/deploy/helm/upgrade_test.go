@@ -10,7 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestMain(m *testing.M) { deploytest.RunWithReleases(m) }
@@ -20,11 +21,11 @@ func buildOf(t *testing.T, r deploytest.Release) build {
 }
 
 // upgradeAll follows docs/operate/upgrade.md. Tickets must sync with each mix of versions on the way.
-func (h *localHub) upgradeAll(load *deploytest.Load, agents *deploytest.Pair, next build) {
+func (h *localHub) upgradeAll(load *rig.Load, agents *rig.Pair, next build) {
 	previous := h.build
 	h.exec("hub-0", "hub", "backup", "save", "/var/lib/entente/before-upgrade.backup", "--plain")
 	backup := filepath.Join(h.volume(h.pods["hub-0"], "data"), "before-upgrade.backup")
-	deploytest.Run(h.t, h.dir, next.binary, "hub", "backup", "verify", backup)
+	rig.Run(h.t, h.dir, next.binary, "hub", "backup", "verify", backup)
 
 	for _, step := range []struct {
 		pod string
@@ -33,7 +34,7 @@ func (h *localHub) upgradeAll(load *deploytest.Load, agents *deploytest.Pair, ne
 		h.replace(step.pod, step.to)
 		load.AwaitProgress(10)
 	}
-	for _, agent := range []*deploytest.Server{agents.Acme.Agent, agents.Globex.Agent} {
+	for _, agent := range []*rig.Server{agents.Acme.Agent, agents.Globex.Agent} {
 		upgradeAgent(h.t, agent, next)
 		load.AwaitProgress(10)
 	}
@@ -52,7 +53,7 @@ func (h *localHub) replace(pod string, b build) {
 		h.t.Fatalf("%s came back as %s", member, got)
 	}
 	caughtUp := regexp.MustCompile(`(?m)^` + member + ` +\w+ +yes +0 +entente/` + regexp.QuoteMeta(b.version) + ` `)
-	deploytest.Eventually(h.t, pod+" to report "+b.version, func() error {
+	rig.Eventually(h.t, pod+" to report "+b.version, func() error {
 		if out := h.exec(pod, "hub", "members"); !caughtUp.MatchString(out) {
 			return fmt.Errorf("the members are:\n%s", out)
 		}
@@ -60,7 +61,7 @@ func (h *localHub) replace(pod string, b build) {
 	})
 }
 
-func upgradeAgent(t *testing.T, agent *deploytest.Server, b build) {
+func upgradeAgent(t *testing.T, agent *rig.Server, b build) {
 	t.Helper()
 	if err := agent.Stop(time.Minute); err != nil {
 		t.Fatalf("stopping the agent: %v", err)
@@ -68,7 +69,7 @@ func upgradeAgent(t *testing.T, agent *deploytest.Server, b build) {
 	agent.Command[len(agent.Command)-1] = b.binary
 	agent.Start()
 	agent.Await("/readyz")
-	metrics, err := deploytest.Get("http://" + agent.Metrics + "/metrics")
+	metrics, err := rig.Get("http://" + agent.Metrics + "/metrics")
 	if err != nil || !strings.Contains(metrics, `entente_build_info{role="agent",version="entente/`+b.version+`"}`) {
 		t.Fatalf("the agent does not report %s: %v\n%s", b.version, err, metrics)
 	}

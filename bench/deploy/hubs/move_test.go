@@ -13,30 +13,30 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // TestPactMovesUnderLoad moves the pact tickets from hub west to hub east, while orders stays. One agent
 // is dead when the move takes effect, and the other is killed as soon as the new hub has some of its data.
 func TestPactMovesUnderLoad(t *testing.T) {
-	binary := deploytest.Binary(t)
-	west, east := deploytest.StartHub(t, binary), deploytest.StartHub(t, binary)
-	pair := deploytest.NewPair(t, binary, west.Token)
+	binary := rig.Binary(t)
+	west, east := rig.StartHub(t, binary), rig.StartHub(t, binary)
+	pair := rig.NewPair(t, binary, west.Token)
 	acme, globex := pair.Acme.Agent, pair.Globex.Agent
 	acmeOrders, globexOrders := addOrders(t, acme), addOrders(t, globex)
 	acme.Start()
 	globex.Start()
-	deploytest.WriteFile(t, filepath.Join(acme.Dir, "tickets.yaml"), deploytest.Pact)
-	deploytest.WriteFile(t, filepath.Join(acme.Dir, "orders.yaml"), strings.Replace(deploytest.Pact, "tickets", "orders", 1))
+	rig.WriteFile(t, filepath.Join(acme.Dir, "tickets.yaml"), rig.PairPact)
+	rig.WriteFile(t, filepath.Join(acme.Dir, "orders.yaml"), strings.Replace(rig.PairPact, "tickets", "orders", 1))
 	for _, file := range []string{"tickets.yaml", "orders.yaml"} {
 		code := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Entente("pact", "invite", "globex", "--pact", file, "--yes"))
 		globex.Entente("pact", "accept", code, "--yes")
 	}
 	acme.Await("/readyz")
 	globex.Await("/readyz")
-	moving := deploytest.StartLoad(t, pair.Acme.System, pair.Globex.System, 100*time.Millisecond)
-	staying := deploytest.StartLoad(t, acmeOrders, globexOrders, 250*time.Millisecond)
+	moving := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 100*time.Millisecond)
+	staying := rig.StartLoad(t, acmeOrders, globexOrders, 250*time.Millisecond)
 	moving.AwaitProgress(400) // the reseed then has several parts
 
 	acme.Entente("agent", "join", east.Token("acme"), "--name", "east")
@@ -55,7 +55,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	began = time.Now()
 	acme.Start()
 	globex.Start()
-	for _, agent := range []*deploytest.Server{acme, globex} {
+	for _, agent := range []*rig.Server{acme, globex} {
 		p := awaitPact(t, agent, "the reseed to end", func(p *adminv1.PactStatus) bool { return p.ReseedAccepted > 0 && !p.Reseeding })
 		t.Logf("hub %s took %d registers and refused %d, %s after the restart", p.Hub, p.ReseedAccepted, p.ReseedRefused, time.Since(began).Round(time.Millisecond))
 		if p.ReseedRefused > 0 {
@@ -66,7 +66,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	await(t, west, "moved", "hub", "pacts")
 	west.Entente("hub", "erase", "tickets", "--yes")
 	await(t, acme, "pact.hub_used", "pact", "move", "tickets", "--hub", "default", "--yes")
-	for _, agent := range []*deploytest.Server{acme, globex} {
+	for _, agent := range []*rig.Server{acme, globex} {
 		out := agent.Entente("doctor")
 		if got := strings.Count(out, "reachable, protocol"); got != 2 {
 			t.Errorf("entente doctor reached %d hubs:\n%s", got, out)
@@ -75,16 +75,16 @@ func TestPactMovesUnderLoad(t *testing.T) {
 
 	// Each pact syncs while the other one's hub is down, also after a restart of an agent.
 	for _, outage := range []struct {
-		hub  *deploytest.Server
+		hub  *rig.Server
 		name string
-		load *deploytest.Load
+		load *rig.Load
 	}{{west, "default", moving}, {east, "east", staying}} {
 		kill(t, outage.hub)
 		kill(t, acme)
 		acme.Start()
 		outage.load.AwaitProgress(60)
 		await(t, acme, "not connected to hub "+outage.name, "status")
-		metrics, err := deploytest.Get("http://" + acme.Metrics + "/metrics")
+		metrics, err := rig.Get("http://" + acme.Metrics + "/metrics")
 		if want := fmt.Sprintf("entente_agent_joined_hub_connected{hub=%q} 0", outage.name); !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s (%v)", want, err)
 		}
@@ -92,7 +92,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	}
 	moving.Verify()
 	staying.Verify()
-	for _, agent := range []*deploytest.Server{acme, globex} {
+	for _, agent := range []*rig.Server{acme, globex} {
 		p := awaitPact(t, agent, "matching heads", func(p *adminv1.PactStatus) bool {
 			return len(p.PartnerHeads) == 1 && p.PartnerHeads[0].Digest == p.Digest
 		})
@@ -103,14 +103,14 @@ func TestPactMovesUnderLoad(t *testing.T) {
 }
 
 // addOrders gives an agent a second system, which is bound to the pact orders.
-func addOrders(t *testing.T, agent *deploytest.Server) *deploytest.System {
-	system := deploytest.StartSystem(t)
+func addOrders(t *testing.T, agent *rig.Server) *rig.Tracker {
+	system := rig.StartTracker(t)
 	agent.AppendConfig(fmt.Sprintf(`  shop: {connector: sandbox, url: "http://%s", auth: {method: token, secret_file: secret}, poll: 250ms, idle_poll: 250ms}`, system.Address))
-	deploytest.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), strings.NewReplacer("tracker", "shop", "tickets", "orders").Replace(deploytest.Binding))
+	rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), strings.NewReplacer("tracker", "shop", "tickets", "orders").Replace(rig.PairBinding))
 	return system
 }
 
-func kill(t *testing.T, s *deploytest.Server) {
+func kill(t *testing.T, s *rig.Server) {
 	t.Helper()
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
@@ -118,10 +118,10 @@ func kill(t *testing.T, s *deploytest.Server) {
 }
 
 // await repeats a command until its output contains want.
-func await(t *testing.T, s *deploytest.Server, want string, args ...string) {
+func await(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
-	deploytest.Eventually(t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
-		out, _ := deploytest.Try(t, s.Dir, s.Command[0], args...)
+	rig.Eventually(t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
+		out, _ := rig.Try(t, s.Dir, s.Command[0], args...)
 		if !strings.Contains(out, want) {
 			return errors.New(out)
 		}
@@ -131,10 +131,10 @@ func await(t *testing.T, s *deploytest.Server, want string, args ...string) {
 }
 
 // awaitPact waits for a state of the pact tickets. It asks often, in order to catch a reseed in progress.
-func awaitPact(t *testing.T, agent *deploytest.Server, what string, ok func(*adminv1.PactStatus) bool) *adminv1.PactStatus {
+func awaitPact(t *testing.T, agent *rig.Server, what string, ok func(*adminv1.PactStatus) bool) *adminv1.PactStatus {
 	t.Helper()
 	api := admin.NewClient(filepath.Join(agent.Dir, "data", "admin.sock"))
-	for deadline := time.Now().Add(deploytest.Timeout); ; time.Sleep(5 * time.Millisecond) {
+	for deadline := time.Now().Add(rig.Timeout); ; time.Sleep(5 * time.Millisecond) {
 		status, err := api.Status(t.Context())
 		if i := slices.IndexFunc(status.GetPacts(), func(p *adminv1.PactStatus) bool { return p.Pact == "tickets" && ok(p) }); i >= 0 {
 			return status.Pacts[i]

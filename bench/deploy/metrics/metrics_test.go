@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const (
@@ -22,15 +22,15 @@ const (
 
 // scraper waits for the values of series whose names start with prefix.
 type scraper struct {
-	*deploytest.Server
+	*rig.Server
 	t      *testing.T
 	prefix string
 }
 
 func (s scraper) await(series, condition string, ok func(float64) bool) {
 	s.t.Helper()
-	deploytest.Eventually(s.t, series+" "+condition, func() error {
-		body, err := deploytest.Get("http://" + s.Metrics + "/metrics")
+	rig.Eventually(s.t, series+" "+condition, func() error {
+		body, err := rig.Get("http://" + s.Metrics + "/metrics")
 		if err != nil {
 			return err
 		}
@@ -60,10 +60,10 @@ func (s scraper) hasProblem(code, severity string) {
 	s.is(fmt.Sprintf(`entente_problem{code=%q,role="agent",severity=%q,subject=""}`, code, severity), 1)
 }
 
-func startPair(t *testing.T) (p *deploytest.Pair, hub, acme, globex scraper) {
-	binary := deploytest.Binary(t)
-	node := deploytest.StartHub(t, binary)
-	p = deploytest.NewPair(t, binary, node.Token)
+func startPair(t *testing.T) (p *rig.Pair, hub, acme, globex scraper) {
+	binary := rig.Binary(t)
+	node := rig.StartHub(t, binary)
+	p = rig.NewPair(t, binary, node.Token)
 	p.Start()
 	return p, scraper{node, t, "entente_hub_"}, scraper{p.Acme.Agent, t, "entente_agent_"}, scraper{p.Globex.Agent, t, "entente_agent_"}
 }
@@ -130,7 +130,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	acme.is(`backfill_records{pact="tickets",state="done",system="tracker"}`, 1)
 	acme.is("backfill_running"+ofTracker, 0)
 
-	deploytest.WriteFile(t, filepath.Join(acme.Dir, "secret"), "wrong")
+	rig.WriteFile(t, filepath.Join(acme.Dir, "secret"), "wrong")
 	acme.is(`connection_auth_failed{connection="tracker"}`, 1)
 	acme.is("system_up"+ofTracker, 1)
 	acme.AppendConfig("unknown: key")

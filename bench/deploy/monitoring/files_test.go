@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // roles are the kinds of process. Each has a rule file, a file of rule tests, and a dashboard.
@@ -40,7 +40,7 @@ type panel struct {
 
 func read(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(deploytest.Root(t, path))
+	text, err := os.ReadFile(rig.Root(t, path))
 	must(t, err)
 	return string(text)
 }

@@ -10,16 +10,16 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // startIdle starts a hub, two paired agents in which nobody edits, and Prometheus.
-func startIdle(t *testing.T) (*deploytest.Server, *deploytest.Pair, *prometheus) {
+func startIdle(t *testing.T) (*rig.Server, *rig.Pair, *prometheus) {
 	t.Helper()
-	deploytest.Tool(t, "prometheus")
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary)
-	pair := deploytest.NewPair(t, binary, hub.Token)
+	rig.Tool(t, "prometheus")
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary)
+	pair := rig.NewPair(t, binary, hub.Token)
 	pair.Start()
 	p := startPrometheus(t, "", hub, pair.Acme.Agent, pair.Globex.Agent)
 	p.await("both partners", "sum(entente_agent_partner_syncing) == 2")
@@ -67,7 +67,7 @@ func TestAlertWhenABindingIsRemoved(t *testing.T) {
 	path := filepath.Join(pair.Acme.Agent.Dir, "bindings", "tracker.yaml")
 	must(t, os.Remove(path))
 	p.awaitAlerts("binding.none "+pair.Acme.Agent.Metrics, "partner.not_syncing "+pair.Globex.Agent.Metrics)
-	deploytest.WriteFile(t, path, deploytest.Binding)
+	rig.WriteFile(t, path, rig.PairBinding)
 	p.awaitAlerts()
 }
 
@@ -75,7 +75,7 @@ func TestAlertWhenProcessesKeepRestarting(t *testing.T) {
 	t.Parallel()
 	hub, pair, p := startIdle(t)
 	for restarts := 1; restarts <= 4; restarts++ {
-		for _, server := range []*deploytest.Server{hub, pair.Acme.Agent} {
+		for _, server := range []*rig.Server{hub, pair.Acme.Agent} {
 			must(t, server.Kill())
 			server.Start()
 		}
@@ -108,17 +108,17 @@ func TestAlertWhenTheHubIsDown(t *testing.T) {
 // A standby fires no sync alert, and after a takeover only the missing copy is reported.
 func TestAlertWhenAStandbyIsMissing(t *testing.T) {
 	t.Parallel()
-	deploytest.Tool(t, "prometheus")
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary)
-	pair := deploytest.NewPair(t, binary, hub.Token)
-	first, second := pair.Acme.Agent, deploytest.NewServer(t, binary, "agent")
-	credentials := filepath.Join(deploytest.Dir(t), "credentials")
+	rig.Tool(t, "prometheus")
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary)
+	pair := rig.NewPair(t, binary, hub.Token)
+	first, second := pair.Acme.Agent, rig.NewServer(t, binary, "agent")
+	credentials := filepath.Join(rig.Dir(t), "credentials")
 	must(t, os.Rename(filepath.Join(first.Dir, "data", "credentials"), credentials))
 	for _, name := range []string{"agent.yaml", "secret", "bindings/tracker.yaml"} {
 		text, err := os.ReadFile(filepath.Join(first.Dir, name))
 		must(t, err)
-		deploytest.WriteFile(t, filepath.Join(second.Dir, name), strings.ReplaceAll(string(text), first.Metrics, second.Metrics))
+		rig.WriteFile(t, filepath.Join(second.Dir, name), strings.ReplaceAll(string(text), first.Metrics, second.Metrics))
 	}
 	first.AppendConfig("failover: {enabled: true, copy: first}\ncredentials: " + credentials)
 	second.AppendConfig("failover: {enabled: true, copy: second}\ncredentials: " + credentials)

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestMonitoringPage(t *testing.T) {
 	t.Parallel()
 	p := page.New(t, "docs/operate/monitoring.md")
-	tools := filepath.Dir(deploytest.Tool(t, "prometheus"))
+	tools := filepath.Dir(rig.Tool(t, "prometheus"))
 	p.Terminal("main").Env = []string{"PATH=" + tools + ":" + os.Getenv("PATH")}
 	hub, acme := p.Terminal("hub"), p.Terminal("acme")
 	p.Run(page.Hooks{
@@ -34,7 +34,7 @@ func TestMonitoringPage(t *testing.T) {
 		"copy the files": func() {
 			targets := strings.NewReplacer("127.0.0.1:9443", p.Address("9443"), "127.0.0.1:9444", p.Address("9444"))
 			for _, name := range []string{"prometheus.yaml", "entente-hub.rules.yaml", "entente-agent.rules.yaml"} {
-				deploytest.WriteFile(t, filepath.Join(p.Terminal("main").Dir, name), targets.Replace(read(t, "deploy/prometheus/"+name)))
+				rig.WriteFile(t, filepath.Join(p.Terminal("main").Dir, name), targets.Replace(read(t, "deploy/prometheus/"+name)))
 			}
 		},
 		"stop the agent": func() { acme.Process("agent run").Stop() },

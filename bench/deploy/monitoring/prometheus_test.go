@@ -17,8 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // realTime makes the tests use the shipped rules and intervals, which takes about 17 minutes.
@@ -45,9 +44,9 @@ type prometheus struct {
 
 // startPrometheus runs Prometheus with the files in deploy/prometheus, and waits until it has scraped
 // the hub and the agents. If namespace is set, the targets get it as a label, as in Kubernetes.
-func startPrometheus(t *testing.T, namespace string, hub *deploytest.Server, agents ...*deploytest.Server) *prometheus {
+func startPrometheus(t *testing.T, namespace string, hub *rig.Server, agents ...*rig.Server) *prometheus {
 	t.Helper()
-	dir, labels := deploytest.Dir(t), fmt.Sprintf("\n        labels: {namespace: %q}", namespace)
+	dir, labels := rig.Dir(t), fmt.Sprintf("\n        labels: {namespace: %q}", namespace)
 	var targets []string
 	for _, agent := range agents {
 		targets = append(targets, strconv.Quote(agent.Metrics))
@@ -59,17 +58,17 @@ func startPrometheus(t *testing.T, namespace string, hub *deploytest.Server, age
 	if !realTime {
 		config = strings.ReplaceAll(config, "_interval: 15s", "_interval: 4s")
 	}
-	deploytest.WriteFile(t, filepath.Join(dir, "prometheus.yaml"), config)
+	rig.WriteFile(t, filepath.Join(dir, "prometheus.yaml"), config)
 	for _, role := range roles {
 		name := "entente-" + role + ".rules.yaml"
 		rules := read(t, "deploy/prometheus/"+name)
 		if !realTime {
 			rules = shorten(t, rules)
 		}
-		deploytest.WriteFile(t, filepath.Join(dir, name), rules)
+		rig.WriteFile(t, filepath.Join(dir, name), rules)
 	}
-	p := &prometheus{t: t, address: deploytest.FreeAddress(t), started: time.Now()}
-	server, err := process.Start(dir, "prometheus", deploytest.Tool(t, "prometheus"),
+	p := &prometheus{t: t, address: rig.FreeAddress(t), started: time.Now()}
+	server, err := rig.StartProcess(dir, "prometheus", rig.Tool(t, "prometheus"),
 		"--config.file=prometheus.yaml", "--storage.tsdb.path=data", "--web.listen-address="+p.address)
 	must(t, err)
 	t.Cleanup(func() { must(t, server.Kill()) })
@@ -89,7 +88,7 @@ func shorten(t *testing.T, rules string) string {
 
 // get calls Prometheus's HTTP API, and decodes the field data of the response.
 func (p *prometheus) get(path string, query url.Values, data any) error {
-	body, err := deploytest.Get("http://" + p.address + "/api/v1/" + path + "?" + query.Encode())
+	body, err := rig.Get("http://" + p.address + "/api/v1/" + path + "?" + query.Encode())
 	if err != nil {
 		return err
 	}
@@ -125,7 +124,7 @@ func (p *prometheus) hasData(expr string, overRange bool) error {
 
 func (p *prometheus) await(what, expr string) {
 	p.t.Helper()
-	deploytest.Eventually(p.t, what, func() error { return p.hasData(expr, false) })
+	rig.Eventually(p.t, what, func() error { return p.hasData(expr, false) })
 }
 
 // alerts returns the alerts that are pending or firing, as "STATE NAME INSTANCE", sorted. The name of an agent's
@@ -186,7 +185,7 @@ func (p *prometheus) awaitMatch(names []string, exact bool) {
 	for _, name := range slices.Sorted(slices.Values(names)) {
 		want = append(want, "firing "+name)
 	}
-	timeout := deploytest.Timeout + 2*time.Minute // an agent waits up to that long before it warns
+	timeout := rig.Timeout + 2*time.Minute // an agent waits up to that long before it warns
 	if realTime {
 		timeout += 15 * time.Minute
 	}

@@ -1,21 +1,21 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package monitoring
 
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestPromtool(t *testing.T) {
-	promtool, dir := deploytest.Tool(t, "promtool"), deploytest.Root(t, "deploy", "prometheus")
-	deploytest.Run(t, dir, promtool, "check", "config", "prometheus.yaml")
+	promtool, dir := rig.Tool(t, "promtool"), rig.Root(t, "deploy", "prometheus")
+	rig.Run(t, dir, promtool, "check", "config", "prometheus.yaml")
 	for _, role := range roles {
 		t.Run(role, func(t *testing.T) {
 			t.Parallel()
-			deploytest.Run(t, dir, promtool, "check", "rules", "--lint-fatal", "entente-"+role+".rules.yaml")
-			deploytest.Run(t, dir, promtool, "test", "rules", "entente-"+role+".test.yaml")
+			rig.Run(t, dir, promtool, "check", "rules", "--lint-fatal", "entente-"+role+".rules.yaml")
+			rig.Run(t, dir, promtool, "test", "rules", "entente-"+role+".test.yaml")
 		})
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -24,17 +24,17 @@ import (
 // queries to two Prometheus servers: one with the label namespace, and one without.
 func TestDashboardQueriesReturnData(t *testing.T) {
 	t.Parallel()
-	deploytest.Tool(t, "prometheus")
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary, "backup: {every: 1m, to: backups, recipients: ["+backupRecipient(t)+"]}")
-	pair := deploytest.NewPair(t, binary, hub.Token)
+	rig.Tool(t, "prometheus")
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary, "backup: {every: 1m, to: backups, recipients: ["+backupRecipient(t)+"]}")
+	pair := rig.NewPair(t, binary, hub.Token)
 	acme, globex := pair.Acme, pair.Globex
 	addJira(t, acme.Agent)
 	pair.Start()
 	plain := startPrometheus(t, "", hub, acme.Agent, globex.Agent)
 	labeled := startPrometheus(t, "sync", hub, acme.Agent, globex.Agent)
 
-	load := deploytest.StartLoad(t, acme.System, globex.System, 500*time.Millisecond)
+	load := rig.StartLoad(t, acme.System, globex.System, 500*time.Millisecond)
 	load.AwaitProgress(8)
 	load.Verify()
 	acme.Agent.Entente("backfill", "start", "tracker", "--wait")
@@ -42,7 +42,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 
 	ours := acme.System.Create("Disputed")
 	var theirs string
-	deploytest.Eventually(t, "the copy", func() error {
+	rig.Eventually(t, "the copy", func() error {
 		copies := globex.System.Tickets()["Disputed"]
 		if len(copies) == 0 {
 			return errors.New("it is missing")
@@ -50,13 +50,13 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 		theirs = copies[0].Key
 		return nil
 	})
-	for _, site := range []deploytest.Site{acme, globex} {
+	for _, site := range []rig.Site{acme, globex} {
 		site.Agent.Entente("agent", "pause", "--all", "--notice", "test")
 	}
 	acme.System.Edit(ours, "title", "Ours")
 	globex.System.Edit(theirs, "title", "Theirs")
 	acme.System.Edit(ours, "priority", "Urgent") // not mapped
-	for _, site := range []deploytest.Site{acme, globex} {
+	for _, site := range []rig.Site{acme, globex} {
 		site.Agent.Entente("agent", "resume", "--all")
 	}
 	for _, expr := range []string{
@@ -68,7 +68,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 
 	for _, role := range roles {
 		d := readDashboard(t, role)
-		deploytest.Eventually(t, "data on the "+role+"'s dashboard", func() error {
+		rig.Eventually(t, "data on the "+role+"'s dashboard", func() error {
 			return errors.Join(plain.show(d, "namespace"), labeled.show(d, ""))
 		})
 	}
@@ -83,18 +83,18 @@ func backupRecipient(t *testing.T) string {
 
 // addJira gives an agent a second system, a Jira simulator, because the sandbox reports no quota.
 // Its low rate makes requests wait.
-func addJira(t *testing.T, agent *deploytest.Server) {
+func addJira(t *testing.T, agent *rig.Server) {
 	t.Helper()
 	definition := jirasim.Cloud()
 	simulator := simkit.New(definition, simkit.Config{Quota: 1_000_000})
 	t.Cleanup(simulator.Close)
 	server := httptest.NewServer(simulator)
 	t.Cleanup(server.Close)
-	deploytest.WriteFile(t, filepath.Join(agent.Dir, "jira.token"), definition.SyncAuth.Secret.Reveal())
+	rig.WriteFile(t, filepath.Join(agent.Dir, "jira.token"), definition.SyncAuth.Secret.Reveal())
 	// The file ends with the section connections.
 	agent.AppendConfig(fmt.Sprintf(`  jira: {connector: jira, url: %q, rate: 10, auth: {method: basic, username: %s, secret_file: jira.token}, options: {deployment: cloud}}`,
 		server.URL, definition.SyncAuth.Username))
-	deploytest.WriteFile(t, filepath.Join(agent.Dir, "bindings", "jira.yaml"), `apiVersion: entente/v1
+	rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "jira.yaml"), `apiVersion: entente/v1
 kind: Binding
 metadata: {name: jira}
 pact: tickets@1

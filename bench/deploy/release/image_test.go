@@ -11,26 +11,26 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // TestImage builds the Containerfile with buildah, and compares it with the image of the release.
 // buildah runs both in a chroot, as the image's user.
 func TestImage(t *testing.T) {
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	policy := filepath.Join(dir, "policy.json")
-	deploytest.WriteFile(t, policy, `{"default": [{"type": "insecureAcceptAnything"}]}`)
+	rig.WriteFile(t, policy, `{"default": [{"type": "insecureAcceptAnything"}]}`)
 	// make image passes no flags to the build, so a script adds those that work without a daemon.
 	engine := filepath.Join(dir, "buildah.sh")
-	deploytest.WriteFile(t, engine, `verb=$1; shift
+	rig.WriteFile(t, engine, `verb=$1; shift
 		case $verb in build | from) set -- --signature-policy `+policy+` "$@" ;; esac
 		case $verb in build | run) set -- --network host --isolation chroot "$@" ;; esac
-		exec `+deploytest.Tool(t, "buildah")+` --root `+dir+`/root --runroot `+dir+`/run --storage-driver vfs "$verb" "$@"`)
+		exec `+rig.Tool(t, "buildah")+` --root `+dir+`/root --runroot `+dir+`/run --storage-driver vfs "$verb" "$@"`)
 	buildah := func(t *testing.T, args ...string) string {
 		t.Helper()
-		return strings.TrimSpace(deploytest.Run(t, dir, "sh", append([]string{engine}, args...)...))
+		return strings.TrimSpace(rig.Run(t, dir, "sh", append([]string{engine}, args...)...))
 	}
-	deploytest.Run(t, filepath.Dir(dist(t)), "make", "image", "VERSION="+version, "ENGINE=sh "+engine)
+	rig.Run(t, filepath.Dir(dist(t)), "make", "image", "VERSION="+version, "ENGINE=sh "+engine)
 
 	type config struct {
 		User, WorkingDir     string
@@ -54,8 +54,8 @@ func TestImage(t *testing.T) {
 			entente("hub", "init", "n1", "--nodes", "hub.example:7444", "--agents", "hub.example:7443", "--dir", "hub")
 
 			root := buildah(t, "mount", container)
-			wantText(t, deploytest.Run(t, root, "stat", "-c", "owner %u:%g", "var/lib/entente/hub/ca/issuer.pem"), "owner 65532:65532")
-			if programs := deploytest.Run(t, root, "find", ".", "-type", "f", "-perm", "/111", "-size", "+0"); programs != "./usr/bin/entente\n" {
+			wantText(t, rig.Run(t, root, "stat", "-c", "owner %u:%g", "var/lib/entente/hub/ca/issuer.pem"), "owner 65532:65532")
+			if programs := rig.Run(t, root, "find", ".", "-type", "f", "-perm", "/111", "-size", "+0"); programs != "./usr/bin/entente\n" {
 				t.Errorf("programs in the image:\n%s", programs)
 			}
 			roots := read(t, root, "etc/ssl/certs/ca-certificates.crt")

@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // machine is a mount namespace in which changes to /etc, /usr, /var and /run are temporary. Its
@@ -30,7 +30,7 @@ type machine struct {
 
 func newMachine(t *testing.T) *machine {
 	t.Helper()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	holder := exec.Command("unshare", "--mount", "sh", "-ec", `mkdir layers; mount -t tmpfs tmpfs layers
 		for d in etc usr var; do
 			mkdir layers/$d layers/$d.work
@@ -60,7 +60,7 @@ func newMachine(t *testing.T) *machine {
 func (m *machine) sh(script string) string {
 	m.t.Helper()
 	const sudo = `sudo() { if [ "$1" = -u ]; then user=$2; shift 2; runuser -u "$user" -- "$@"; else "$@"; fi; }; PATH=/usr/sbin:/usr/bin:/sbin:/bin; `
-	return deploytest.Run(m.t, "/", "nsenter", "--mount", "--target", m.pid, "bash", "-ec", sudo+script)
+	return rig.Run(m.t, "/", "nsenter", "--mount", "--target", m.pid, "bash", "-ec", sudo+script)
 }
 
 // systemctlCalls runs a script, and returns its calls of systemctl.
@@ -117,10 +117,10 @@ func (m *machine) start(unit string) (stop func()) {
 func (m *machine) firstRun() {
 	t := m.t
 	t.Helper()
-	_, page, _ := strings.Cut(read(t, deploytest.Root(t, "docs/operate/install.md")), "\n### Start a hub\n")
+	_, page, _ := strings.Cut(read(t, rig.Root(t, "docs/operate/install.md")), "\n### Start a hub\n")
 	page, _, _ = strings.Cut(page, "\n### Change")
-	page = strings.NewReplacer("\\\n", "", "hub.example:7443", deploytest.FreeAddress(t), "hub.example:7444", deploytest.FreeAddress(t),
-		"https://redmine.example", "http://"+deploytest.FreeAddress(t)).Replace(page)
+	page = strings.NewReplacer("\\\n", "", "hub.example:7443", rig.FreeAddress(t), "hub.example:7444", rig.FreeAddress(t),
+		"https://redmine.example", "http://"+rig.FreeAddress(t)).Replace(page)
 	var token string
 	var stops []func()
 	for _, match := range regexp.MustCompile(`(?m)^ *(sudo.*)$`).FindAllStringSubmatch(page, -1) {
@@ -130,7 +130,7 @@ func (m *machine) firstRun() {
 		} else if file, ok := strings.CutPrefix(command, "sudoedit "); ok {
 			m.sh("test -f " + file + "; echo secret >" + file)
 		} else if strings.Contains(command, "token create") {
-			deploytest.Eventually(t, "a token", func() error { // the node must elect itself first
+			rig.Eventually(t, "a token", func() error { // the node must elect itself first
 				if token = strings.TrimSpace(m.sh(command + " || true")); token == "" {
 					return fmt.Errorf("%s failed", command)
 				}
@@ -144,7 +144,7 @@ func (m *machine) firstRun() {
 		t.Fatalf("the page starts %d services, want 2", len(stops))
 	}
 	m.sh("sudo -u entente-agent " + m.setting("entente-agent", "ExecReload"))
-	deploytest.CheckConsoleCanEdit(t, &http.Client{}, m.sh("sudo -u entente-agent entente agent console -f /etc/entente/agent/agent.yaml"))
+	rig.CheckConsoleCanEdit(t, &http.Client{}, m.sh("sudo -u entente-agent entente agent console -f /etc/entente/agent/agent.yaml"))
 	m.sh("if sudo -u entente-hub ls /var/lib/entente/agent; then exit 1; fi")
 	stops[1]()
 	stops[0]()
@@ -157,7 +157,7 @@ func TestPackages(t *testing.T) {
 		{"rpm", "rpm", "rpm --nodeps --install", "rpm --nodeps --reinstall", "rpm --erase", "rpm --query --package", "entente-1.2.3~rc.1-1.x86_64"},
 	} {
 		t.Run(p.format, func(t *testing.T) {
-			deploytest.Tool(t, p.tool)
+			rig.Tool(t, p.tool)
 			file := artifact(t, "linux_amd64."+p.format)
 			m := newMachine(t)
 			m.sh("mkdir -p /etc/rpm; echo '%_dbpath /var/lib/rpm' >/etc/rpm/macros.test") // Debian's default is in $HOME
@@ -184,7 +184,7 @@ func TestPackages(t *testing.T) {
 				t.Errorf("the upgrade called systemctl with:\n%s", calls)
 			}
 			wantText(t, m.systemctlCalls(p.remove+" entente"), "disable --now entente-agent.service entente-hub.service")
-			m.sh("test ! -e /usr/bin/entente; test -s /var/lib/entente/agent/credentials/agent.key; test -d /var/lib/entente/hub/data/log")
+			m.sh("test ! -e /usr/bin/entente; test -s /var/lib/entente/agent/keys/credentials/agent.key; test -d /var/lib/entente/hub/data/log")
 
 			// A new installation finds the configuration and the data. Without systemd-sysusers, it
 			// creates the users with useradd.

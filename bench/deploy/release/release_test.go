@@ -19,7 +19,8 @@ import (
 	"golang.org/x/mod/module"
 	modzip "golang.org/x/mod/zip"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const version = deploytest.Version
@@ -65,7 +66,7 @@ func artifact(t *testing.T, suffix string) string {
 // versionLine returns the start of what entente --version must print.
 func versionLine(t *testing.T) string {
 	t.Helper()
-	return fmt.Sprintf("entente v%s (commit %.12s, ", version, deploytest.Run(t, dist(t), "git", "rev-parse", "HEAD"))
+	return fmt.Sprintf("entente v%s (commit %.12s, ", version, rig.Run(t, dist(t), "git", "rev-parse", "HEAD"))
 }
 
 // TestReleaseIsReproducible builds again at a later time, with another directory, umask, time zone
@@ -73,13 +74,13 @@ func versionLine(t *testing.T) string {
 // the module cache and the pinned tools.
 func TestReleaseIsReproducible(t *testing.T) {
 	first := read(t, dist(t), "SHA256SUMS")
-	deploytest.Run(t, dist(t), "sha256sum", "--check", "--strict", "SHA256SUMS")
+	rig.Run(t, dist(t), "sha256sum", "--check", "--strict", "SHA256SUMS")
 	dir := deploytest.Checkout(t, filepath.Join(t.TempDir(), "second"), "077")
 	t.Setenv("TZ", "Asia/Kolkata")
 	if !testing.Short() {
 		t.Setenv("GOCACHE", t.TempDir())
 	}
-	deploytest.Run(t, dir, "unshare", "--uts", "sh", "-ec", "umask 077; hostname second; make release PLATFORMS=linux/amd64 VERSION="+version)
+	rig.Run(t, dir, "unshare", "--uts", "sh", "-ec", "umask 077; hostname second; make release PLATFORMS=linux/amd64 VERSION="+version)
 	second := slices.Collect(strings.Lines(read(t, dir, "dist", "SHA256SUMS")))
 	if len(second) != 5 {
 		t.Fatalf("want an archive, an SBOM, a deb, an rpm and an image:\n%s", second)
@@ -96,7 +97,7 @@ func TestReleaseRefusesBadSettings(t *testing.T) {
 	for setting, want := range map[string]string{
 		"VERSION=1.2": `VERSION: "1.2" is not a version`, "PLATFORMS=plan9/386": `PLATFORMS: "plan9/386" is not supported`,
 	} {
-		out, err := deploytest.Try(t, filepath.Dir(dist(t)), "make", "release", setting)
+		out, err := rig.Try(t, filepath.Dir(dist(t)), "make", "release", setting)
 		if err == nil {
 			t.Errorf("make release %s succeeded", setting)
 		}
@@ -114,7 +115,7 @@ func TestReleaseArchives(t *testing.T) {
 				unzip(t, name+".zip", dir)
 				program += ".exe"
 			} else {
-				deploytest.Run(t, dir, "tar", "-xzf", name+".tar.gz")
+				rig.Run(t, dir, "tar", "-xzf", name+".tar.gz")
 			}
 			dir = filepath.Join(dir, filepath.Base(name))
 			binary := filepath.Join(dir, program)
@@ -123,7 +124,7 @@ func TestReleaseArchives(t *testing.T) {
 			wantText(t, read(t, dir, "completions", "_entente"), "#compdef entente")
 			read(t, dir, "man", "man1", "entente-agent-run.1.gz")
 			if platform == "linux/amd64" {
-				wantText(t, deploytest.Run(t, dir, binary, "--version"), versionLine(t))
+				wantText(t, rig.Run(t, dir, binary, "--version"), versionLine(t))
 			}
 
 			info, err := buildinfo.ReadFile(binary)
@@ -215,15 +216,15 @@ func TestGoInstall(t *testing.T) {
 		mod.Version + ".mod":  read(t, source, "go.mod"),
 		mod.Version + ".zip":  archive.String(),
 	} {
-		deploytest.WriteFile(t, filepath.Join(dir, "proxy", mod.Path, "@v", name), content)
+		rig.WriteFile(t, filepath.Join(dir, "proxy", mod.Path, "@v", name), content)
 	}
 	// Dependencies come from this machine's module cache. The new module must not end up there.
-	env := strings.Fields(deploytest.Run(t, dir, "go", "env", "GOMODCACHE", "GOPROXY"))
+	env := strings.Fields(rig.Run(t, dir, "go", "env", "GOMODCACHE", "GOPROXY"))
 	t.Setenv("GOPROXY", "file://"+dir+"/proxy,file://"+env[0]+"/cache/download,"+env[1])
 	t.Setenv("GOMODCACHE", filepath.Join(dir, "modules"))
 	t.Setenv("GOSUMDB", "off")
 	t.Setenv("GOBIN", dir)
 	t.Setenv("CGO_ENABLED", "0")
-	deploytest.Run(t, dir, "go", "install", "-modcacherw", "-trimpath", "-ldflags=-w", mod.Path+"/cmd/entente@latest")
-	wantText(t, deploytest.Run(t, dir, filepath.Join(dir, "entente"), "--version"), "entente "+mod.Version+" (commit 0123456789ab, ")
+	rig.Run(t, dir, "go", "install", "-modcacherw", "-trimpath", "-ldflags=-w", mod.Path+"/cmd/entente@latest")
+	wantText(t, rig.Run(t, dir, filepath.Join(dir, "entente"), "--version"), "entente "+mod.Version+" (commit 0123456789ab, ")
 }

@@ -1,4 +1,4 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package release
 
@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func glob(t *testing.T, elem ...string) []string {
@@ -19,12 +19,12 @@ func glob(t *testing.T, elem ...string) []string {
 }
 
 func TestWorkflowsPassActionlint(t *testing.T) {
-	root := deploytest.Root(t)
-	args := append([]string{"-shellcheck", deploytest.Tool(t, "shellcheck")}, glob(t, root, ".github/workflows/*.yml")...)
-	deploytest.Run(t, root, deploytest.Tool(t, "actionlint"), args...)
+	root := rig.Root(t)
+	args := append([]string{"-shellcheck", rig.Tool(t, "shellcheck")}, glob(t, root, ".github/workflows/*.yml")...)
+	rig.Run(t, root, rig.Tool(t, "actionlint"), args...)
 }
 
 func TestPackageScriptsPassShellcheck(t *testing.T) {
-	root := deploytest.Root(t)
-	deploytest.Run(t, root, deploytest.Tool(t, "shellcheck"), glob(t, root, "deploy/packages/*.sh")...)
+	root := rig.Root(t)
+	rig.Run(t, root, rig.Tool(t, "shellcheck"), glob(t, root, "deploy/packages/*.sh")...)
 }

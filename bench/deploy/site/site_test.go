@@ -1,4 +1,4 @@
-//go:build system || deploy
+//go:build servers || deploy
 
 package site
 
@@ -15,15 +15,15 @@ import (
 	"github.com/yuin/goldmark/extension"
 	"golang.org/x/net/html"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestSiteBuildsStrictly(t *testing.T) {
-	mkdocs, site := deploytest.Tool(t, "mkdocs"), t.TempDir()
-	deploytest.Run(t, deploytest.Root(t), mkdocs, "build", "--strict", "--site-dir", site)
+	mkdocs, site := rig.Tool(t, "mkdocs"), t.TempDir()
+	rig.Run(t, rig.Root(t), mkdocs, "build", "--strict", "--site-dir", site)
 
 	t.Run("pages match CommonMark", func(t *testing.T) {
-		docs, pages := deploytest.Root(t, "docs"), 0
+		docs, pages := rig.Root(t, "docs"), 0
 		must(t, fs.WalkDir(os.DirFS(docs), ".", func(name string, _ fs.DirEntry, err error) error {
 			if strings.HasSuffix(name, ".md") {
 				pages++
@@ -46,9 +46,9 @@ func TestSiteBuildsStrictly(t *testing.T) {
 	t.Run("dead links fail", func(t *testing.T) {
 		dir := t.TempDir()
 		for _, sub := range []string{"theme", "images"} {
-			must(t, os.CopyFS(filepath.Join(dir, "docs", sub), os.DirFS(deploytest.Root(t, "docs", sub))))
+			must(t, os.CopyFS(filepath.Join(dir, "docs", sub), os.DirFS(rig.Root(t, "docs", sub))))
 		}
-		settings, _, _ := strings.Cut(string(read(t, deploytest.Root(t), "mkdocs.yml")), "\nnav:")
+		settings, _, _ := strings.Cut(string(read(t, rig.Root(t), "mkdocs.yml")), "\nnav:")
 		for name, text := range map[string]string{
 			"mkdocs.yml":       settings + "\nnav: [index.md]\n",
 			"docs/index.md":    "# Home\n\n[a](no-page.md) [b](#no-anchor) [c](../no-file.go) [d](../mkdocs.yml) [e](#home)\n",
@@ -56,7 +56,7 @@ func TestSiteBuildsStrictly(t *testing.T) {
 		} {
 			must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
 		}
-		out, err := deploytest.Try(t, dir, mkdocs, "build")
+		out, err := rig.Try(t, dir, mkdocs, "build")
 		if err == nil {
 			t.Error("the build passed")
 		}

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
-func (s *site) awaitMetric(c *deploytest.Server, want string) {
+func (s *site) awaitMetric(c *rig.Server, want string) {
 	s.t.Helper()
-	deploytest.Eventually(s.t, want, func() error {
-		metrics, err := deploytest.Get("http://" + c.Metrics + "/metrics")
+	rig.Eventually(s.t, want, func() error {
+		metrics, err := rig.Get("http://" + c.Metrics + "/metrics")
 		if !strings.Contains(metrics, want) {
 			return errors.Join(err, errors.New(metrics))
 		}
@@ -25,31 +25,31 @@ func (s *site) awaitMetric(c *deploytest.Server, want string) {
 }
 
 func TestStandbyReportsRejectedCredentials(t *testing.T) {
-	s := start(t, timeout, deploytest.Binding)
+	s := start(t, timeout, rig.PairBinding)
 	_, standby := s.roles()
 	standby.Await("/readyz")
-	deploytest.WriteFile(t, filepath.Join(standby.Dir, "secret"), "rotated")
+	rig.WriteFile(t, filepath.Join(standby.Dir, "secret"), "rotated")
 	s.awaitMetric(standby, `entente_problem{code="failover.check_failed",role="agent",severity="info",subject="tracker"} 1`)
 	s.await(standby, "failover.check_failed", "status")
-	if _, err := deploytest.Get("http://" + standby.Metrics + "/readyz"); err == nil {
+	if _, err := rig.Get("http://" + standby.Metrics + "/readyz"); err == nil {
 		t.Error("the standby is ready")
 	}
-	deploytest.WriteFile(t, filepath.Join(standby.Dir, "secret"), deploytest.SystemToken)
+	rig.WriteFile(t, filepath.Join(standby.Dir, "secret"), rig.TrackerToken)
 	standby.Await("/readyz")
 }
 
 // TestRemoveAStandby follows that section of docs/operate/standby.md, and keeps the copy that stood by.
 func TestRemoveAStandby(t *testing.T) {
-	s := start(t, timeout, deploytest.Binding)
+	s := start(t, timeout, rig.PairBinding)
 	removed, kept := s.roles()
 	edit := func(old, replacement string) {
 		path := filepath.Join(kept.Dir, "agent.yaml")
 		config, err := os.ReadFile(path)
 		must(t, err)
-		deploytest.WriteFile(t, path, strings.Replace(string(config), old, replacement, 1))
+		rig.WriteFile(t, path, strings.Replace(string(config), old, replacement, 1))
 	}
 	s.await(removed, "paused", "agent", "pause", "tracker", "--reason", "month end")
-	must(t, removed.Stop(deploytest.Timeout))
+	must(t, removed.Stop(rig.Timeout))
 	s.await(kept, "month end", "status")
 	edit("failover: {enabled: true,", "failover: {enabled: true, alone: true,")
 	kept.Entente("agent", "reload")
@@ -64,7 +64,7 @@ func TestRemoveAStandby(t *testing.T) {
 	kept.Entente("agent", "pause", "tracker", "--reason", "year end")
 	s.hub.Start()
 
-	must(t, kept.Stop(deploytest.Timeout))
+	must(t, kept.Stop(rig.Timeout))
 	edit("failover: {enabled: true,", "failover: {enabled: false,")
 	kept.Start()
 	s.await(kept, "year end", "status")

@@ -1,4 +1,4 @@
-//go:build integration || deploy
+//go:build servers || deploy
 
 package standby
 
@@ -11,34 +11,34 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // site is a hub and two companies, of which Acme runs two copies of its agent.
 type site struct {
-	*deploytest.Pair
+	*rig.Pair
 	t      *testing.T
-	hub    *deploytest.Server
-	copies [2]*deploytest.Server
+	hub    *rig.Server
+	copies [2]*rig.Server
 }
 
 // start starts both copies with empty data directories, and makes the pact on the active one.
 // binding replaces Acme's binding. ambiguous_wait is short, because a takeover waits for it.
 func start(t *testing.T, timeout time.Duration, binding string, hubConfig ...string) *site {
-	binary := deploytest.Binary(t)
-	s := &site{t: t, hub: deploytest.StartHub(t, binary, hubConfig...)}
-	s.Pair = deploytest.NewPair(t, binary, s.hub.Token)
-	first, second := s.Acme.Agent, deploytest.NewServer(t, binary, "agent")
-	s.copies = [2]*deploytest.Server{first, second}
-	credentials := filepath.Join(deploytest.Dir(t), "credentials")
+	binary := rig.Binary(t)
+	s := &site{t: t, hub: rig.StartHub(t, binary, hubConfig...)}
+	s.Pair = rig.NewPair(t, binary, s.hub.Token)
+	first, second := s.Acme.Agent, rig.NewServer(t, binary, "agent")
+	s.copies = [2]*rig.Server{first, second}
+	credentials := filepath.Join(rig.Dir(t), "credentials")
 	must(t, os.Rename(filepath.Join(first.Dir, "data", "credentials"), credentials))
 	config, err := os.ReadFile(filepath.Join(first.Dir, "agent.yaml"))
 	must(t, err)
 	for i, c := range s.copies {
 		replacer := strings.NewReplacer(first.Metrics, c.Metrics, "idle_poll:", "ambiguous_wait: 5s, idle_poll:")
-		deploytest.WriteFile(t, filepath.Join(c.Dir, "agent.yaml"), replacer.Replace(string(config)))
-		deploytest.WriteFile(t, filepath.Join(c.Dir, "secret"), deploytest.SystemToken)
-		deploytest.WriteFile(t, filepath.Join(c.Dir, "bindings", "tracker.yaml"), binding)
+		rig.WriteFile(t, filepath.Join(c.Dir, "agent.yaml"), replacer.Replace(string(config)))
+		rig.WriteFile(t, filepath.Join(c.Dir, "secret"), rig.TrackerToken)
+		rig.WriteFile(t, filepath.Join(c.Dir, "bindings", "tracker.yaml"), binding)
 		c.AppendConfig(fmt.Sprintf("credentials: %s\nfailover: {enabled: true, timeout: %s, copy: copy%d}", credentials, timeout, i))
 	}
 	first.Start()
@@ -51,11 +51,11 @@ func start(t *testing.T, timeout time.Duration, binding string, hubConfig ...str
 }
 
 // roles waits until a copy is active.
-func (s *site) roles() (active, standby *deploytest.Server) {
+func (s *site) roles() (active, standby *rig.Server) {
 	s.t.Helper()
-	deploytest.Eventually(s.t, "an active copy", func() error {
+	rig.Eventually(s.t, "an active copy", func() error {
 		for i, c := range s.copies {
-			if _, err := deploytest.Get("http://" + c.Metrics + "/activez"); err == nil {
+			if _, err := rig.Get("http://" + c.Metrics + "/activez"); err == nil {
 				active, standby = c, s.copies[1-i]
 				return nil
 			}
@@ -65,38 +65,38 @@ func (s *site) roles() (active, standby *deploytest.Server) {
 	return active, standby
 }
 
-func (s *site) active() *deploytest.Server {
+func (s *site) active() *rig.Server {
 	active, _ := s.roles()
 	return active
 }
 
-func (s *site) standby() *deploytest.Server {
+func (s *site) standby() *rig.Server {
 	_, standby := s.roles()
 	return standby
 }
 
 // await repeats a command until its output contains want.
-func (s *site) await(c *deploytest.Server, want string, args ...string) {
+func (s *site) await(c *rig.Server, want string, args ...string) {
 	s.t.Helper()
-	s.awaitOn(func() *deploytest.Server { return c }, want, args...)
+	s.awaitOn(func() *rig.Server { return c }, want, args...)
 }
 
 // awaitOn is like await, but picks the copy for each attempt. On a machine that stalls, a short timeout
 // can expire and swap the roles.
-func (s *site) awaitOn(pick func() *deploytest.Server, want string, args ...string) {
+func (s *site) awaitOn(pick func() *rig.Server, want string, args ...string) {
 	s.t.Helper()
-	deploytest.Eventually(s.t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
+	rig.Eventually(s.t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
 		c := pick()
-		if out, _ := deploytest.Try(s.t, c.Dir, c.Command[0], args...); !strings.Contains(out, want) {
+		if out, _ := rig.Try(s.t, c.Dir, c.Command[0], args...); !strings.Contains(out, want) {
 			return errors.New(out)
 		}
 		return nil
 	})
 }
 
-func (s *site) awaitTickets(system *deploytest.System, n int) {
+func (s *site) awaitTickets(system *rig.Tracker, n int) {
 	s.t.Helper()
-	deploytest.Eventually(s.t, "the tickets", func() error {
+	rig.Eventually(s.t, "the tickets", func() error {
 		if got := len(system.Tickets()); got != n {
 			return fmt.Errorf("got %d, want %d", got, n)
 		}
@@ -112,13 +112,13 @@ func must(t *testing.T, err error) {
 }
 
 func TestStandbyTakesOverWithThePause(t *testing.T) {
-	s := start(t, 8*time.Second, deploytest.Binding, "timing: {heartbeat_timeout: 200ms}") // a single node cannot lose an election
+	s := start(t, 8*time.Second, rig.PairBinding, "timing: {heartbeat_timeout: 200ms}") // a single node cannot lose an election
 	s.awaitOn(s.active, "is active; copy", "status")
 	s.awaitOn(s.standby, "is a standby; copy", "status")
 	s.awaitOn(s.standby, "agent.standby", "agent", "pause", "tracker")
 	s.awaitOn(s.standby, "agent.standby", "pact", "leave", "tickets", "--yes")
-	deploytest.Eventually(t, "the standby's metrics", func() error {
-		metrics, err := deploytest.Get("http://" + s.standby().Metrics + "/metrics")
+	rig.Eventually(t, "the standby's metrics", func() error {
+		metrics, err := rig.Get("http://" + s.standby().Metrics + "/metrics")
 		if !strings.Contains(metrics, `entente_agent_active{agent="main",site="acme"} 0`) {
 			return errors.Join(err, errors.New(metrics))
 		}
@@ -128,7 +128,7 @@ func TestStandbyTakesOverWithThePause(t *testing.T) {
 	s.awaitOn(s.active, "paused", "agent", "pause", "tracker", "--reason", "month end")
 	active, standby := s.roles()
 	s.Acme.System.Create("during the pause")
-	must(t, active.Stop(deploytest.Timeout))
+	must(t, active.Stop(rig.Timeout))
 	s.await(standby, "month end", "status")
 	if tickets := s.Globex.System.Tickets(); len(tickets) > 0 {
 		t.Errorf("the paused system has shared %v", tickets)

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/failover"
-	"github.com/entente-sync/entente/hub/locks"
+	"github.com/entente-sync/entente/agent/run/failover"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -20,7 +20,7 @@ const lockTimeout = 15 * time.Second
 type world struct {
 	t         *testing.T
 	now, term time.Time
-	table     *locks.Table
+	table     *service.Locks
 	tenures   []*failover.Tenure
 	// transit runs while a request or a response is on its way, and reports whether it arrives.
 	transit func() bool
@@ -28,7 +28,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	start := time.Unix(1e9, 0)
-	return &world{t: t, now: start.Add(time.Hour), term: start, table: &locks.Table{}, transit: func() bool { return true }}
+	return &world{t: t, now: start.Add(time.Hour), term: start, table: &service.Locks{}, transit: func() bool { return true }}
 }
 
 func (w *world) newCopy(name string) *failover.Lock {
@@ -55,7 +55,7 @@ func (w *world) acquire(l *failover.Lock) (*failover.Tenure, *wire.LockResponse)
 
 func (w *world) wait(d time.Duration) { w.now = w.now.Add(d) }
 
-func (w *world) changeLeader() { w.term, w.table = w.now, &locks.Table{} }
+func (w *world) changeLeader() { w.term, w.table = w.now, &service.Locks{} }
 
 func (w *world) holders() (n int) {
 	for _, tenure := range w.tenures {

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/failover"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/agent/run/failover"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const timeout = 5 * time.Second
@@ -21,11 +21,11 @@ const timeout = 5 * time.Second
 // Most copies are active for less than the five seconds for which a record that was shared during a
 // takeover waits. The slowest ticket thus waits through several takeovers, and is no measure of one.
 func TestTakeoversUnderLoad(t *testing.T) {
-	s := start(t, timeout, deploytest.Binding)
+	s := start(t, timeout, rig.PairBinding)
 	s.Acme.System.DelayWrites(50 * time.Millisecond) // so that each failure interrupts some
-	load := deploytest.StartLoad(t, s.Acme.System, s.Globex.System, 200*time.Millisecond)
+	load := rig.StartLoad(t, s.Acme.System, s.Globex.System, 200*time.Millisecond)
 	// takeOver fails the active copy, and brings it back as the standby.
-	takeOver := func(name string, fail func(*deploytest.Server) error, repair func(*deploytest.Server)) {
+	takeOver := func(name string, fail func(*rig.Server) error, repair func(*rig.Server)) {
 		load.AwaitProgress(20)
 		active, standby := s.roles()
 		began := time.Now()
@@ -36,16 +36,16 @@ func TestTakeoversUnderLoad(t *testing.T) {
 		repair(active)
 		s.await(active, "is a standby; copy", "status")
 	}
-	restart := func(c *deploytest.Server) { c.Start() }
+	restart := func(c *rig.Server) { c.Start() }
 	for range 4 {
-		takeOver("SIGKILL", func(c *deploytest.Server) error { return c.Kill() }, restart)
+		takeOver("SIGKILL", func(c *rig.Server) error { return c.Kill() }, restart)
 	}
-	takeOver("SIGTERM", func(c *deploytest.Server) error { return c.Stop(deploytest.Timeout) }, func(c *deploytest.Server) {
+	takeOver("SIGTERM", func(c *rig.Server) error { return c.Stop(rig.Timeout) }, func(c *rig.Server) {
 		must(t, os.RemoveAll(filepath.Join(c.Dir, "data")))
 		c.Start()
 	})
 	for range 2 {
-		takeOver("SIGSTOP", func(c *deploytest.Server) error { return c.Pause() }, func(c *deploytest.Server) { must(t, c.Resume()) })
+		takeOver("SIGSTOP", func(c *rig.Server) error { return c.Pause() }, func(c *rig.Server) { must(t, c.Resume()) })
 	}
 	for _, outage := range []time.Duration{0, timeout} {
 		must(t, s.hub.Kill())
@@ -55,14 +55,14 @@ func TestTakeoversUnderLoad(t *testing.T) {
 	}
 	load.Verify()
 	active, _ := s.roles()
-	for _, agent := range []*deploytest.Server{active, s.Globex.Agent} {
+	for _, agent := range []*rig.Server{active, s.Globex.Agent} {
 		t.Logf("status:\n%s%s", agent.Entente("status"), agent.Entente("holds", "ls"))
 	}
 	t.Logf("conflicts:\n%s", active.Entente("conflicts", "ls"))
 }
 
 func TestBrakeStaysEngagedAfterTakeover(t *testing.T) {
-	s := start(t, timeout, strings.Replace(deploytest.Binding, "create_out: none", "create_out: 3", 1))
+	s := start(t, timeout, strings.Replace(rig.PairBinding, "create_out: none", "create_out: 3", 1))
 	for i := range 6 {
 		s.Acme.System.Create(fmt.Sprint("ticket ", i))
 	}
@@ -77,15 +77,15 @@ func TestBrakeStaysEngagedAfterTakeover(t *testing.T) {
 }
 
 func TestStandbyReportsAnotherBindingAndCanBeChecked(t *testing.T) {
-	s := start(t, timeout, deploytest.Binding)
+	s := start(t, timeout, rig.PairBinding)
 	active, standby := s.roles()
 	standby.Entente("doctor")
 	standby.Entente("status", "-o", "nagios")
-	changed := strings.Replace(deploytest.Binding, "create_out: none", "create_out: 500", 1)
-	deploytest.WriteFile(t, filepath.Join(standby.Dir, "bindings", "tracker.yaml"), changed)
+	changed := strings.Replace(rig.PairBinding, "create_out: none", "create_out: 500", 1)
+	rig.WriteFile(t, filepath.Join(standby.Dir, "bindings", "tracker.yaml"), changed)
 	standby.Entente("agent", "reload")
 	s.await(standby, "failover.copies_differ", "status")
-	deploytest.WriteFile(t, filepath.Join(active.Dir, "next.yaml"), changed)
+	rig.WriteFile(t, filepath.Join(active.Dir, "next.yaml"), changed)
 	s.await(active, "failover.apply", "binding", "apply", "-f", "next.yaml", "--confirm", "1f2e3d4c5b6a")
 	if now, _ := s.roles(); now != active {
 		t.Error("the checks have caused a takeover")
@@ -93,7 +93,7 @@ func TestStandbyReportsAnotherBindingAndCanBeChecked(t *testing.T) {
 }
 
 func TestStalePauseEndsAfterFailback(t *testing.T) {
-	s := start(t, timeout, deploytest.Binding)
+	s := start(t, timeout, rig.PairBinding)
 	first, second := s.roles()
 	s.await(first, "paused", "agent", "pause", "tracker", "--reason", "month end")
 	must(t, first.Kill())
@@ -107,16 +107,16 @@ func TestStalePauseEndsAfterFailback(t *testing.T) {
 
 // TestDelayOfTakeoverWithDefaultTimeout measures the delay of a takeover, apart from ambiguous_wait.
 func TestDelayOfTakeoverWithDefaultTimeout(t *testing.T) {
-	s := start(t, failover.DefaultTimeout, deploytest.Binding)
+	s := start(t, failover.DefaultTimeout, rig.PairBinding)
 	for _, signal := range []string{"SIGKILL", "SIGTERM"} {
 		t.Run(signal, func(t *testing.T) {
-			load := deploytest.StartLoad(t, s.Acme.System, s.Globex.System, 200*time.Millisecond)
+			load := rig.StartLoad(t, s.Acme.System, s.Globex.System, 200*time.Millisecond)
 			load.AwaitProgress(20)
 			active, _ := s.roles()
 			if signal == "SIGKILL" {
 				must(t, active.Kill())
 			} else {
-				must(t, active.Stop(deploytest.Timeout))
+				must(t, active.Stop(rig.Timeout))
 			}
 			load.AwaitProgress(60)
 			load.Verify()
@@ -127,7 +127,7 @@ func TestDelayOfTakeoverWithDefaultTimeout(t *testing.T) {
 }
 
 func TestFailbackSendsNoOldOps(t *testing.T) {
-	s := start(t, 2*timeout, deploytest.Binding)
+	s := start(t, 2*timeout, rig.PairBinding)
 	first, second := s.roles()
 	key := s.Acme.System.Create("printer")
 	s.awaitTickets(s.Globex.System, 1)
@@ -135,8 +135,8 @@ func TestFailbackSendsNoOldOps(t *testing.T) {
 	s.Acme.System.Edit(key, "status", "Resolved")
 	s.Acme.System.Comment(key, "unsent")
 	s.Acme.System.Create("unsent")
-	deploytest.Eventually(t, "the capture of the edits", func() error {
-		metrics, err := deploytest.Get("http://" + first.Metrics + "/metrics")
+	rig.Eventually(t, "the capture of the edits", func() error {
+		metrics, err := rig.Get("http://" + first.Metrics + "/metrics")
 		if err == nil && !twoLinked.MatchString(metrics) {
 			err = errors.New("the new ticket is not linked")
 		}
@@ -147,10 +147,10 @@ func TestFailbackSendsNoOldOps(t *testing.T) {
 	s.awaitTickets(s.Globex.System, 2)
 	s.await(second, "paused", "agent", "pause", "tracker", "--reason", "month end")
 	first.Start()
-	must(t, second.Stop(deploytest.Timeout))
+	must(t, second.Stop(rig.Timeout))
 
 	s.await(first, "month end", "status")
-	deploytest.Eventually(t, "the rebuild", func() error {
+	rig.Eventually(t, "the rebuild", func() error {
 		log, err := os.ReadFile(filepath.Join(first.Dir, "agent.log"))
 		if err == nil && !strings.Contains(string(log), "rebuilding its store") {
 			err = errors.New("it is not in the log")

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package startup_test
 
@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // badStart is one mistake, and the command that must refuse it.
@@ -91,14 +91,14 @@ var badAgentStarts = []badStart{
 }
 
 func TestStartAndStop(t *testing.T) {
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary, "storage: {ballast_bytes: 0, segment_bytes: 1048576}", "timing: {heartbeat_timeout: 1s}") // small enough to copy
-	pair := deploytest.NewPair(t, binary, hub.Token)
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary, "storage: {ballast_bytes: 0, segment_bytes: 1048576}", "timing: {heartbeat_timeout: 1s}") // small enough to copy
+	pair := rig.NewPair(t, binary, hub.Token)
 	pair.Start()
 	hub.Entente("hub", "backup", "save", "saved", "--plain")
 	token := hub.Token("acme")
-	for _, s := range []*deploytest.Server{pair.Acme.Agent, pair.Globex.Agent, hub} {
-		must(t, s.Stop(deploytest.Timeout))
+	for _, s := range []*rig.Server{pair.Acme.Agent, pair.Globex.Agent, hub} {
+		must(t, s.Stop(rig.Timeout))
 		logs, _ := filepath.Glob(filepath.Join(s.Dir, "*.log"))
 		log, err := os.ReadFile(logs[0])
 		must(t, err)
@@ -110,7 +110,7 @@ func TestStartAndStop(t *testing.T) {
 	port, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	t.Cleanup(func() { must(t, port.Close()) })
-	socket, err := net.Listen("unix", filepath.Join(deploytest.Dir(t), "busy.sock"))
+	socket, err := net.Listen("unix", filepath.Join(rig.Dir(t), "busy.sock"))
 	must(t, err)
 	t.Cleanup(func() { must(t, socket.Close()) })
 	values := strings.NewReplacer("BUSY", `"`+port.Addr().String()+`"`, "SOCKET", socket.Addr().String(), "TOKEN", token)
@@ -128,8 +128,8 @@ func TestStartAndStop(t *testing.T) {
 // A hub that gets SIGTERM while it starts shuts down as usual. Its config file is a pipe, which holds
 // the process at the beginning of its start.
 func TestSignalDuringStart(t *testing.T) {
-	hub := deploytest.NewServer(t, deploytest.Binary(t), "hub")
-	hub.Entente("hub", "init", "n1", "--agents", deploytest.FreeAddress(t), "--nodes", deploytest.FreeAddress(t))
+	hub := rig.NewServer(t, rig.Binary(t), "hub")
+	hub.Entente("hub", "init", "n1", "--agents", rig.FreeAddress(t), "--nodes", rig.FreeAddress(t))
 	hub.AppendConfig("storage: {ballast_bytes: 0, segment_bytes: 1048576}")
 	path := filepath.Join(hub.Dir, "hub.yaml")
 	text, err := os.ReadFile(path)
@@ -156,7 +156,7 @@ func TestSignalDuringStart(t *testing.T) {
 // run makes the mistake in a copy of a stopped server's directory, and checks that no file changes.
 func (c badStart) run(t *testing.T, binary, original, role string, values *strings.Replacer) {
 	t.Parallel()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	must(t, os.CopyFS(dir, os.DirFS(original)))
 	edit(t, filepath.Join(dir, role+".yaml"), `(?m)^metrics: .*`, "metrics: 127.0.0.1:0") // the cases run in parallel
 	if role == "hub" {
@@ -168,13 +168,13 @@ func (c badStart) run(t *testing.T, binary, original, role string, values *strin
 	if c.remove != "" {
 		must(t, os.RemoveAll(filepath.Join(dir, c.remove)))
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), deploytest.Timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), rig.Timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, binary, strings.Fields(values.Replace(cmp.Or(c.command, role+" run")))...)
 	if cmd.Dir = dir; c.readOnly != "" {
 		makeReadOnly(t, cmd, filepath.Join(dir, c.readOnly))
 	}
-	checkUnchanged := deploytest.WatchFiles(t, dir)
+	checkUnchanged := rig.WatchFiles(t, dir)
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != c.exit || !regexp.MustCompile(c.want).Match(out) || strings.Contains(string(out), "level=") {
 		t.Errorf("got %v: %s\nwant exit code %d, no log line, and %s", err, out, c.exit, c.want)
@@ -190,7 +190,7 @@ func edit(t *testing.T, path, pattern, text string) {
 	if at == nil {
 		t.Fatalf("%s does not match %q", path, pattern)
 	}
-	deploytest.WriteFile(t, path, string(content[:at[0]])+text+string(content[at[1]:]))
+	rig.WriteFile(t, path, string(content[:at[0]])+text+string(content[at[1]:]))
 }
 
 // makeReadOnly keeps cmd from writing to dir. Root ignores modes, so cmd then runs as another user.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // wine is a running Wine session with the Windows binary.
@@ -26,13 +26,13 @@ type wine struct {
 }
 
 func startWine(t *testing.T) *wine {
-	program, dir := deploytest.Tool(t, "wine"), deploytest.Dir(t)
+	program, dir := rig.Tool(t, "wine"), rig.Dir(t)
 	exe := filepath.Join(dir, "entente.exe")
-	deploytest.Run(t, deploytest.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64", "go", "build", "-trimpath", "-ldflags=-w", "-o", exe, "./cmd/entente")
-	prefix := filepath.Join(deploytest.ToolsDir(), "wine") // kept, because it is large
+	rig.Run(t, rig.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64", "go", "build", "-trimpath", "-ldflags=-w", "-o", exe, "./cmd/entente")
+	prefix := filepath.Join(rig.ToolsDir(), "wine") // kept, because it is large
 	t.Setenv("WINEPREFIX", prefix)
 	t.Setenv("WINEDEBUG", "-all")
-	server := deploytest.Tool(t, "wineserver")
+	server := rig.Tool(t, "wineserver")
 	stop := func() {
 		_ = exec.Command(server, "--kill").Run() // fails if none runs for this prefix
 		_ = exec.Command(server, "--wait").Run()
@@ -53,8 +53,8 @@ func startWine(t *testing.T) *wine {
 
 	// Go needs ProcessPrng, which Wine 8 has only under its older name.
 	if dll := filepath.Join(prefix, "drive_c/windows/system32/bcryptprimitives.dll"); !exists(dll) {
-		deploytest.WriteFile(t, filepath.Join(dir, "prng.def"), "LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n")
-		deploytest.Run(t, dir, "ld", "-m", "i386pep", "--shared", "-e", "0", "-o", dll, "prng.def")
+		rig.WriteFile(t, filepath.Join(dir, "prng.def"), "LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n")
+		rig.Run(t, dir, "ld", "-m", "i386pep", "--shared", "-e", "0", "-o", dll, "prng.def")
 	}
 	return w
 }
@@ -62,7 +62,7 @@ func startWine(t *testing.T) *wine {
 // expect runs entente.exe in dir, and checks its exit code and output.
 func (w *wine) expect(dir string, exit int, pattern, args string) {
 	w.t.Helper()
-	out, err := deploytest.Try(w.t, dir, w.command[0], append([]string{w.command[1]}, strings.Fields(args)...)...)
+	out, err := rig.Try(w.t, dir, w.command[0], append([]string{w.command[1]}, strings.Fields(args)...)...)
 	code := 0
 	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = failed.ExitCode()
@@ -74,7 +74,7 @@ func (w *wine) expect(dir string, exit int, pattern, args string) {
 
 func (w *wine) awaitEvent(pattern string) {
 	w.t.Helper()
-	deploytest.Eventually(w.t, "the event "+pattern, func() error {
+	rig.Eventually(w.t, "the event "+pattern, func() error {
 		if text, err := os.ReadFile(w.events); err != nil || !regexp.MustCompile(pattern).Match(text) {
 			return errors.New("not logged")
 		}
@@ -87,34 +87,34 @@ func (w *wine) awaitEvent(pattern string) {
 func TestWindowsService(t *testing.T) {
 	w := startWine(t)
 	w.expect(".", 0, "windows/amd64", "--version")
-	pacts := deploytest.Dir(t)
+	pacts := rig.Dir(t)
 	for _, name := range []string{"catalog", "order"} {
 		w.expect(pacts, 0, "wrote pact", "pact init "+name+" --members shop,warehouse")
 	}
-	w.expect(deploytest.Root(t), 0, `\d\d documents: 0 errors`, `config lint docs\examples\... `+pacts)
+	w.expect(rig.Root(t), 0, `\d\d documents: 0 errors`, `config lint docs\examples\... `+pacts)
 
 	// Without --dir, it fails at the end: Wine 8 lacks FileDispositionInformationEx, which os.RemoveAll uses.
-	w.expect(deploytest.Dir(t), 0, `"name": "idle"`, "dev --once --dir demo")
-	deploytest.Run(t, deploytest.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64",
-		"go", "test", "-trimpath", "-count=1", "-exec", w.command[0], "./cmd/entente/internal/osservice")
+	w.expect(rig.Dir(t), 0, `"name": "idle"`, "dev --once --dir demo")
+	rig.Run(t, rig.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64",
+		"go", "test", "-trimpath", "-count=1", "-exec", w.command[0], "./cmd/entente/daemon")
 
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary)
-	pair := deploytest.NewPair(t, binary, hub.Token)
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary)
+	pair := rig.NewPair(t, binary, hub.Token)
 	acme, globex := pair.Acme.Agent, pair.Globex.Agent
 	dir := acme.Dir
 	config, err := os.ReadFile(filepath.Join(dir, "agent.yaml"))
 	must(t, err)
 	// Windows line endings, and a short wait for the writes that the crash interrupts.
-	deploytest.WriteFile(t, filepath.Join(dir, "agent.yaml"), strings.NewReplacer("\n", "\r\n", " poll:", " ambiguous_wait: 5s, poll:").Replace(string(config)))
+	rig.WriteFile(t, filepath.Join(dir, "agent.yaml"), strings.NewReplacer("\n", "\r\n", " poll:", " ambiguous_wait: 5s, poll:").Replace(string(config)))
 
-	fresh := deploytest.Dir(t)
+	fresh := rig.Dir(t)
 	w.expect(fresh, 0, `next: entente agent run -f new\\agent.yaml`, "agent init "+hub.Token("initech")+" --dir new --connector redmine --url https://redmine.example")
 	w.expect(fresh, 2, `config.file: .*new\\secrets\\redmine`, "agent service install -f new")
 	must(t, os.RemoveAll(filepath.Join(dir, "data")))
 	w.expect(dir, 0, "joined the hub as acme/main", "agent init --replace-keys "+hub.Token("acme"))
 
-	_, _ = deploytest.Try(t, dir, w.command[0], w.command[1], "agent", "service", "uninstall") // of an interrupted run
+	_, _ = rig.Try(t, dir, w.command[0], w.command[1], "agent", "service", "uninstall") // of an interrupted run
 	w.expect(dir, 3, "not installed", "agent service status")
 	w.expect(dir, 0, "installed service entente-agent", "agent service install -f agent.yaml")
 	w.expect(dir, 3, "installed already", "agent service install")
@@ -133,11 +133,11 @@ func TestWindowsService(t *testing.T) {
 
 	globex.Start()
 	acme.Command = w.command
-	deploytest.WriteFile(t, filepath.Join(dir, "pact.yaml"), deploytest.Pact)
+	rig.WriteFile(t, filepath.Join(dir, "pact.yaml"), rig.PairPact)
 	invitation := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml"))
 	globex.Entente("pact", "accept", invitation, "--yes")
 	globex.Await("/readyz")
-	load := deploytest.StartLoad(t, pair.Acme.System, pair.Globex.System, 200*time.Millisecond)
+	load := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 200*time.Millisecond)
 	load.AwaitProgress(10)
 
 	w.expect(dir, 0, "is stopped", "agent service stop")

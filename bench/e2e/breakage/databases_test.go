@@ -1,4 +1,4 @@
-//go:build system && long
+//go:build servers && long
 
 package breakage
 

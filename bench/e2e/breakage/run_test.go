@@ -1,4 +1,4 @@
-//go:build system && long
+//go:build servers && long
 
 package breakage
 
@@ -13,7 +13,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/connectors/realtest"
 )
@@ -66,7 +66,7 @@ type symptom struct {
 // world has the servers that the cases share. Each starts when it is first needed.
 type world struct {
 	binary   string
-	hub      *deploytest.Server
+	hub      *rig.Server
 	postgres func() (*pgtest.Server, error)
 	redmine  func() (*realtest.RedmineServer, error)
 	setups   chan struct{}
@@ -76,8 +76,8 @@ type world struct {
 }
 
 func TestBreakages(t *testing.T) {
-	w := &world{binary: deploytest.Binary(t), setups: make(chan struct{}, maxSetups)}
-	w.hub = deploytest.StartHub(t, w.binary)
+	w := &world{binary: rig.Binary(t), setups: make(chan struct{}, maxSetups)}
+	w.hub = rig.StartHub(t, w.binary)
 	w.postgres = sync.OnceValues(func() (*pgtest.Server, error) {
 		server, err := pgtest.Start(15, "max_connections=300", "max_wal_senders=50")
 		if err == nil {

@@ -1,4 +1,4 @@
-//go:build system && long
+//go:build servers && long
 
 package breakage
 
@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -37,7 +37,7 @@ type system interface {
 type site struct {
 	name     string
 	system   system
-	agent    *deploytest.Server
+	agent    *rig.Server
 	observer *observer
 	// records were created here. People edit only those, so that there are no conflicts.
 	records []string
@@ -48,7 +48,7 @@ type scene struct {
 	*testing.T
 	world     *world
 	number    int
-	hub       *deploytest.Server
+	hub       *rig.Server
 	near, far *site
 	// began is when the sync was broken.
 	began time.Time
@@ -81,18 +81,18 @@ func newScene(t *testing.T, w *world, number int, b *breakage) *scene {
 }
 
 func (s *scene) startHub(small bool) {
-	s.hub = deploytest.NewServer(s, s.world.binary, "hub")
+	s.hub = rig.NewServer(s, s.world.binary, "hub")
 	if small {
 		s.mount(s.hub, "2100m") // with less, the hub warns that its disk is filling up
 	}
-	s.hub.Entente("hub", "init", "n1", "--agents", deploytest.FreeAddress(s), "--nodes", deploytest.FreeAddress(s))
+	s.hub.Entente("hub", "init", "n1", "--agents", rig.FreeAddress(s), "--nodes", rig.FreeAddress(s))
 	s.hub.AppendConfig("metrics: " + s.hub.Metrics)
 	s.hub.Start()
 	s.hub.Await("/readyz")
 }
 
 func (s *scene) join(company string, sys system, small bool) *site {
-	at := &site{name: fmt.Sprint(company, s.number), system: sys, agent: deploytest.NewServer(s, s.world.binary, "agent")}
+	at := &site{name: fmt.Sprint(company, s.number), system: sys, agent: rig.NewServer(s, s.world.binary, "agent")}
 	if small {
 		s.mount(at.agent, "400m")
 	}
@@ -102,7 +102,7 @@ func (s *scene) join(company string, sys system, small bool) *site {
 	connector, secret, flags := sys.connection()
 	command := slices.Concat(at.agent.Command, []string{"agent", "init", s.hub.Token(at.name), "--connector", connector, "--metrics", at.agent.Metrics}, flags)
 	for { // the hub limits how fast the agents of one address may join
-		out, err := deploytest.Try(s, at.agent.Dir, command[0], command[1:]...)
+		out, err := rig.Try(s, at.agent.Dir, command[0], command[1:]...)
 		if err == nil {
 			break
 		}
@@ -111,10 +111,10 @@ func (s *scene) join(company string, sys system, small bool) *site {
 		}
 		time.Sleep(lookInterval)
 	}
-	deploytest.WriteFile(s, filepath.Join(at.agent.Dir, "secrets", connector), secret)
+	rig.WriteFile(s, filepath.Join(at.agent.Dir, "secrets", connector), secret)
 	at.observer = newAgentObserver(s, at)
 	at.agent.Start()
-	deploytest.Eventually(s, "the admin API", func() error {
+	rig.Eventually(s, "the admin API", func() error {
 		_, err := at.observer.problems()
 		return err
 	})
@@ -122,7 +122,7 @@ func (s *scene) join(company string, sys system, small bool) *site {
 }
 
 // mount puts the data of a server on a volume of the given size.
-func (s *scene) mount(server *deploytest.Server, size string) {
+func (s *scene) mount(server *rig.Server, size string) {
 	dir := filepath.Join(server.Dir, "data")
 	must(s, os.Mkdir(dir, 0o700))
 	must(s, syscall.Mount("tmpfs", dir, "tmpfs", 0, "mode=700,size="+size))
@@ -130,7 +130,7 @@ func (s *scene) mount(server *deploytest.Server, size string) {
 }
 
 // fill takes all but the given bytes of a server's volume, as another program would, and returns the repair.
-func (s *scene) fill(server *deploytest.Server, leave int64) (repair func()) {
+func (s *scene) fill(server *rig.Server, leave int64) (repair func()) {
 	filler, err := os.Create(filepath.Join(server.Dir, "data", "filler"))
 	must(s, err)
 	free, _, err := atomicfile.Space(filepath.Dir(filler.Name()))

@@ -1,4 +1,4 @@
-//go:build system && long
+//go:build servers && long
 
 package breakage
 
@@ -22,8 +22,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/notify"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/agent/health/notify"
+	"github.com/entente-sync/entente/bench/rig"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -49,7 +49,7 @@ type surface func() ([]string, error)
 type observer struct {
 	scene    *scene
 	name     string
-	server   *deploytest.Server
+	server   *rig.Server
 	surfaces map[string]surface
 	// problems reads the list through the admin API. That is cheap, and tells when to run the commands.
 	problems func() ([]*adminv1.Problem, error)
@@ -64,7 +64,7 @@ type observer struct {
 	consoleURL string
 }
 
-func newObserver(s *scene, name string, server *deploytest.Server, role string, status ...string) *observer {
+func newObserver(s *scene, name string, server *rig.Server, role string, status ...string) *observer {
 	o := &observer{scene: s, name: name, server: server, shown: map[string]time.Duration{}}
 	o.surfaces = map[string]surface{
 		surfaceText:    func() ([]string, error) { return o.readText(status) },
@@ -88,7 +88,7 @@ func newAgentObserver(s *scene, at *site) *observer {
 	box := &mailbox{open: map[notify.Cause]string{}}
 	receiver := httptest.NewServer(box)
 	s.Cleanup(receiver.Close)
-	deploytest.WriteFile(s, filepath.Join(at.agent.Dir, "alerts.secret"), "whsec_"+strings.Repeat("A", 32))
+	rig.WriteFile(s, filepath.Join(at.agent.Dir, "alerts.secret"), "whsec_"+strings.Repeat("A", 32))
 	at.agent.AppendConfig(fmt.Sprintf("notifications: {webhook: {url: %q, secret_file: alerts.secret}}", receiver.URL))
 	o.surfaces[surfaceNotification] = box.read
 	return o
@@ -237,7 +237,7 @@ func (o *observer) readNagios(status []string) ([]string, error) {
 var metricLine = regexp.MustCompile(`(?m)^entente_problem\{.*severity="(?:warning|critical)".*$`)
 
 func (o *observer) readMetric() ([]string, error) {
-	text, err := deploytest.Get("http://" + o.server.Metrics + "/metrics")
+	text, err := rig.Get("http://" + o.server.Metrics + "/metrics")
 	return metricLine.FindAllString(text, -1), err
 }
 

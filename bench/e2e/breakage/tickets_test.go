@@ -1,4 +1,4 @@
-//go:build system && long
+//go:build servers && long
 
 package breakage
 
@@ -24,7 +24,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
@@ -175,7 +175,7 @@ func (s *scene) editBinding(change *strings.Replacer) (repair func()) {
 	text, err := os.ReadFile(files[0])
 	must(s, err)
 	load := func(text string) {
-		deploytest.WriteFile(s, files[0], text)
+		rig.WriteFile(s, files[0], text)
 		s.near.agent.Entente("agent", "reload")
 	}
 	load(change.Replace(string(text)))
@@ -273,13 +273,13 @@ func simulate(s *scene, name string, certificate *tls.Certificate) *simulated {
 	d, _ := simulators.Lookup(name)
 	sim := &simulated{
 		Server: simkit.New(d, simkit.Config{}), ticketPact: ticketPact{d.Connector, d.Scope},
-		scene: s, address: deploytest.FreeAddress(s), certificate: certificate,
+		scene: s, address: rig.FreeAddress(s), certificate: certificate,
 	}
 	if sim.url = "http://" + sim.address; certificate != nil {
 		sim.url, sim.caFile = "https://"+sim.address, filepath.Join(s.TempDir(), "ca.pem")
 		var text bytes.Buffer
 		must(s, pem.Encode(&text, &pem.Block{Type: "CERTIFICATE", Bytes: certificate.Certificate[0]}))
-		deploytest.WriteFile(s, sim.caFile, text.String())
+		rig.WriteFile(s, sim.caFile, text.String())
 	}
 	sim.Use(func(t simkit.Tracker) {
 		if g, ok := t.(*githubsim.GitHub); ok {

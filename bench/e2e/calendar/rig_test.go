@@ -1,4 +1,4 @@
-//go:build system || long
+//go:build servers || long
 
 // Package calendar tests the sync of a real Radicale with a real Xandikos through a hub and two agents.
 package calendar_test
@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )

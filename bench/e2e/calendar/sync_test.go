@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package calendar_test
 
@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 

@@ -1,11 +1,11 @@
-//go:build system && !short
+//go:build servers && long
 
 package calendar_test
 
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/docs/page"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package columns_test
 
@@ -18,8 +18,8 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"
 
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"

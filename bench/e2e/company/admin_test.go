@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -16,14 +16,14 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-var rich = company.Options{System: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
+var rich = rig.CompanyOptions{System: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
 kind: Pact
 metadata: {name: tickets, version: 1}
 members: [acme, globex]
@@ -52,11 +52,11 @@ fields:
 type fields = map[string]value.Value
 
 // startRichPair starts acme with the options rich, and globex with opts.
-func startRichPair(t *testing.T, opts company.Options) (acme, globex *company.Company) {
+func startRichPair(t *testing.T, opts rig.CompanyOptions) (acme, globex *rig.Company) {
 	t.Helper()
 	c := hubtest.Start(t, 1, nil, nil)
 	acme, globex = rich.Start(t, c, "acme", c.Addresses()...), opts.Start(t, c, "globex", c.Addresses()...)
-	company.Eventually(t, "both are ready", func() bool { return acme.Status().Ready && globex.Status().Ready })
+	rig.Until(t, "both are ready", func() bool { return acme.Status().Ready && globex.Status().Ready })
 	return acme, globex
 }
 
@@ -69,11 +69,11 @@ func equal(t *testing.T, what string, got any, want string) {
 
 // waitForFields waits until the first ticket of each company has the fields in want, and its agent
 // is idle.
-func waitForFields(t *testing.T, want fields, all ...*company.Company) {
+func waitForFields(t *testing.T, want fields, all ...*rig.Company) {
 	t.Helper()
 	for _, m := range all {
 		for name, v := range want {
-			company.Eventually(t, fmt.Sprint(name, " ", v), func() bool {
+			rig.Until(t, fmt.Sprint(name, " ", v), func() bool {
 				rec, _ := m.System.Get("1")
 				return rec.Fields[name].Equal(v)
 			})
@@ -84,12 +84,12 @@ func waitForFields(t *testing.T, want fields, all ...*company.Company) {
 	}
 }
 
-func runPlan(t *testing.T, m *company.Company, req *adminv1.StartPlanRequest) *adminv1.PlanOutcome {
+func runPlan(t *testing.T, m *rig.Company, req *adminv1.StartPlanRequest) *adminv1.PlanOutcome {
 	t.Helper()
 	started, err := m.Admin().StartPlan(t.Context(), req)
 	must(t, err)
 	p := started.Plan
-	company.Eventually(t, "the plan", func() bool {
+	rig.Until(t, "the plan", func() bool {
 		resp, err := m.Admin().GetPlan(t.Context(), &adminv1.GetPlanRequest{Id: p.Id})
 		must(t, err)
 		p = resp.Plan
@@ -110,9 +110,9 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 	acme.System.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
 	globex.System.Create("kim", fields{"title": value.Text("scanner"), "status": value.Text("waiting")}, time.Time{})
 	globex.CreateTicket("mouse")
-	company.Eventually(t, "the ticket is shared", func() bool { return acme.Status().Systems[0].Linked == 1 })
+	rig.Until(t, "the ticket is shared", func() bool { return acme.Status().Systems[0].Linked == 1 })
 	acme.WaitIdle()
-	company.Eventually(t, "globex has received the ticket", func() bool {
+	rig.Until(t, "globex has received the ticket", func() bool {
 		atAcme, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: "status"})
 		must(t, err)
 		atGlobex, err := globex.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: atAcme.Record, Field: "status"})
@@ -132,7 +132,7 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 }
 
 // undo previews an undo, applies it, and returns its changes as sorted "field:old>new" strings.
-func undo(t *testing.T, m *company.Company, req *adminv1.UndoEditsRequest) (out []string) {
+func undo(t *testing.T, m *rig.Company, req *adminv1.UndoEditsRequest) (out []string) {
 	t.Helper()
 	u, err := m.Admin().UndoEdits(t.Context(), req)
 	must(t, err)
@@ -157,7 +157,7 @@ func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
 	first := timeBoundary(t)
 	_, err := globex.System.AddComment("kim", "1", "sold three", false, time.Time{})
 	must(t, errors.Join(err, globex.System.Edit("kim", "1", with("sale", 7), time.Time{})))
-	company.Eventually(t, "the comment", func() bool { rec, _ := acme.System.Get("1"); return len(rec.Comments()) == 1 })
+	rig.Until(t, "the comment", func() bool { rec, _ := acme.System.Get("1"); return len(rec.Comments()) == 1 })
 	waitForFields(t, with("sale", 7), acme, globex)
 	sold := timeBoundary(t)
 	must(t, globex.System.Edit("gil", "1", with("sale", 6), time.Time{}))
@@ -193,7 +193,7 @@ func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
 	equal(t, "undo of another site's edits", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
 	acme.Stop()
 	acme.Run()
-	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
+	rig.Until(t, "acme is ready", func() bool { return acme.Status().Ready })
 	acme.WaitIdle()
 	equal(t, "undo of own edits after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
 	waitForFields(t, with("sale", 7), acme, globex)
@@ -206,12 +206,12 @@ func TestExplainTraceAndUndoOfSetsCountersAndComments(t *testing.T) {
 func timeBoundary(t *testing.T) time.Time {
 	t.Helper()
 	now := time.Now()
-	company.Eventually(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
+	rig.Until(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
 	return now
 }
 
 // asOf returns the fields of the first ticket at the given time, except its status.
-func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
+func asOf(t *testing.T, m *rig.Company, at time.Time) (out []string) {
 	t.Helper()
 	trace, err := m.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", AsOf: timestamppb.New(at)})
 	must(t, err)

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
@@ -24,7 +24,7 @@ func TestAgentIsRedirectedFromFollower(t *testing.T) {
 	if configured == leader {
 		configured = c.Nodes()[1]
 	}
-	acme, globex := company.Start(t, c, "acme", configured.Address()), company.Start(t, c, "globex", configured.Address())
+	acme, globex := rig.StartCompany(t, c, "acme", configured.Address()), rig.StartCompany(t, c, "globex", configured.Address())
 	acme.CreateTicket("before")
 	waitInSync(t, acme, globex)
 	if at := acme.Status().Hub.Address; at != leader.Address() && c.Leader() == leader {
@@ -33,7 +33,7 @@ func TestAgentIsRedirectedFromFollower(t *testing.T) {
 	leader.Kill()
 	acme.CreateTicket("during the election")
 	globex.Retitle("before", "before, edited")
-	company.Eventually(t, "both edits in both systems", func() bool {
+	rig.Until(t, "both edits in both systems", func() bool {
 		one, two := acme.Titles(), globex.Titles()
 		return one["before, edited"] == 1 && two["during the election"] == 1 && len(one) == 2 && len(two) == 2
 	})
@@ -45,7 +45,7 @@ func TestAgentIsRedirectedFromFollower(t *testing.T) {
 // refused, lost or duplicated.
 func TestRollingRestartUnderAgents(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
-	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex := rig.StartCompany(t, c, "acme", c.Addresses()...), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	acme.CreateTicket("first")
 	waitInSync(t, acme, globex)
 	created := 1
@@ -69,7 +69,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 		open()
 		c.Restart(n)
 		open()
-		company.Eventually(t, "readiness of "+n.Name, func() bool { return n.Hub().Readyz() == nil })
+		rig.Until(t, "readiness of "+n.Name, func() bool { return n.Hub().Readyz() == nil })
 	}
 	waitInSync(t, acme, globex)
 	for _, n := range c.Nodes() {
@@ -87,7 +87,7 @@ func TestRollingRestartUnderAgents(t *testing.T) {
 	if len(titles) != created {
 		t.Errorf("%d tickets in the systems, want %d", len(titles), created)
 	}
-	company.Eventually(t, "the nodes agree", func() bool { return pactState(c) != "" })
+	rig.Until(t, "the nodes agree", func() bool { return pactState(c) != "" })
 }
 
 // refusals returns a node's metric series of permanently refused ops.

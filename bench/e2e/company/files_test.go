@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -9,14 +9,14 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
 // waitForSameFiles waits until a ticket has the same n files at both companies.
-func waitForSameFiles(t *testing.T, n int, title string, one, two *company.Company) {
+func waitForSameFiles(t *testing.T, n int, title string, one, two *rig.Company) {
 	t.Helper()
-	company.Eventually(t, "the same files in both systems", func() bool {
+	rig.Until(t, "the same files in both systems", func() bool {
 		a, b := one.Files(title), two.Files(title)
 		slices.Sort(a)
 		slices.Sort(b)
@@ -32,7 +32,7 @@ func TestFilesSurviveLeaderLoss(t *testing.T) {
 	if configured == c.Leader() {
 		configured = c.Nodes()[1]
 	}
-	acme, globex := company.Start(t, c, "acme", configured.Address()), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex := rig.StartCompany(t, c, "acme", configured.Address()), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	acme.CreateTicket("printer")
 	waitInSync(t, acme, globex)
 	large := bytes.Repeat([]byte("0123456789abcdef"), 1<<20) // 16 MiB
@@ -45,7 +45,7 @@ func TestFilesSurviveLeaderLoss(t *testing.T) {
 	waitForSameFiles(t, 3, "printer", acme, globex)
 	acme.Attach("printer", "second.bin", large[1:])
 	acme.WaitIdle()
-	company.Eventually(t, "a leader other than acme's configured node", func() bool {
+	rig.Until(t, "a leader other than acme's configured node", func() bool {
 		return c.Leader() != configured || configured.Hub().TransferLeadership() == nil && c.Leader() != configured
 	})
 	c.Leader().Kill()
@@ -61,17 +61,17 @@ func TestFilesSurviveLeaderLoss(t *testing.T) {
 // delayed, and it is fetched again from the source system.
 func TestFileFromOfflineAgentArrivesLater(t *testing.T) {
 	c := hubtest.Start(t, 1, nil, nil)
-	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex := rig.StartCompany(t, c, "acme", c.Addresses()...), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	acme.CreateTicket("printer")
 	waitInSync(t, acme, globex)
 	globex.Stop()
 	acme.Attach("printer", "plan.txt", []byte("the plan"))
 	// The order matters: PendingAttachments is also 0 before the agent has seen the attachment.
-	company.Eventually(t, "the attachment is published", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
+	rig.Until(t, "the attachment is published", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
 	acme.WaitIdle()
 	acme.Stop()
 	globex.Run()
-	company.Eventually(t, "a pending attachment", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
+	rig.Until(t, "a pending attachment", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
 	globex.CreateTicket("meanwhile")
 	globex.WaitIdle()
 	for _, file := range spooled(t, acme) {
@@ -80,10 +80,10 @@ func TestFileFromOfflineAgentArrivesLater(t *testing.T) {
 	acme.Run()
 	waitForSameFiles(t, 1, "printer", acme, globex)
 	waitInSync(t, acme, globex)
-	company.Eventually(t, "no pending attachments", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
+	rig.Until(t, "no pending attachments", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
 }
 
-func spooled(t *testing.T, m *company.Company) []string {
+func spooled(t *testing.T, m *rig.Company) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(m.SpoolDir(), "*"))
 	must(t, err)

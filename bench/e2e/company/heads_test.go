@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
@@ -18,13 +18,13 @@ import (
 func TestHonestHubRaisesNoAlarm(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	options := company.DefaultOptions()
+	options := rig.DefaultCompany()
 	options.Configure = func(c *agent.Config) { c.HeadInterval, c.Log = 20*time.Millisecond, log }
 	c := hubtest.Start(t, 1, nil, nil)
 	acme, globex := options.Start(t, c, "acme", c.Addresses()...), options.Start(t, c, "globex", c.Addresses()...)
 	waitForMatch := func() {
 		t.Helper()
-		company.Eventually(t, "the heads match", func() bool {
+		rig.Until(t, "the heads match", func() bool {
 			a, g := acme.Status().Pacts[0], globex.Status().Pacts[0]
 			return a.Digest == g.Digest && a.PartnerHeads[0].Digest == a.Digest && g.PartnerHeads[0].Digest == g.Digest
 		})

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
@@ -20,9 +20,9 @@ func must(t *testing.T, err error) {
 }
 
 // waitInSync waits until both systems have the same titles and both agents are idle.
-func waitInSync(t *testing.T, acme, globex *company.Company) {
+func waitInSync(t *testing.T, acme, globex *rig.Company) {
 	t.Helper()
-	company.Eventually(t, "the same tickets in both systems", func() bool {
+	rig.Until(t, "the same tickets in both systems", func() bool {
 		one, two := acme.Titles(), globex.Titles()
 		return fmt.Sprint(one) == fmt.Sprint(two)
 	})
@@ -31,17 +31,17 @@ func waitInSync(t *testing.T, acme, globex *company.Company) {
 }
 
 // waitIdle waits for all agents twice, because one agent's work can cause more at another.
-func waitIdle(all ...*company.Company) {
+func waitIdle(all ...*rig.Company) {
 	for _, c := range slices.Concat(all, all) {
 		c.WaitIdle()
 	}
 }
 
 // startSyncedPair starts two companies that have each shared ten tickets.
-func startSyncedPair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
+func startSyncedPair(t *testing.T) (c *hubtest.Cluster, acme, globex *rig.Company) {
 	t.Helper()
 	c = hubtest.Start(t, 1, nil, nil)
-	acme, globex = company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex = rig.StartCompany(t, c, "acme", c.Addresses()...), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	for i := range 10 {
 		acme.CreateTicket(fmt.Sprint("acme ", i))
 		globex.CreateTicket(fmt.Sprint("globex ", i))
@@ -52,7 +52,7 @@ func startSyncedPair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Co
 
 // requireNoDuplicates checks that all titles are unique, and that the agents created n tickets in
 // total.
-func requireNoDuplicates(t *testing.T, n int, all ...*company.Company) {
+func requireNoDuplicates(t *testing.T, n int, all ...*rig.Company) {
 	t.Helper()
 	created := 0
 	for _, m := range all {

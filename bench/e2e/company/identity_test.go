@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/datadir"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/run/datadir"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // An agent that loses its disk relinks every ticket from its recovery key and the hub, without
@@ -65,14 +65,14 @@ func TestTwoCopiesOfOneAgent(t *testing.T) {
 	acme.Run()
 	clone.Run()
 	running, superseded := acme, clone
-	stopped := func(m *company.Company) bool {
+	stopped := func(m *rig.Company) bool {
 		ended, err := m.CheckExit()
 		if ended && !errors.Is(err, datadir.ErrSuperseded) {
 			t.Fatalf("the agent exited with %v, want ErrSuperseded", err)
 		}
 		return ended
 	}
-	company.Eventually(t, "one copy exits", func() bool {
+	rig.Until(t, "one copy exits", func() bool {
 		if stopped(acme) {
 			running, superseded = clone, acme
 			return true
@@ -82,13 +82,13 @@ func TestTwoCopiesOfOneAgent(t *testing.T) {
 	running.Retitle("acme 1", "edited at the running copy")
 	waitInSync(t, running, globex)
 	superseded.Run()
-	company.Eventually(t, "the superseded copy exits again", func() bool { return stopped(superseded) })
+	rig.Until(t, "the superseded copy exits again", func() bool { return stopped(superseded) })
 	if ended, err := running.CheckExit(); ended {
 		t.Fatalf("both copies exited: %v", err)
 	}
 	superseded.TakeOver()
 	superseded.Run()
-	company.Eventually(t, "the other copy exits", func() bool { return stopped(running) })
+	rig.Until(t, "the other copy exits", func() bool { return stopped(running) })
 	globex.CreateTicket("after the takeover")
 	waitInSync(t, superseded, globex)
 	requireNoDuplicates(t, 21, superseded, globex)

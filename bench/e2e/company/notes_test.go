@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -63,7 +63,7 @@ type site struct {
 	heads      time.Duration // replaces the head interval
 }
 
-func startSites(t *testing.T, sites ...site) []*company.Company {
+func startSites(t *testing.T, sites ...site) []*rig.Company {
 	t.Helper()
 	t.Parallel()
 	names := []string{"acme", "globex", "initech"}[:len(sites)]
@@ -74,10 +74,10 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 		t.Fatal(findings)
 	}
 	hub := hubtest.Start(t, 1, []*pact.Pact{shared}, nil)
-	var all []*company.Company
+	var all []*rig.Company
 	for i, s := range sites {
 		s.system.Now = time.Now
-		opts := company.Options{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
+		opts := rig.CompanyOptions{Pact: text, Binding: notesBinding + s.binding + "\n", System: s.system, Configure: func(c *agent.Config) {
 			c.Systems[0].Poll, c.HeadInterval = 25*time.Millisecond, cmp.Or(s.heads, c.HeadInterval)
 		}}
 		if s.noComments {
@@ -92,7 +92,7 @@ func startSites(t *testing.T, sites ...site) []*company.Company {
 }
 
 // share creates a ticket at the first company, and waits until the others have it.
-func share(t *testing.T, title string, all ...*company.Company) {
+func share(t *testing.T, title string, all ...*rig.Company) {
 	t.Helper()
 	all[0].CreateTicket(title)
 	for _, c := range all {
@@ -104,14 +104,14 @@ func share(t *testing.T, title string, all ...*company.Company) {
 // editGap orders two edits, although each agent only estimates the hub's clock.
 const editGap = time.Second
 
-func edit(t *testing.T, c *company.Company, key connectors.Key, field, text string) {
+func edit(t *testing.T, c *rig.Company, key connectors.Key, field, text string) {
 	t.Helper()
 	if err := c.System.Edit("ana", key, map[string]value.Value{field: value.Text(text)}, time.Time{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func commentsWith(c *company.Company, text string) (found []connectors.Entry) {
+func commentsWith(c *rig.Company, text string) (found []connectors.Entry) {
 	for _, key := range c.System.Keys() {
 		rec, _ := c.System.Get(key)
 		for _, e := range rec.Comments() {
@@ -124,9 +124,9 @@ func commentsWith(c *company.Company, text string) (found []connectors.Entry) {
 }
 
 // awaitNote returns the first comment that contains all the texts.
-func awaitNote(t *testing.T, c *company.Company, texts ...string) connectors.Entry {
+func awaitNote(t *testing.T, c *rig.Company, texts ...string) connectors.Entry {
 	t.Helper()
-	company.Eventually(t, "a note with "+texts[0], func() bool { return len(commentsWith(c, texts[0])) > 0 })
+	rig.Until(t, "a note with "+texts[0], func() bool { return len(commentsWith(c, texts[0])) > 0 })
 	note := commentsWith(c, texts[0])[0]
 	for _, text := range texts {
 		if !strings.Contains(note.Body, text) {
@@ -138,7 +138,7 @@ func awaitNote(t *testing.T, c *company.Company, texts ...string) connectors.Ent
 
 // requireComments checks the number of comments at each company. It first syncs a probe comment
 // from each company to all others, which proves that the earlier comments were processed.
-func requireComments(t *testing.T, all []*company.Company, want ...int) {
+func requireComments(t *testing.T, all []*rig.Company, want ...int) {
 	t.Helper()
 	waitIdle(all...)
 	before := len(commentsWith(all[0], "probe"))
@@ -148,7 +148,7 @@ func requireComments(t *testing.T, all []*company.Company, want ...int) {
 		}
 	}
 	for _, c := range all {
-		company.Eventually(t, "the probes arrive", func() bool { return len(commentsWith(c, "probe")) == before+len(all) })
+		rig.Until(t, "the probes arrive", func() bool { return len(commentsWith(c, "probe")) == before+len(all) })
 	}
 	waitIdle(all...)
 	for i, c := range all {
@@ -182,7 +182,7 @@ func TestPartnerLinksInEachForm(t *testing.T) {
 	if links := globex.System.Links("1"); len(links) != 1 || links[0].Number != "T-1" || strings.Contains(note.Body, links[0].Label) {
 		t.Errorf("want one native link and the other one in the note, got %+v and:\n%s", links, note.Body)
 	}
-	company.Eventually(t, "the field shows both", func() bool {
+	rig.Until(t, "the field shows both", func() bool {
 		rec, _ := initech.System.Get("1")
 		return rec.Fields["description"].AsText() == "acme (tracker) T-1; globex (tracker) T-1"
 	})
@@ -218,7 +218,7 @@ func TestUnnamedSiteIsShownAsItsSystem(t *testing.T) {
 	edit(t, acme, "1", "title", "Ana's title")
 	time.Sleep(editGap)
 	edit(t, unnamed, "1", "title", "Bo's title")
-	company.Eventually(t, "the edit is sent", func() bool { return unnamed.Status().Systems[0].Sent > sent })
+	rig.Until(t, "the edit is sent", func() bool { return unnamed.Status().Systems[0].Sent > sent })
 	acme.Run()
 	awaitNote(t, acme, "Someone at tracker", "Kept from tracker")
 }
@@ -234,7 +234,7 @@ func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
 	edit(t, acme, "1", "title", "Ana's title")
 	time.Sleep(editGap)
 	edit(t, globex, "1", "title", "Bo's title")
-	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	rig.Until(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
 	acme.Run()
 	note := awaitNote(t, acme, "was replaced", "title by ana", "Ana's title", "Kept from globex", "Bo's title", "enter it again")
 	requireComments(t, all, 2, 0)
@@ -258,8 +258,8 @@ func TestLostEditThatWasEnteredAgainGetsNoNote(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
 	acme, globex := all[0], all[1]
 	share(t, "Printer", all...)
-	awaitTitle := func(c *company.Company, title string) {
-		company.Eventually(t, "the title becomes "+title, func() bool {
+	awaitTitle := func(c *rig.Company, title string) {
+		rig.Until(t, "the title becomes "+title, func() bool {
 			rec, _ := c.System.Get("1")
 			return rec.Fields["title"].AsText() == title
 		})
@@ -270,7 +270,7 @@ func TestLostEditThatWasEnteredAgainGetsNoNote(t *testing.T) {
 	edit(t, acme, "1", "title", "Ana's title")
 	time.Sleep(editGap)
 	edit(t, globex, "1", "title", "Bo's title")
-	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	rig.Until(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
 	acme.Run()
 	awaitTitle(acme, "Bo's title")
 	edit(t, acme, "1", "title", "Ana's second title")
@@ -291,7 +291,7 @@ func TestUnsharedTicketGetsANoteAtThePartner(t *testing.T) {
 	for round := 1; round <= 2; round++ {
 		for _, step := range [][2]string{{"Private", "no longer synced with acme (tracker)"}, {"Printer", "synced again"}} {
 			edit(t, acme, "1", "title", step[0])
-			company.Eventually(t, "a note with "+step[1], func() bool { return len(commentsWith(globex, step[1])) == round })
+			rig.Until(t, "a note with "+step[1], func() bool { return len(commentsWith(globex, step[1])) == round })
 			globex.Stop()
 			globex.Run()
 		}
@@ -308,14 +308,14 @@ func TestDisputedEditGetsOneNote(t *testing.T) {
 	edit(t, acme, "1", "status", "waiting")
 	time.Sleep(editGap)
 	edit(t, globex, "1", "status", "done")
-	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	rig.Until(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
 	acme.Run()
 	awaitNote(t, acme, "needs a decision", "waiting", "done")
 	edit(t, acme, "1", "status", "done") // as the note advises
-	company.Eventually(t, "the conflict ends", func() bool { return acme.Status().Holds == 0 })
+	rig.Until(t, "the conflict ends", func() bool { return acme.Status().Holds == 0 })
 	waitIdle(all...)
 	edit(t, acme, "1", "status", "open")
-	company.Eventually(t, "globex gets the decision", func() bool {
+	rig.Until(t, "globex gets the decision", func() bool {
 		rec, _ := globex.System.Get("1")
 		return rec.Fields["status"].AsText() == "open"
 	})
@@ -343,7 +343,7 @@ func TestHeldEditGetsOneNote(t *testing.T) {
 	requireComments(t, all, 2, 0)
 }
 
-func retryHolds(t *testing.T, c *company.Company) {
+func retryHolds(t *testing.T, c *rig.Company) {
 	t.Helper()
 	holds, err := c.Admin().Holds(t.Context(), nil)
 	if err != nil || len(holds) == 0 {
@@ -366,7 +366,7 @@ func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
 		acme.System.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "priority": value.Text("high")}, time.Time{})
 	}
 	awaitHolds := func() {
-		company.Eventually(t, "all are held", func() bool { return acme.Status().Holds == tickets })
+		rig.Until(t, "all are held", func() bool { return acme.Status().Holds == tickets })
 		waitIdle(acme)
 	}
 	awaitHolds()
@@ -385,7 +385,7 @@ func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
 	all := startSites(t, site{binding: "notes: {links: true}", system: memory.Config{Faults: []memory.Fault{denied}}}, site{})
 	acme := all[0]
 	share(t, "Printer", all...)
-	company.Eventually(t, "the note is refused", func() bool { return acme.System.Counts().Calls[memory.CallAddEntry] > 0 })
+	rig.Until(t, "the note is refused", func() bool { return acme.System.Counts().Calls[memory.CallAddEntry] > 0 })
 	acme.Retitle("Printer", "Scanner")
 	waitForTitle(t, all[1], "Scanner", 1)
 	requireNoHolds(t, all...)
@@ -404,7 +404,7 @@ func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
 	share(t, "Printer", all...)
 	for _, c := range all {
 		edit(t, c, "1", "priority", "high")
-		company.Eventually(t, "the edit is held", func() bool { return c.Status().Holds == 1 })
+		rig.Until(t, "the edit is held", func() bool { return c.Status().Holds == 1 })
 	}
 	awaitNote(t, all[1], "kept in sync")
 	awaitNote(t, all[1], "was not sent")
@@ -419,23 +419,23 @@ func TestNoteDoesNotReopenATicket(t *testing.T) {
 	reopen := memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{memory.CallAddEntry}, Target: "status", Value: value.Text("open")}
 	all := startSites(t, site{binding: "notes: {edits: true}", system: memory.Config{Faults: []memory.Fault{reopen}}}, site{})
 	share(t, "Printer", all...)
-	status := func(c *company.Company) (text string, changes int) {
+	status := func(c *rig.Company) (text string, changes int) {
 		rec, _ := c.System.Get("1")
 		return rec.Fields["status"].AsText(), len(slices.DeleteFunc(rec.History, func(h connectors.Change) bool { return h.Field != "status" }))
 	}
 	edit(t, all[0], "1", "status", "done")
-	company.Eventually(t, "globex closes it", func() bool { text, _ := status(all[1]); return text == "done" })
+	rig.Until(t, "globex closes it", func() bool { text, _ := status(all[1]); return text == "done" })
 	edit(t, all[0], "1", "priority", "high")
-	company.Eventually(t, "the agent closes it again", func() bool { text, changes := status(all[0]); return text == "done" && changes == 3 })
+	rig.Until(t, "the agent closes it again", func() bool { text, changes := status(all[0]); return text == "done" && changes == 3 })
 	waitIdle(all...)
 	if text, changes := status(all[1]); text != "done" || changes != 1 {
 		t.Errorf("globex shows %q after %d changes", text, changes)
 	}
 }
 
-func requireSync(t *testing.T, c *company.Company, name string, want adminv1.SyncRecordResponse_State) *adminv1.SyncRecordResponse {
+func requireSync(t *testing.T, c *rig.Company, name string, want adminv1.SyncRecordResponse_State) *adminv1.SyncRecordResponse {
 	t.Helper()
-	got, err := c.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: name, Wait: durationpb.New(company.Timeout)})
+	got, err := c.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: name, Wait: durationpb.New(rig.Timeout)})
 	if err != nil || got.State != want {
 		t.Fatalf("sync %s: %+v, %v; want %s", name, got, err, want)
 	}
@@ -467,7 +467,7 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 	if _, err := acme.Admin().StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: "tracker"}); err != nil {
 		t.Fatal(err)
 	}
-	company.Eventually(t, "the backfill ends", func() bool {
+	rig.Until(t, "the backfill ends", func() bool {
 		jobs, err := acme.Admin().Jobs(t.Context())
 		return err == nil && len(jobs) == 1 && jobs[0].State == adminv1.Job_STATE_DONE
 	})

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/notify"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/health/notify"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/webhook"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -60,7 +60,7 @@ func TestNotifications(t *testing.T) {
 	for i := range 20 {
 		acme.CreateTicket(fmt.Sprint("private title ", i))
 	}
-	company.Eventually(t, "20 holds", func() bool { return globex.Status().Holds == 20 })
+	rig.Until(t, "20 holds", func() bool { return globex.Status().Holds == 20 })
 
 	channel := &slackChannel{}
 	server := httptest.NewServer(channel)
@@ -80,7 +80,7 @@ func TestNotifications(t *testing.T) {
 	expect := func(text string) {
 		t.Helper()
 		want = append(want, text)
-		company.Eventually(t, text, func() bool { return len(channel.messages()) >= len(want) })
+		rig.Until(t, text, func() bool { return len(channel.messages()) >= len(want) })
 		got := channel.messages()
 		if !slices.EqualFunc(got, want, strings.Contains) || strings.Contains(fmt.Sprint(got), "private") {
 			t.Fatalf("got %q, want %q", got, want)
@@ -89,7 +89,7 @@ func TestNotifications(t *testing.T) {
 	stop := start()
 	defer func() { stop() }()
 	expect("warning: system tracker: 20 holds (create.refused)")
-	company.Eventually(t, "the delivery is stored", func() bool {
+	rig.Until(t, "the delivery is stored", func() bool {
 		stored, _ := os.ReadFile(filepath.Join(dir, "notifications-slack.json"))
 		return strings.Contains(string(stored), "reported")
 	})
@@ -103,7 +103,7 @@ func TestNotifications(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("cleared: system tracker: ")
-	company.Eventually(t, "20 writes", func() bool { return globex.Status().Systems[0].Written >= 20 })
+	rig.Until(t, "20 writes", func() bool { return globex.Status().Systems[0].Written >= 20 })
 
 	status.Store(http.StatusUnauthorized)
 	acme.Retitle("private title 1", "private edit")

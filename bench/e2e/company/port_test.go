@@ -11,8 +11,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -46,10 +46,10 @@ fields:
 
 // startPair starts a hub and two companies. Options without a pact get a two-way sync of titles and
 // comments.
-func startPair(t *testing.T, acmeOpts, globexOpts company.Options) (acme, globex *company.Company) {
+func startPair(t *testing.T, acmeOpts, globexOpts rig.CompanyOptions) (acme, globex *rig.Company) {
 	t.Helper()
 	t.Parallel()
-	for _, opts := range []*company.Options{&acmeOpts, &globexOpts} {
+	for _, opts := range []*rig.CompanyOptions{&acmeOpts, &globexOpts} {
 		if opts.Pact == "" {
 			opts.Pact, opts.Binding = fmt.Sprintf(portPact, ""), fmt.Sprintf(portBinding, "")
 		}
@@ -63,12 +63,12 @@ func startPair(t *testing.T, acmeOpts, globexOpts company.Options) (acme, globex
 	return acmeOpts.Start(t, c, "acme", c.Addresses()...), globexOpts.Start(t, c, "globex", c.Addresses()...)
 }
 
-func waitForTitle(t *testing.T, c *company.Company, title string, want int) {
+func waitForTitle(t *testing.T, c *rig.Company, title string, want int) {
 	t.Helper()
-	company.Eventually(t, fmt.Sprintf("%d tickets titled %q", want, title), func() bool { return c.Titles()[title] == want })
+	rig.Until(t, fmt.Sprintf("%d tickets titled %q", want, title), func() bool { return c.Titles()[title] == want })
 }
 
-func requireNoHolds(t *testing.T, all ...*company.Company) {
+func requireNoHolds(t *testing.T, all ...*rig.Company) {
 	t.Helper()
 	for _, c := range all {
 		c.WaitIdle()
@@ -80,7 +80,7 @@ func requireNoHolds(t *testing.T, all ...*company.Company) {
 
 // load creates n tickets at acme while its agent is stopped, and waits until
 // globex has each of them once.
-func load(t *testing.T, acme, globex *company.Company, n int) {
+func load(t *testing.T, acme, globex *rig.Company, n int) {
 	t.Helper()
 	acme.Stop()
 	for i := range n {
@@ -88,7 +88,7 @@ func load(t *testing.T, acme, globex *company.Company, n int) {
 	}
 	acme.System.ResetCounts()
 	acme.Run()
-	company.Eventually(t, "the first load", func() bool { return len(globex.System.Keys()) >= n })
+	rig.Until(t, "the first load", func() bool { return len(globex.System.Keys()) >= n })
 	requireNoHolds(t, acme, globex)
 	if titles := globex.Titles(); len(titles) != n || len(globex.System.Keys()) != n {
 		t.Errorf("globex has %d tickets with %d titles, want %d", len(globex.System.Keys()), len(titles), n)
@@ -119,7 +119,7 @@ func (c *countCalls) Write(ctx context.Context, ws []connectors.Write) []connect
 func TestFirstLoadUsesBatches(t *testing.T) {
 	var source, target countCalls
 	system := memory.Config{ReadBatch: 50, WriteBatch: 50, Select: true}
-	acme, globex := startPair(t, company.Options{System: system, Configure: source.wrap}, company.Options{System: system, Configure: target.wrap})
+	acme, globex := startPair(t, rig.CompanyOptions{System: system, Configure: source.wrap}, rig.CompanyOptions{System: system, Configure: target.wrap})
 	load(t, acme, globex, 400)
 	// Batch sizes depend on timing, hence the wide margin.
 	if reads, writes := source.reads.Load(), target.writes.Load(); reads > 200 || writes > 200 {
@@ -130,8 +130,8 @@ func TestFirstLoadUsesBatches(t *testing.T) {
 func TestListedAndReturnedRecordsSaveReads(t *testing.T) {
 	var source, target countCalls
 	acme, globex := startPair(t,
-		company.Options{System: memory.Config{ItemRecords: true}, Configure: source.wrap},
-		company.Options{System: memory.Config{WriteRecords: true, OmitOwnWrites: true}, Configure: target.wrap})
+		rig.CompanyOptions{System: memory.Config{ItemRecords: true}, Configure: source.wrap},
+		rig.CompanyOptions{System: memory.Config{WriteRecords: true, OmitOwnWrites: true}, Configure: target.wrap})
 	load(t, acme, globex, 40)
 	if reads := source.reads.Load(); reads != 0 {
 		t.Errorf("%d reads at the source, although its listings carry the records", reads)
@@ -146,23 +146,23 @@ func TestListedAndReturnedRecordsSaveReads(t *testing.T) {
 }
 
 func TestTombstoneSurvivesARestartAndDeletesTheCopy(t *testing.T) {
-	acme, globex := startPair(t, company.Options{System: memory.Config{Tombstones: true, Ack: true}}, company.Options{})
+	acme, globex := startPair(t, rig.CompanyOptions{System: memory.Config{Tombstones: true, Ack: true}}, rig.CompanyOptions{})
 	load(t, acme, globex, 3)
 	acked := acme.System.Acked()
 	acme.System.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Calls: []memory.Call{memory.CallRead}})
 	if err := acme.System.Delete(acme.System.Keys()[0]); err != nil {
 		t.Fatal(err)
 	}
-	company.Eventually(t, "the deletion is acknowledged", func() bool { return !slices.Equal(acme.System.Acked(), acked) })
+	rig.Until(t, "the deletion is acknowledged", func() bool { return !slices.Equal(acme.System.Acked(), acked) })
 	acme.Stop()
 	acme.System.SetFaults()
 	acme.Run()
-	company.Eventually(t, "the copy is deleted", func() bool { return globex.System.Counts().Kinds[connectors.WriteDelete] == 1 })
+	rig.Until(t, "the copy is deleted", func() bool { return globex.System.Counts().Kinds[connectors.WriteDelete] == 1 })
 	requireNoHolds(t, acme, globex)
 }
 
 func TestExpiredCursorLeadsToARescan(t *testing.T) {
-	acme, globex := startPair(t, company.Options{}, company.Options{})
+	acme, globex := startPair(t, rig.CompanyOptions{}, rig.CompanyOptions{})
 	load(t, acme, globex, 3)
 	acme.Stop()
 	acme.Retitle("ticket 1", "edited in the gap")
@@ -178,7 +178,7 @@ func TestExpiredCursorLeadsToARescan(t *testing.T) {
 func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	var secret atomic.Value
 	secret.Store("expired")
-	acme, globex := startPair(t, company.Options{}, company.Options{Configure: func(c *agent.Config) {
+	acme, globex := startPair(t, rig.CompanyOptions{}, rig.CompanyOptions{Configure: func(c *agent.Config) {
 		c.Connections = []agent.Connection{{
 			Name: "tracker", Connection: noConnection{}, Secret: connectors.SecretFunc(func() string { return secret.Load().(string) }),
 		}}
@@ -188,7 +188,7 @@ func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	acme.Retitle("ticket 1", "edited")
 	acme.CreateTicket("created")
 	globex.Retitle("ticket 2", "edited at globex")
-	company.Eventually(t, "the pause", func() bool {
+	rig.Until(t, "the pause", func() bool {
 		s := globex.Status()
 		return s.Connections[0].AuthFailure != nil && s.Systems[0].PendingReads+s.Systems[0].PendingWrites >= 2
 	})
@@ -222,11 +222,11 @@ func TestReadOnlySourceFeedsWriteOnlySink(t *testing.T) {
 	oneWay := fmt.Sprintf(portPact, ", writer: acme")
 	oneWay = strings.Replace(oneWay, "collection<comment>", "collection<comment>, writer: acme", 1)
 	acme, globex := startPair(t,
-		company.Options{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: send"), Configure: func(c *agent.Config) {
+		rig.CompanyOptions{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: send"), Configure: func(c *agent.Config) {
 			object := c.Systems[0].Object
 			c.Systems[0].Object = readOnly{object, object.(connectors.Source)}
 		}},
-		company.Options{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: receive"), Configure: func(c *agent.Config) {
+		rig.CompanyOptions{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: receive"), Configure: func(c *agent.Config) {
 			object := c.Systems[0].Object
 			c.Systems[0].Object = writeOnly{object, object.(connectors.Sink)}
 		}})
@@ -240,7 +240,7 @@ func TestReadOnlySourceFeedsWriteOnlySink(t *testing.T) {
 	if err := acme.System.Delete(acme.System.Keys()[2]); err != nil {
 		t.Fatal(err)
 	}
-	company.Eventually(t, "the three changes", func() bool { return globex.System.Counts().Writes() >= 6 })
+	rig.Until(t, "the three changes", func() bool { return globex.System.Counts().Writes() >= 6 })
 	requireNoHolds(t, acme, globex)
 	counts := globex.System.Counts()
 	if got := fmt.Sprint(counts.Kinds); got != "map[create:3 update:1 add entry:1 delete:1]" || counts.Calls[memory.CallRead] != 0 {

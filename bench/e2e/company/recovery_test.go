@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // Recovery from a stale, a deleted or a damaged store keeps the edits of both sites and opens no
@@ -16,11 +16,11 @@ func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
 	_, acme, globex := startSyncedPair(t)
 	for _, loss := range []struct {
 		name, ticket string
-		apply        func(backup *company.Company)
+		apply        func(backup *rig.Company)
 	}{
-		{"stale", "1", func(backup *company.Company) { acme = backup }},
-		{"deleted", "2", func(*company.Company) { acme.LoseDisk() }},
-		{"damaged", "3", func(*company.Company) {
+		{"stale", "1", func(backup *rig.Company) { acme = backup }},
+		{"deleted", "2", func(*rig.Company) { acme.LoseDisk() }},
+		{"damaged", "3", func(*rig.Company) {
 			must(t, os.Truncate(filepath.Join(filepath.Dir(acme.SpoolDir()), "store", "db", "MANIFEST"), 5))
 		}},
 	} {

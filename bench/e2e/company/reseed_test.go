@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/hubtest"
@@ -22,7 +22,7 @@ import (
 func pactState(c *hubtest.Cluster) string {
 	all := ""
 	for _, n := range c.Nodes() {
-		info, err := n.Hub().State().Pact(company.Pact)
+		info, err := n.Hub().State().Pact(rig.CompanyPact)
 		if err != nil {
 			return ""
 		}
@@ -42,7 +42,7 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 
 // makeHistory creates tickets on both sides, edits of each other's tickets, and a conflict. It
 // returns the resulting pactState.
-func makeHistory(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, round int) string {
+func makeHistory(t *testing.T, c *hubtest.Cluster, acme, globex *rig.Company, round int) string {
 	t.Helper()
 	name := func(side string, i int) string { return fmt.Sprintf("%s %d in round %d", side, i, round) }
 	for i := range 10 {
@@ -57,10 +57,10 @@ func makeHistory(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company
 	globex.Retitle(name("acme", 2), name("changed by globex", 2))
 	globex.Retitle(name("acme", 3), name("globex's side of conflict", 3))
 	globex.Run()
-	company.Eventually(t, "this round's conflict", func() bool { return int(acme.Status().Pacts[0].Conflicts) >= round })
+	rig.Until(t, "this round's conflict", func() bool { return int(acme.Status().Pacts[0].Conflicts) >= round })
 	waitInSync(t, acme, globex)
 	before := ""
-	company.Eventually(t, "the nodes agree", func() bool { before = pactState(c); return before != "" })
+	rig.Until(t, "the nodes agree", func() bool { before = pactState(c); return before != "" })
 	return before
 }
 
@@ -77,17 +77,17 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 
 // requireReseeded waits until the agents have restored the pactState before. It then checks that
 // syncing continues and that no ticket is duplicated.
-func requireReseeded(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
+func requireReseeded(t *testing.T, c *hubtest.Cluster, before string, acme, globex *rig.Company) {
 	t.Helper()
-	company.Eventually(t, "the agents restore the previous state", func() bool { return pactState(c) == before })
-	company.Eventually(t, "each agent has reseeded", func() bool {
+	rig.Until(t, "the agents restore the previous state", func() bool { return pactState(c) == before })
+	rig.Until(t, "each agent has reseeded", func() bool {
 		return acme.Status().Pacts[0].ReseedAccepted > 0 && globex.Status().Pacts[0].ReseedAccepted > 0
 	})
 	waitInSync(t, acme, globex)
 	if after := pactState(c); after != before {
 		t.Errorf("the hub's final state is %s, want %s", after, before)
 	}
-	for _, one := range []*company.Company{acme, globex} {
+	for _, one := range []*rig.Company{acme, globex} {
 		p := one.Status().Pacts[0]
 		if p.Reseeding || p.ReseedRefused != 0 {
 			t.Errorf("the reseed is incomplete: %+v", p)
@@ -109,7 +109,7 @@ func requireReseeded(t *testing.T, c *hubtest.Cluster, before string, acme, glob
 // registers.
 func TestHubLosesEverything(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
-	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex := rig.StartCompany(t, c, "acme", c.Addresses()...), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	before := makeHistory(t, c, acme, globex, 1)
 	epoch := epochOf(c)
 	wipe(t, c)
@@ -125,7 +125,7 @@ func TestHubLosesEverything(t *testing.T) {
 // A three-node hub is restored from a backup that lacks half of its data.
 func TestHubRestoredFromOldBackup(t *testing.T) {
 	c := hubtest.Start(t, 3, nil, nil)
-	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme, globex := rig.StartCompany(t, c, "acme", c.Addresses()...), rig.StartCompany(t, c, "globex", c.Addresses()...)
 	atBackup := makeHistory(t, c, acme, globex, 1)
 	file := filepath.Join(t.TempDir(), "old.backup")
 	var plain bytes.Buffer
@@ -151,7 +151,7 @@ func TestHubRestoredFromOldBackup(t *testing.T) {
 			c.Restart(n)
 		}
 	}
-	company.Eventually(t, "three voters", func() bool {
+	rig.Until(t, "three voters", func() bool {
 		m, err := c.Leader().Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
 		return err == nil && m.GetFailureTolerance() == 1 && countVoters(m) == 3
 	})

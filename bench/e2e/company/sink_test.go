@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/slacksim"
@@ -24,11 +24,11 @@ import (
 
 // startSink starts Acme with a ticket system, and Globex with a write-only connector that calls h.
 // socket is the path of Globex's admin socket, or "".
-func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any, h http.Handler, socket string) (acme, globex *company.Company) {
+func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any, h http.Handler, socket string) (acme, globex *rig.Company) {
 	server := httptest.NewServer(h)
 	t.Cleanup(server.Close)
 	env.Name, env.URL, env.RatePerSecond = spec.Name, server.URL, 1e6
-	return startPair(t, company.Options{}, company.Options{
+	return startPair(t, rig.CompanyOptions{}, rig.CompanyOptions{
 		Pact: fmt.Sprintf(portPact, ""), Binding: fmt.Sprintf(portBinding, "") + "write_only: true\n",
 		Configure: func(c *agent.Config) {
 			c.AdminSocket = socket
@@ -45,7 +45,7 @@ func startSink(t *testing.T, spec connectors.Spec, env connectors.Env, scope any
 // editAndLoseStore creates, edits and comments on a ticket, deletes Globex's store, and edits
 // again. Each of these five steps must append the next element of want to log, or nothing if that
 // element is empty.
-func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []string, want ...string) {
+func editAndLoseStore(t *testing.T, acme, globex *rig.Company, log func() []string, want ...string) {
 	for i, step := range []func(){
 		func() { acme.CreateTicket("first") },
 		func() { acme.Retitle("first", "second") },
@@ -63,7 +63,7 @@ func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []
 	} {
 		step()
 		expected := slices.DeleteFunc(slices.Clone(want[:i+1]), func(text string) bool { return text == "" })
-		company.Eventually(t, fmt.Sprintf("%q", expected), func() bool {
+		rig.Until(t, fmt.Sprintf("%q", expected), func() bool {
 			s := globex.Status().Systems[0]
 			return len(log()) >= len(expected) && s.PendingReads+s.PendingWrites == 0
 		})

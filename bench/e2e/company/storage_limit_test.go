@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/hub"
@@ -25,16 +25,16 @@ func TestHostileMemberFillsTheHub(t *testing.T) {
 	ceiling := int64(20_000)
 	c := hubtest.Start(t, 1, nil, func(cfg *hub.Config) { cfg.Limits.SiteStoredBytes = ceiling })
 	var keys *keyring.Keyring
-	options := company.DefaultOptions()
-	options.Configure = func(cfg *agent.Config) { keys = company.Keyring(c, cfg) }
-	acme, globex := company.Start(t, c, "acme", c.Addresses()...), options.Start(t, c, "globex", c.Addresses()...)
+	options := rig.DefaultCompany()
+	options.Configure = func(cfg *agent.Config) { keys = rig.Keyring(c, cfg) }
+	acme, globex := rig.StartCompany(t, c, "acme", c.Addresses()...), options.Start(t, c, "globex", c.Addresses()...)
 	long := strings.Repeat("x", 200)
 	acme.CreateTicket(long)
 	waitInSync(t, acme, globex)
 	for i := range tickets {
 		acme.CreateTicket(fmt.Sprint(i, long))
 	}
-	company.Eventually(t, "both agents name acme", func() bool {
+	rig.Until(t, "both agents name acme", func() bool {
 		own := acme.Status()
 		return globex.Status().Pacts[0].Storage[0].HubRefusal == quota.CodeSite && strings.Contains(fmt.Sprint(own.Problems), quota.CodeSite)
 	})
@@ -49,7 +49,7 @@ func TestHostileMemberFillsTheHub(t *testing.T) {
 	acme.Retitle(fmt.Sprint(tickets-1, long), "edited while it waits")
 	acme.Retitle(long, "shorter")
 	globex.CreateTicket("from globex")
-	company.Eventually(t, "a shorter value and the partner's ticket", func() bool {
+	rig.Until(t, "a shorter value and the partner's ticket", func() bool {
 		return globex.Titles()["shorter"] == 1 && acme.Titles()["from globex"] == 1
 	})
 	if n := len(globex.Titles()); n > tickets*3/4 {
@@ -68,14 +68,14 @@ func TestHostileMemberFillsTheHub(t *testing.T) {
 	// The ops that waited are signed and encrypted like the others.
 	state := c.Leader().Hub().State()
 	_, epoch := state.Hub()
-	feed, err := state.Feed(company.Pact, crdt.Position{Epoch: epoch}, 1000, 1<<20)
+	feed, err := state.Feed(rig.CompanyPact, crdt.Position{Epoch: epoch}, 1000, 1<<20)
 	must(t, err)
 	titles := 0
 	for _, r := range feed.Registers() {
 		if op := &r.Register.Op; op.Key.Field == "title" {
 			titles++
 			_, unreadable := keys.Open(op)
-			if err := errors.Join(keys.Verify(company.Pact, op, nil), unreadable); err != nil || keyring.KeyID(op) == "" || bytes.Contains(op.Value, []byte(long)) {
+			if err := errors.Join(keys.Verify(rig.CompanyPact, op, nil), unreadable); err != nil || keyring.KeyID(op) == "" || bytes.Contains(op.Value, []byte(long)) {
 				t.Errorf("op %v with key %q: %v", op.ID(), keyring.KeyID(op), err)
 			}
 		}

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -21,7 +21,7 @@ import (
 const fastHeads = 100 * time.Millisecond
 
 // awaitUnapplied waits until the agent lists exactly these changes, each as "partner record field reason".
-func awaitUnapplied(t *testing.T, c *company.Company, want ...string) {
+func awaitUnapplied(t *testing.T, c *rig.Company, want ...string) {
 	t.Helper()
 	var got []string
 	defer func() {
@@ -29,7 +29,7 @@ func awaitUnapplied(t *testing.T, c *company.Company, want ...string) {
 			t.Logf("the last list was %q", got)
 		}
 	}()
-	company.Eventually(t, fmt.Sprintf("the unapplied changes are %q", want), func() bool {
+	rig.Until(t, fmt.Sprintf("the unapplied changes are %q", want), func() bool {
 		list, err := c.Admin().ListUnapplied(t.Context(), &adminv1.ListUnappliedRequest{})
 		if err != nil {
 			t.Fatal(err)
@@ -44,7 +44,7 @@ func awaitUnapplied(t *testing.T, c *company.Company, want ...string) {
 }
 
 // makeThreeChanges edits the first ticket, comments on it, and creates a second.
-func makeThreeChanges(t *testing.T, c *company.Company) {
+func makeThreeChanges(t *testing.T, c *rig.Company) {
 	t.Helper()
 	edit(t, c, "1", "title", "Scanner")
 	if _, err := c.System.AddComment("ana", "1", "Still broken", false, time.Time{}); err != nil {
@@ -59,19 +59,19 @@ func threeChanges(reason string) []string {
 
 func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 	writes := []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry}
-	fail := func(f memory.Fault) func(*testing.T, *company.Company) {
-		return func(_ *testing.T, c *company.Company) { c.System.SetFaults(f) }
+	fail := func(f memory.Fault) func(*testing.T, *rig.Company) {
+		return func(_ *testing.T, c *rig.Company) { c.System.SetFaults(f) }
 	}
-	heal := func(t *testing.T, c *company.Company) { // a restart ends the backoffs
+	heal := func(t *testing.T, c *rig.Company) { // a restart ends the backoffs
 		c.System.SetFaults()
 		c.Stop()
 		c.Run()
 	}
 	for _, c := range []struct {
 		reason      string
-		cause, cure func(*testing.T, *company.Company)
+		cause, cure func(*testing.T, *rig.Company)
 	}{
-		{"REFUSED", fail(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassDenied, Calls: writes}), func(t *testing.T, c *company.Company) {
+		{"REFUSED", fail(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassDenied, Calls: writes}), func(t *testing.T, c *rig.Company) {
 			c.System.SetFaults()
 			// The agent's own retries may close the holds first.
 			_, err := c.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
@@ -82,17 +82,17 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 			}
 		}},
 		{"SYSTEM_DOWN", fail(memory.Fault{Kind: memory.Unauthenticated}), heal},
-		{"PAUSED", func(t *testing.T, c *company.Company) {
+		{"PAUSED", func(t *testing.T, c *rig.Company) {
 			if _, err := c.Admin().PauseSystems(t.Context(), &adminv1.PauseSystemsRequest{Name: "tracker", Reason: "secret"}); err != nil {
 				t.Fatal(err)
 			}
-		}, func(t *testing.T, c *company.Company) {
+		}, func(t *testing.T, c *rig.Company) {
 			if _, err := c.Admin().ResumeSystems(t.Context(), &adminv1.ResumeSystemsRequest{Name: "tracker"}); err != nil {
 				t.Fatal(err)
 			}
 		}},
 		// For its first 30 seconds, the hub still calls a stopped agent connected.
-		{"NOT_RECEIVED", func(_ *testing.T, c *company.Company) { c.Stop() }, func(_ *testing.T, c *company.Company) { c.Run() }},
+		{"NOT_RECEIVED", func(_ *testing.T, c *rig.Company) { c.Stop() }, func(_ *testing.T, c *rig.Company) { c.Run() }},
 	} {
 		t.Run(c.reason, func(t *testing.T) {
 			all := startSites(t, site{heads: fastHeads}, site{heads: fastHeads}, site{heads: fastHeads})
@@ -100,7 +100,7 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 			share(t, "Printer", all...)
 			globex.WaitIdle() // its link follows its copy
 			acme.WaitIdle()
-			company.Eventually(t, "globex reports that it has everything", func() bool {
+			rig.Until(t, "globex reports that it has everything", func() bool {
 				p := acme.Status().Pacts[0]
 				return p.PartnerHeads[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil
 			})
@@ -109,7 +109,7 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 			awaitUnapplied(t, acme, threeChanges(c.reason)...)
 			awaitUnapplied(t, initech) // they are not its changes
 
-			company.Eventually(t, "the problem is listed", func() bool {
+			rig.Until(t, "the problem is listed", func() bool {
 				return slices.ContainsFunc(acme.Status().Problems, func(p *adminv1.Problem) bool {
 					return p.Code == admin.CodePartnerUnapplied && p.Instance == "globex" && p.Count == 3
 				})

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package company_test
 
@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -19,9 +19,9 @@ func rejectUpdates() memory.Config {
 	return memory.Config{Faults: []memory.Fault{{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}}}}
 }
 
-func awaitHoldCount(t *testing.T, c *company.Company, want int) {
+func awaitHoldCount(t *testing.T, c *rig.Company, want int) {
 	t.Helper()
-	company.Eventually(t, "the number of holds is as expected", func() bool { return int(c.Status().Holds) == want })
+	rig.Until(t, "the number of holds is as expected", func() bool { return int(c.Status().Holds) == want })
 }
 
 func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package compat_test
 
@@ -15,7 +15,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 )
 
@@ -39,24 +39,24 @@ var (
 )
 
 type pair struct {
-	hub          *deploytest.Server
-	acme, globex deploytest.Site
+	hub          *rig.Server
+	acme, globex rig.Site
 }
 
 // writePair plays a short history on a hub and two agents, and archives their directories. Globex has stopped cleanly,
 // and encrypts its secrets. The hub and Acme were killed, so their next start replays a log.
 func writePair(t *testing.T, r release) {
-	hub := deploytest.NewServer(t, r.binary, "hub")
-	rootKey := hub.Entente("hub", "init", "n1", "--agents", deploytest.FreeAddress(t), "--nodes", deploytest.FreeAddress(t))
+	hub := rig.NewServer(t, r.binary, "hub")
+	rootKey := hub.Entente("hub", "init", "n1", "--agents", rig.FreeAddress(t), "--nodes", rig.FreeAddress(t))
 	extendCA(t, []byte(rootKey), filepath.Join(hub.Dir, "ca", "ca.crt"), filepath.Join(hub.Dir, "ca", "issuer.pem"))
 	hub.AppendConfig("storage: {ballast_bytes: 0, segment_bytes: 1048576}\nmetrics: " + hub.Metrics)
 	hub.Start()
 	hub.Await("/readyz")
-	sites := deploytest.NewPair(t, r.binary, hub.Token)
+	sites := rig.NewPair(t, r.binary, hub.Token)
 	acme, globex := sites.Acme, sites.Globex
 	acme.System.KeepWrites()
 	globex.System.KeepWrites()
-	keys := deploytest.Dir(t)
+	keys := rig.Dir(t)
 	globex.Agent.Entente("agent", "encrypt", "--key-from", "file:"+filepath.Join(keys, "globex.key"))
 	sites.Start()
 
@@ -69,7 +69,7 @@ func writePair(t *testing.T, r release) {
 	globex.System.Comment(keyOf(globex, "talk"), "answer")
 	acme.System.Edit(held, "priority", "Urgent")
 	awaitOutput(t, acme.Agent, "value.unmapped", "holds", "ls")
-	must(t, hub.Stop(deploytest.Timeout))
+	must(t, hub.Stop(rig.Timeout))
 	acme.System.Edit(conflict, "description", "by acme")
 	awaitOutput(t, acme.Agent, "by acme", "record", "trace", conflict)
 	globex.System.Edit(keyOf(globex, "conflict"), "description", "by globex")
@@ -80,57 +80,57 @@ func writePair(t *testing.T, r release) {
 	awaitOutput(t, acme.Agent, "by acme", "conflicts", "ls", "--json")
 	writeBackupAndTokens(t, hub, acme.Agent)
 
-	must(t, globex.Agent.Stop(deploytest.Timeout))
+	must(t, globex.Agent.Stop(rig.Timeout))
 	must(t, hub.Kill())
 	acme.System.Create("offline")
 	acme.System.Comment(talk, "offline")
 	acme.System.Edit(talk, "description", "edited offline")
 	awaitOutput(t, acme.Agent, "edited offline", "record", "trace", talk)
 	must(t, acme.Agent.Kill())
-	for _, site := range []deploytest.Site{acme, globex} {
+	for _, site := range []rig.Site{acme, globex} {
 		writes, err := json.MarshalIndent(site.System.Writes(), "", " ")
 		must(t, err)
-		deploytest.WriteFile(t, filepath.Join(site.Agent.Dir, systemFile), string(writes))
+		rig.WriteFile(t, filepath.Join(site.Agent.Dir, systemFile), string(writes))
 	}
 	replaceText(t, filepath.Join(globex.Agent.Dir, "agent.yaml"), regexp.QuoteMeta(keys), "../test-only-keys")
 	r.pack(t, "pair", map[string]string{"test-only-keys": keys, "hub": hub.Dir, "acme": acme.Agent.Dir, "globex": globex.Agent.Dir})
 }
 
-func writeBackupAndTokens(t *testing.T, hub, agent *deploytest.Server) {
+func writeBackupAndTokens(t *testing.T, hub, agent *rig.Server) {
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
-	deploytest.WriteFile(t, filepath.Join(hub.Dir, backupKeyFile), key.String()+"\n")
-	deploytest.WriteFile(t, filepath.Join(hub.Dir, "recipients.txt"), key.Recipient().String()+"\n")
+	rig.WriteFile(t, filepath.Join(hub.Dir, backupKeyFile), key.String()+"\n")
+	rig.WriteFile(t, filepath.Join(hub.Dir, "recipients.txt"), key.Recipient().String()+"\n")
 	hub.Entente("hub", "backup", "save", encryptedBackup, "--recipients", "recipients.txt")
-	deploytest.WriteFile(t, filepath.Join(hub.Dir, tokenFile), hub.Token("initech"))
-	deploytest.WriteFile(t, filepath.Join(agent.Dir, "offer.yaml"), strings.NewReplacer("name: tickets", "name: offer", "globex", "initech").Replace(deploytest.Pact))
+	rig.WriteFile(t, filepath.Join(hub.Dir, tokenFile), hub.Token("initech"))
+	rig.WriteFile(t, filepath.Join(agent.Dir, "offer.yaml"), strings.NewReplacer("name: tickets", "name: offer", "globex", "initech").Replace(rig.PairPact))
 	agent.Entente("pact", "invite", "initech", "--pact", "offer.yaml", "--save", filepath.Join(hub.Dir, invitationFile))
 }
 
 // openPair unpacks the hub and the agents, and moves them to free ports. It starts only the ticket systems.
 func openPair(t *testing.T, r release) pair {
-	dir, agents := r.unpack(t, "pair"), deploytest.FreeAddress(t)
-	server := func(role, name string) (*deploytest.Server, string) {
-		s := deploytest.NewServer(t, r.binary, role)
+	dir, agents := r.unpack(t, "pair"), rig.FreeAddress(t)
+	server := func(role, name string) (*rig.Server, string) {
+		s := rig.NewServer(t, r.binary, role)
 		s.Dir = filepath.Join(dir, name)
 		file := filepath.Join(s.Dir, role+".yaml")
 		replaceText(t, file, `(?m)^metrics: .*`, "metrics: "+s.Metrics)
 		return s, file
 	}
-	site := func(name string) deploytest.Site {
+	site := func(name string) rig.Site {
 		agent, file := server("agent", name)
-		system := deploytest.StartSystem(t)
-		var writes []deploytest.Write
+		system := rig.StartTracker(t)
+		var writes []rig.Write
 		must(t, json.Unmarshal(read(t, agent.Dir, systemFile), &writes))
 		system.Replay(writes)
 		system.Sandbox.System().ResetCounts()
 		replaceText(t, file, `"127.0.0.1:\d+"`, `"`+agents+`"`)
 		replaceText(t, file, `http://127.0.0.1:\d+`, "http://"+system.Address)
-		return deploytest.Site{System: system, Agent: agent}
+		return rig.Site{System: system, Agent: agent}
 	}
 	hub, file := server("hub", "hub")
 	replaceText(t, file, `agents: "[^"]+"`, `agents: "`+agents+`"`)
-	replaceText(t, file, `nodes: "[^"]+"`, `nodes: "`+deploytest.FreeAddress(t)+`"`)
+	replaceText(t, file, `nodes: "[^"]+"`, `nodes: "`+rig.FreeAddress(t)+`"`)
 	return pair{hub, site("acme"), site("globex")}
 }
 
@@ -177,12 +177,12 @@ func (p pair) checkSyncs(t *testing.T) {
 	p.globex.System.Comment(keyOf(p.globex, "from globex"), "new")
 	want := slices.Clone(finalTickets)
 	want[1], want[2] = "from globex//Normal/new", "held//High/"
-	for _, site := range []deploytest.Site{p.acme, p.globex} {
+	for _, site := range []rig.Site{p.acme, p.globex} {
 		awaitTickets(t, site.System, want...)
 		awaitInSync(t, site.Agent)
 	}
 	// Globex got a ticket, a comment and an edit from the outbox, and the priority. Acme got the comment.
-	for site, want := range map[deploytest.Site]int{p.acme: 1, p.globex: 4} {
+	for site, want := range map[rig.Site]int{p.acme: 1, p.globex: 4} {
 		if counts := site.System.Sandbox.System().Counts(); counts.Writes() != want {
 			t.Errorf("%s: the agent wrote %v, want %d writes", filepath.Base(site.Agent.Dir), counts.Records, want)
 		}
@@ -201,10 +201,10 @@ func checkStoreKept(t *testing.T, dataDir string) {
 }
 
 // awaitInSync waits until entente verify finds no change under way, and checks its result.
-func awaitInSync(t *testing.T, agent *deploytest.Server) {
+func awaitInSync(t *testing.T, agent *rig.Server) {
 	t.Helper()
 	const underWay = 4
-	deploytest.Eventually(t, "entente verify", func() error {
+	rig.Eventually(t, "entente verify", func() error {
 		v := agent.Verify()
 		if v.ExitCode == underWay {
 			return fmt.Errorf("%s", v.Summary)
@@ -220,15 +220,15 @@ func atAcme(tickets []string) []string {
 	return strings.Split(strings.Replace(strings.Join(tickets, "\n"), "held//Normal", "held//Urgent", 1), "\n")
 }
 
-func keyOf(site deploytest.Site, title string) string { return site.System.Tickets()[title][0].Key }
+func keyOf(site rig.Site, title string) string { return site.System.Tickets()[title][0].Key }
 
 // byline is the text that an agent puts in front of a partner's comment.
 var byline = regexp.MustCompile(`(?s)^.*\n`)
 
 // awaitTickets waits until a system has exactly the given tickets, which are sorted.
-func awaitTickets(t *testing.T, system *deploytest.System, want ...string) {
+func awaitTickets(t *testing.T, system *rig.Tracker, want ...string) {
 	t.Helper()
-	deploytest.Eventually(t, "the tickets", func() error {
+	rig.Eventually(t, "the tickets", func() error {
 		var got []string
 		for _, tickets := range system.Tickets() {
 			for _, ticket := range tickets {
@@ -248,10 +248,10 @@ func awaitTickets(t *testing.T, system *deploytest.System, want ...string) {
 }
 
 // awaitOutput runs a command until it succeeds and prints want.
-func awaitOutput(t *testing.T, s *deploytest.Server, want string, args ...string) {
+func awaitOutput(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
-	deploytest.Eventually(t, "entente "+strings.Join(args, " "), func() error {
-		if out, err := deploytest.Try(t, s.Dir, s.Command[0], args...); err != nil || !strings.Contains(out, want) {
+	rig.Eventually(t, "entente "+strings.Join(args, " "), func() error {
+		if out, err := rig.Try(t, s.Dir, s.Command[0], args...); err != nil || !strings.Contains(out, want) {
 			return fmt.Errorf("error %v, want %q in:\n%s", err, want, out)
 		}
 		return nil

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package compat_test
 
@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var freeze = flag.String("freeze", "", "first write the data of this new release")
@@ -30,7 +30,7 @@ const keysNotice = "All keys, tokens and passwords in this archive were made for
 type release struct{ dir, binary string }
 
 func TestReleases(t *testing.T) {
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	if *freeze != "" {
 		writeRelease(t, release{filepath.Join(releasesDir, *freeze), binary})
 	}
@@ -69,7 +69,7 @@ func writeRelease(t *testing.T, r release) {
 	}()
 	writePair(t, r)
 	writeUp(t, r)
-	r.pack(t, "yaml", map[string]string{"kinds": "testdata/yaml", "example": deploytest.Root(t, "deploy", "examples", "redmine-rt")})
+	r.pack(t, "yaml", map[string]string{"kinds": "testdata/yaml", "example": rig.Root(t, "deploy", "examples", "redmine-rt")})
 	complete = !t.Failed()
 }
 
@@ -77,11 +77,11 @@ func writeRelease(t *testing.T, r release) {
 func testYAMLLoads(t *testing.T, r release) {
 	dir := r.unpack(t, "yaml")
 	for _, files := range []string{"kinds", "example"} {
-		deploytest.Run(t, filepath.Join(dir, files), r.binary, "config", "lint", "./...")
-		wantText(t, deploytest.Run(t, filepath.Join(dir, files), r.binary, "binding", "test", "./..."), ": 0 failed")
+		rig.Run(t, filepath.Join(dir, files), r.binary, "config", "lint", "./...")
+		wantText(t, rig.Run(t, filepath.Join(dir, files), r.binary, "binding", "test", "./..."), ": 0 failed")
 	}
 	// The command gets as far as the socket that the selected context names.
-	out, _ := deploytest.Try(t, dir, "env", "XDG_CONFIG_HOME="+filepath.Join(dir, "kinds"), r.binary, "status")
+	out, _ := rig.Try(t, dir, "env", "XDG_CONFIG_HOME="+filepath.Join(dir, "kinds"), r.binary, "status")
 	wantText(t, out, "demo.sock")
 }
 
@@ -114,7 +114,7 @@ func (r release) pack(t *testing.T, archive string, dirs map[string]string) {
 
 // unpack extracts an archive into a new directory.
 func (r release) unpack(t *testing.T, archive string) string {
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	compressed, err := gzip.NewReader(bytes.NewReader(read(t, r.dir, archive+".tar.gz")))
 	must(t, err)
 	for files := tar.NewReader(compressed); ; {

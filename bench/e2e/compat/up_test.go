@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package compat_test
 
@@ -16,8 +16,7 @@ import (
 
 	_ "modernc.org/sqlite" // the application's driver
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const recoveryFile = "test-only-recovery.txt"
@@ -25,7 +24,7 @@ const recoveryFile = "test-only-recovery.txt"
 // writeUp archives a directory in which entente up has synced two SQLite files. One of them has an edit that the agent
 // has not seen.
 func writeUp(t *testing.T, r release) {
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	execSQL(t, dir, "shop", `CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT NOT NULL);
 		CREATE TABLE orders (id INTEGER PRIMARY KEY, customer_id INTEGER NOT NULL REFERENCES customers, note TEXT);
 		INSERT INTO customers VALUES (1, 'Ana'), (7, 'Zoë');
@@ -36,7 +35,7 @@ func writeUp(t *testing.T, r release) {
 	execSQL(t, dir, "copy", "DELETE FROM orders WHERE id = 3")
 	awaitOrders(t, dir, "shop", "1:Zoë:- 2:Ana:gift")
 	awaitInSync(t, up)
-	must(t, up.Stop(deploytest.Timeout))
+	must(t, up.Stop(rig.Timeout))
 
 	written, _ := filepath.Glob(filepath.Join(dir, "entente-recovery-*.txt"))
 	must(t, os.Rename(written[0], filepath.Join(dir, recoveryFile)))
@@ -44,30 +43,30 @@ func writeUp(t *testing.T, r release) {
 	// The next run makes backups that have the records and the new certificates.
 	must(t, os.RemoveAll(filepath.Join(dir, "backups")))
 	up = startUp(t, r, dir, nil)
-	deploytest.Eventually(t, "the backup", func() error {
+	rig.Eventually(t, "the backup", func() error {
 		if receipts, _ := filepath.Glob(filepath.Join(dir, "backups", "*.verified")); len(receipts) == 0 {
 			return errors.New("none yet")
 		}
 		return nil
 	})
-	must(t, up.Stop(deploytest.Timeout))
+	must(t, up.Stop(rig.Timeout))
 	execSQL(t, dir, "shop", "UPDATE orders SET note = 'offline' WHERE id = 1")
 	r.pack(t, "up", map[string]string{"up": dir})
 }
 
 // startUp runs entente up on a free port until the test ends, and waits until its agent responds.
-func startUp(t *testing.T, r release, dir string, env []string, flags ...string) *deploytest.Server {
-	_, port, _ := strings.Cut(deploytest.FreeAddress(t), ":")
-	p, err := process.Start(dir, "up", "env", append(append(env, r.binary, "up", "--hub-port", port), flags...)...)
+func startUp(t *testing.T, r release, dir string, env []string, flags ...string) *rig.Server {
+	_, port, _ := strings.Cut(rig.FreeAddress(t), ":")
+	p, err := rig.StartProcess(dir, "up", "env", append(append(env, r.binary, "up", "--hub-port", port), flags...)...)
 	must(t, err)
 	t.Cleanup(func() { must(t, p.Kill()) })
-	s := deploytest.NewServer(t, r.binary, "agent")
+	s := rig.NewServer(t, r.binary, "agent")
 	s.Dir, s.Process = dir, p
-	deploytest.Eventually(t, "the agent", func() error {
+	rig.Eventually(t, "the agent", func() error {
 		if p.ExitCode() >= 0 {
 			t.Fatalf("entente up has exited:\n%s", read(t, dir, "up.log"))
 		}
-		_, err := deploytest.Try(t, dir, r.binary, "sync", "ls")
+		_, err := rig.Try(t, dir, r.binary, "sync", "ls")
 		return err
 	})
 	return s
@@ -85,12 +84,12 @@ func testUpContinues(t *testing.T, r release) {
 
 func testUpRestores(t *testing.T, r release) {
 	old := filepath.Join(r.unpack(t, "up"), "up")
-	up := startUp(t, r, deploytest.Dir(t), databasesIn(old), "--restore", filepath.Join(old, "backups"), "--recovery-key-file", filepath.Join(old, recoveryFile))
+	up := startUp(t, r, rig.Dir(t), databasesIn(old), "--restore", filepath.Join(old, "backups"), "--recovery-key-file", filepath.Join(old, recoveryFile))
 	awaitOutput(t, up, "resumed", "agent", "resume", "shop-copy")
 	checkDatabasesSync(t, up, old)
 }
 
-func checkDatabasesSync(t *testing.T, up *deploytest.Server, dir string) {
+func checkDatabasesSync(t *testing.T, up *rig.Server, dir string) {
 	awaitOrders(t, dir, "copy", "1:Zoë:offline 2:Ana:gift")
 	execSQL(t, dir, "copy", "UPDATE customers SET name = 'Anna' WHERE id = 1; INSERT INTO orders VALUES (9, 7, 'new')")
 	awaitOrders(t, dir, "shop", "1:Zoë:offline 2:Anna:gift 9:Zoë:new")
@@ -115,9 +114,9 @@ func testUpRefusesNewerData(t *testing.T, r release) {
 		path := filepath.Join(dir, c.file)
 		original := read(t, path)
 		replaceText(t, path, c.pattern, c.text)
-		checkUnchanged := deploytest.WatchFiles(t, dir)
-		_, port, _ := strings.Cut(deploytest.FreeAddress(t), ":")
-		ctx, cancel := context.WithTimeout(t.Context(), deploytest.Timeout)
+		checkUnchanged := rig.WatchFiles(t, dir)
+		_, port, _ := strings.Cut(rig.FreeAddress(t), ":")
+		ctx, cancel := context.WithTimeout(t.Context(), rig.Timeout)
 		cmd := exec.CommandContext(ctx, r.binary, "up", "--dir", dir, "--hub-port", port)
 		out, err := cmd.CombinedOutput()
 		cancel()
@@ -148,7 +147,7 @@ func awaitOrders(t *testing.T, dir, name, want string) {
 	t.Helper()
 	db := openDatabase(t, dir, name)
 	defer db.Close()
-	deploytest.Eventually(t, "the orders in "+name, func() error {
+	rig.Eventually(t, "the orders in "+name, func() error {
 		var got sql.NullString
 		err := db.QueryRowContext(t.Context(), `SELECT string_agg(o.id || ':' || name || ':' || coalesce(note, '-'), ' ' ORDER BY o.id)
 			FROM orders o JOIN customers c ON c.id = customer_id`).Scan(&got)

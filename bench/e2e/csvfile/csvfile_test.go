@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package csvfile_test
 
@@ -13,8 +13,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/csv"
 	"github.com/entente-sync/entente/connectors/csv/sftptest"
@@ -56,7 +56,7 @@ type world struct {
 	db    *pgtest.Database
 	sftp  *sftptest.Server
 	hub   *hubtest.Cluster
-	files *company.Company
+	files *rig.Company
 	// reopen gives the next run of the agent of acme a new connection.
 	reopen func()
 }
@@ -98,7 +98,7 @@ func start(t *testing.T, access, content string) *world {
 	return w
 }
 
-func (w *world) run(site crdt.Site, text string, spec connectors.Spec, env connectors.Env, scope any) (c *company.Company, reopen func()) {
+func (w *world) run(site crdt.Site, text string, spec connectors.Spec, env connectors.Env, scope any) (c *rig.Company, reopen func()) {
 	systems := []agent.System{{Name: "items", Poll: 10 * time.Millisecond, AmbiguousWait: time.Second}}
 	reopen = func() {
 		conn, err := spec.Open(env)
@@ -108,7 +108,7 @@ func (w *world) run(site crdt.Site, text string, spec connectors.Spec, env conne
 		check(w.t, err)
 	}
 	reopen()
-	return company.Options{Pact: pactText, Binding: text, Configure: func(config *agent.Config) {
+	return rig.CompanyOptions{Pact: pactText, Binding: text, Configure: func(config *agent.Config) {
 		systems[0].Binding, _ = binding.Load("items.yaml", []byte(text), config.Pacts[0])
 		config.Systems = systems
 	}}.Start(w.t, w.hub, site, w.hub.Addresses()...), reopen
@@ -137,7 +137,7 @@ func (w *world) table() (rows string) {
 // await waits until get returns a text that matches.
 func (w *world) await(get func() string, matches func(got, want string) bool, want string) {
 	w.t.Helper()
-	for deadline := time.Now().Add(company.Timeout); !matches(get(), want); time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(rig.Timeout); !matches(get(), want); time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			w.t.Fatalf("got %q, want %q\nholds: %s\nproblems: %s", get(), want, w.holds(), w.problems())
 		}

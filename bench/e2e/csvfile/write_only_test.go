@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package csvfile_test
 

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package data_test
 
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/hubspotsim"
 	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -70,7 +70,7 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string, connect se
 	connect(crm, db, ":"+objects)
 	await := func(from string) {
 		t.Helper()
-		deploytest.Eventually(t, from, func() error {
+		rig.Eventually(t, from, func() error {
 			if n := db.count(names.Replace(from)); n != 1 {
 				return fmt.Errorf("%d rows\n%s%s", n, crm.report("holds"), db.report("holds"))
 			}
@@ -83,7 +83,7 @@ func copyCRM(t *testing.T, d simkit.Definition, objects, kind string, connect se
 		INSERT INTO contact (email, LAST, LOOKUP) SELECT 'alan@example.com', 'Turing', id FROM COMPANY WHERE name = 'Bletchley';
 		UPDATE contact SET LAST = 'King' WHERE email = 'ada@example.com'`))
 	await(`contact c JOIN COMPANY a ON a.id = c.LOOKUP WHERE c.LAST = 'Turing' AND c.KEY IS NOT NULL AND a.KEY IS NOT NULL`)
-	deploytest.Eventually(t, "the changes in the CRM", func() error {
+	rig.Eventually(t, "the changes in the CRM", func() error {
 		companies, people := map[string]string{}, map[string]string{}
 		sim.Edit(func(e simkit.Editor) {
 			for _, r := range e.Rows("contact", "company") {

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package data_test
 
@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // forEachPair runs f for pairs of empty databases on one agent. The short pass has only the first.
@@ -158,7 +158,7 @@ func TestNoValueIsRoundedOrCut(t *testing.T) {
 		insert(10)
 		a.exec("UPDATE t SET total = 9.8765 WHERE id = 0")
 		a.await("held rows", strconv.Itoa(len(values)+1), func() string {
-			return strconv.Itoa(len(slices.DeleteFunc(a.agent.Verify().Differences, func(d deploytest.Difference) bool { return d.Reason != "held" })))
+			return strconv.Itoa(len(slices.DeleteFunc(a.agent.Verify().Differences, func(d rig.Difference) bool { return d.Reason != "held" })))
 		})
 		if b.count("t") != 1 || b.count("t WHERE total = 1") != 1 {
 			t.Fatalf("the narrow columns have got values: %v", b.query("SELECT id FROM t"))

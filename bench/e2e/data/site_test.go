@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package data_test
 
@@ -21,8 +21,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
@@ -43,10 +42,10 @@ type site struct {
 	db           *sql.DB  // the application's, in which names are quoted with "
 	flags        []string // of sync connect
 	secret       string
-	file         string             // of SQLite
-	hasBothSides bool               // its agent also has the other site
-	client       []string           // the administrator's command, which reads SQL; nil for SQLite
-	agent        *deploytest.Server // of "entente up"; two sites of one company have the same
+	file         string      // of SQLite
+	hasBothSides bool        // its agent also has the other site
+	client       []string    // the administrator's command, which reads SQL; nil for SQLite
+	agent        *rig.Server // of "entente up"; two sites of one company have the same
 }
 
 func must(t *testing.T, err error) {
@@ -83,7 +82,7 @@ func newSite(t *testing.T, name, kind string) *site {
 		host, port, _ := net.SplitHostPort(server.Addr)
 		s.flags = []string{"--url", "mysql://" + server.Addr + "/shop?sslmode=disable", "--username", "entente"}
 		s.client = []string{
-			filepath.Join(deploytest.ToolsDir(), "..", "servers", "mysql", "bin", "mysql"),
+			filepath.Join(rig.ToolsDir(), "..", "servers", "mysql", "bin", "mysql"),
 			"--no-defaults", "--default-character-set=utf8mb4", "-h", host, "-P", port, "-u", "root", "shop",
 		}
 		s.db, err = sql.Open("mysql", "root@tcp("+server.Addr+")/shop?multiStatements=true&interpolateParams=true&sql_mode='ANSI_QUOTES,TRADITIONAL'&time_zone='%2B00:00'")
@@ -135,19 +134,19 @@ func (s *site) entente(args ...string) string {
 
 // report returns the output of a command whose exit code depends on the agent's health.
 func (s *site) report(args ...string) string {
-	out, _ := deploytest.Try(s.t, s.agent.Dir, s.agent.Command[0], args...)
+	out, _ := rig.Try(s.t, s.agent.Dir, s.agent.Command[0], args...)
 	return out
 }
 
 // start runs "entente up" until the test ends.
 func (s *site) start(flags ...string) {
 	s.t.Helper()
-	p, err := process.Start(s.agent.Dir, "up", s.agent.Command[0], append([]string{"up"}, flags...)...)
+	p, err := rig.StartProcess(s.agent.Dir, "up", s.agent.Command[0], append([]string{"up"}, flags...)...)
 	must(s.t, err)
 	s.agent.Process = p
 	s.t.Cleanup(func() { must(s.t, p.Kill()) })
-	deploytest.Eventually(s.t, "the agent's admin API", func() error {
-		_, err := deploytest.Try(s.t, s.agent.Dir, s.agent.Command[0], "pact", "list")
+	rig.Eventually(s.t, "the agent's admin API", func() error {
+		_, err := rig.Try(s.t, s.agent.Dir, s.agent.Command[0], "pact", "list")
 		return err
 	})
 }
@@ -155,8 +154,8 @@ func (s *site) start(flags ...string) {
 // install runs "entente up" for the first time, and connects the systems of s and of the company's other sites.
 func (s *site) install(others ...*site) {
 	s.t.Helper()
-	s.agent = deploytest.NewServer(s.t, deploytest.Binary(s.t), "agent")
-	_, port, _ := net.SplitHostPort(deploytest.FreeAddress(s.t))
+	s.agent = rig.NewServer(s.t, rig.Binary(s.t), "agent")
+	_, port, _ := net.SplitHostPort(rig.FreeAddress(s.t))
 	s.start("--site", s.name, "--hub-port", port)
 	for _, one := range append([]*site{s}, others...) {
 		if one.agent = s.agent; one.kind == sqlite {
@@ -164,7 +163,7 @@ func (s *site) install(others ...*site) {
 			continue
 		}
 		secret := filepath.Join(s.t.TempDir(), "secret")
-		deploytest.WriteFile(s.t, secret, one.secret)
+		rig.WriteFile(s.t, secret, one.secret)
 		s.entente(append([]string{"sync", "connect", one.name, "--connector", one.kind, "--secret-file", secret}, one.flags...)...)
 	}
 }
@@ -207,7 +206,7 @@ var neededStatements = regexp.MustCompile(`(?s)-- (\w+) needs these statements:\
 func createSync(a, b *site, args ...string) (statements map[string]string, output string) {
 	a.t.Helper()
 	args, statements = append([]string{"sync", "create", "--name", "shop"}, args...), map[string]string{}
-	output, err := deploytest.Try(a.t, a.agent.Dir, a.agent.Command[0], args...)
+	output, err := rig.Try(a.t, a.agent.Dir, a.agent.Command[0], args...)
 	if err == nil {
 		return statements, output
 	}

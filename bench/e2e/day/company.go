@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/realtest"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
@@ -34,7 +34,7 @@ type Company struct {
 	RT      *realtest.RTServer
 
 	// Join, SyncOwn and SyncPartners set these two.
-	Agent *deploytest.Server
+	Agent *rig.Server
 	API   *admin.API
 }
 
@@ -82,11 +82,11 @@ func SimulateWith(t *testing.T, name string, personal bool, config simkit.Config
 }
 
 // Join starts an agent that uses a separate hub, as an operator does. It uses the hub's program.
-func (c *Company) Join(t *testing.T, hub *deploytest.Server, site string) {
+func (c *Company) Join(t *testing.T, hub *rig.Server, site string) {
 	t.Helper()
-	c.Agent = deploytest.NewServer(t, hub.Command[0], "agent")
+	c.Agent = rig.NewServer(t, hub.Command[0], "agent")
 	c.Agent.Entente(append([]string{"agent", "init", hub.Token(site), "--connector", c.Connector, "--metrics", c.Agent.Metrics}, c.Connect...)...)
-	deploytest.WriteFile(t, filepath.Join(c.Agent.Dir, "secrets", c.Connector), c.Secret)
+	rig.WriteFile(t, filepath.Join(c.Agent.Dir, "secrets", c.Connector), c.Secret)
 	if c.Prepare != nil {
 		c.Prepare()
 	}
@@ -98,7 +98,7 @@ func (c *Company) Join(t *testing.T, hub *deploytest.Server, site string) {
 func (c *Company) ReviewBindings(t *testing.T) {
 	t.Helper()
 	for _, path := range c.bindingFiles() {
-		deploytest.WriteFile(t, path, readFile(t, path)+"# reviewed\n")
+		rig.WriteFile(t, path, readFile(t, path)+"# reviewed\n")
 	}
 	c.Agent.Entente("agent", "reload")
 }

@@ -1,4 +1,4 @@
-//go:build integration || system
+//go:build servers
 
 package day
 
@@ -15,8 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -40,7 +39,7 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		defer os.RemoveAll(dir)
 		binary = filepath.Join(dir, "entente")
-		err = testbin.Install(context.Background(), "../../..", binary)
+		err = rig.InstallBinary(context.Background(), "../../..", binary)
 	}
 	if err == nil {
 		err = flag.Set("test.parallel", "7")
@@ -186,7 +185,7 @@ func (r *run) observeAgents() (busy bool) {
 func (r *run) keepTraces(s Snapshot, marker string) {
 	for i, c := range r.companies {
 		for _, t := range byMarker(s[i])[marker] {
-			trace, _ := deploytest.Try(r, c.Agent.Dir, binary, "record", "trace", string(t.Key)) // the output has the error
+			trace, _ := rig.Try(r, c.Agent.Dir, binary, "record", "trace", string(t.Key)) // the output has the error
 			r.keepFile(c.Name+"-"+marker+".txt", fmt.Sprintf("%+v\n%s", t.Ticket, trace))
 		}
 	}
@@ -194,7 +193,7 @@ func (r *run) keepTraces(s Snapshot, marker string) {
 
 func (r *run) keepFile(name, text string) {
 	if *keep != "" {
-		deploytest.WriteFile(r, filepath.Join(*keep, filepath.Base(r.Name()), name), text)
+		rig.WriteFile(r, filepath.Join(*keep, filepath.Base(r.Name()), name), text)
 	}
 }
 

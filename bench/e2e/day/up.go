@@ -7,8 +7,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // The functions in this file set up a sync as a user does: with "entente up", a template, and no edited file.
@@ -39,15 +38,15 @@ func SyncPartners(t *testing.T, binary string, acme, globex *Company) {
 
 // hubPort returns the flag for a free port. Tests that run in parallel would race for the default one.
 func hubPort(t *testing.T) []string {
-	_, port, _ := net.SplitHostPort(deploytest.FreeAddress(t)) // the address is valid
+	_, port, _ := net.SplitHostPort(rig.FreeAddress(t)) // the address is valid
 	return []string{"--hub-port", port}
 }
 
 // startUp runs "entente up" in a new directory until the test ends.
-func startUp(t *testing.T, binary string, args ...string) *deploytest.Server {
+func startUp(t *testing.T, binary string, args ...string) *rig.Server {
 	t.Helper()
-	agent := deploytest.NewServer(t, binary, "agent")
-	p, err := process.Start(agent.Dir, "agent", binary, append([]string{"up"}, args...)...)
+	agent := rig.NewServer(t, binary, "agent")
+	p, err := rig.StartProcess(agent.Dir, "agent", binary, append([]string{"up"}, args...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,11 +60,11 @@ func startUp(t *testing.T, binary string, args ...string) *deploytest.Server {
 }
 
 // connect waits for the agent, and runs "entente sync connect" with the values in c.Connect.
-func (c *Company) connect(t *testing.T, agent *deploytest.Server) {
+func (c *Company) connect(t *testing.T, agent *rig.Server) {
 	t.Helper()
 	c.use(t, agent)
 	secret := filepath.Join(t.TempDir(), "secret")
-	deploytest.WriteFile(t, secret, c.Secret)
+	rig.WriteFile(t, secret, c.Secret)
 	args := []string{"sync", "connect", c.Connector, "--secret-file", secret}
 	settings := map[string]string{"--auth": "auth.method=", "--token-url": "auth.token_url=", "--option": "options."}
 	for flag := range slices.Chunk(c.Connect, 2) {
@@ -78,10 +77,10 @@ func (c *Company) connect(t *testing.T, agent *deploytest.Server) {
 }
 
 // use makes agent the company's, and waits until it responds.
-func (c *Company) use(t *testing.T, agent *deploytest.Server) {
+func (c *Company) use(t *testing.T, agent *rig.Server) {
 	t.Helper()
 	c.Agent, c.API = agent, admin.NewClient(filepath.Join(agent.Dir, "data", "admin.sock"))
-	deploytest.Eventually(t, "the admin API", func() error {
+	rig.Eventually(t, "the admin API", func() error {
 		if code := agent.ExitCode(); code >= 0 {
 			t.Fatalf("the agent exited with %d", code)
 		}

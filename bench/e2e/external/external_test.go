@@ -1,4 +1,4 @@
-//go:build system && unix && !short
+//go:build servers && long && unix
 
 // Package external_test syncs the example of an external connector with the sandbox.
 package external_test
@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/external/externaltest"
 	"github.com/entente-sync/entente/connectors/sandbox"

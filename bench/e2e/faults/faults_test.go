@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package faults
 
@@ -20,7 +20,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/realtest"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package firewall_test
 
@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
@@ -52,7 +52,7 @@ func run(t *testing.T, dir, address, program string, args ...string) {
 	cmd.Dir, cmd.Stderr = dir, t.Output()
 	check(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // killed through t.Context
-	company.Eventually(t, program+" listens", func() bool {
+	rig.Until(t, program+" listens", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
@@ -104,21 +104,21 @@ func startNginx(t *testing.T, backends [3]string) (address string, roots *x509.C
 	return address, ca.Pool()
 }
 
-func start(t *testing.T, c *hubtest.Cluster, site crdt.Site, dialer *hubdial.Dialer, address string) *company.Company {
-	o := company.DefaultOptions()
+func start(t *testing.T, c *hubtest.Cluster, site crdt.Site, dialer *hubdial.Dialer, address string) *rig.Company {
+	o := rig.DefaultCompany()
 	o.Dialer = dialer
 	return o.Start(t, c, site, address)
 }
 
 // exchange syncs a ticket, an edit of it in the other direction, and an attachment.
-func exchange(t *testing.T, acme, globex *company.Company, title string) {
+func exchange(t *testing.T, acme, globex *rig.Company, title string) {
 	t.Helper()
 	acme.CreateTicket(title + " (draft)")
-	company.Eventually(t, "the ticket at globex", func() bool { return globex.Titles()[title+" (draft)"] == 1 })
+	rig.Until(t, "the ticket at globex", func() bool { return globex.Titles()[title+" (draft)"] == 1 })
 	globex.Retitle(title+" (draft)", title)
-	company.Eventually(t, "the edit at acme", func() bool { return acme.Titles()[title] == 1 })
+	rig.Until(t, "the edit at acme", func() bool { return acme.Titles()[title] == 1 })
 	acme.Attach(title, "log.txt", []byte(strings.Repeat(title, 100_000)))
-	company.Eventually(t, "the file at globex", func() bool { return slices.Equal(acme.Files(title), globex.Files(title)) })
+	rig.Until(t, "the file at globex", func() bool { return slices.Equal(acme.Files(title), globex.Files(title)) })
 }
 
 func TestSyncThroughTinyproxy(t *testing.T) {
@@ -135,7 +135,7 @@ func TestSyncThroughTinyproxy(t *testing.T) {
 
 	globex.Stop()
 	locked := start(t, c, "globex", &hubdial.Dialer{Proxy: proxyAt(proxy, password+"0")}, address)
-	company.Eventually(t, "the report of a wrong password", func() bool { return strings.Contains(locked.Status().Hub.Error, "proxy.auth") })
+	rig.Until(t, "the report of a wrong password", func() bool { return strings.Contains(locked.Status().Hub.Error, "proxy.auth") })
 	if status := locked.Status().String(); strings.Contains(status, password) {
 		t.Errorf("the status contains the password: %s", status)
 	}

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hostile_test
 
@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"

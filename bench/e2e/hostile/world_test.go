@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package hostile_test
 
@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/types/known/durationpb"
 
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

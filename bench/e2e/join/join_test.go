@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package join_test
 
@@ -20,7 +20,7 @@ import (
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/adminrpc"

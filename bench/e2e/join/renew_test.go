@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package join_test
 
@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/hubtest"

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package leak_test
 
@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 // TestLeakSearch runs the same workload and the same search with and without encryption. With -v, it

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package leak_test
 
@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/credentials"
 	"github.com/entente-sync/entente/agent/driver/uplink"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

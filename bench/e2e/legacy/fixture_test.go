@@ -1,4 +1,4 @@
-//go:build (system && !short) || long
+//go:build long
 
 package legacy_test
 
@@ -16,7 +16,7 @@ import (
 
 	_ "github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
@@ -137,7 +137,7 @@ type site struct {
 	name     string // "old" has MySQL, and "new" has PostgreSQL
 	postgres bool
 	db       *sql.DB
-	agent    *deploytest.Server
+	agent    *rig.Server
 	other    *site
 }
 
@@ -181,18 +181,18 @@ func newWorld(t *testing.T, c setup) *world {
 	must(t, err)
 	t.Cleanup(func() { _ = pgAdmin.Close() })
 
-	binary := deploytest.Binary(t)
-	hub := deploytest.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
+	binary := rig.Binary(t)
+	hub := rig.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
 	join := func(name string, db *sql.DB, connector, url, user, password, options string) *site {
 		db.SetMaxIdleConns(8)
-		agent := deploytest.NewServer(t, binary, "agent")
+		agent := rig.NewServer(t, binary, "agent")
 		agent.Entente("agent", "init", hub.Token(name))
 		path := filepath.Join(agent.Dir, "agent.yaml")
 		written, err := os.ReadFile(path)
 		must(t, err)
-		deploytest.WriteFile(t, filepath.Join(agent.Dir, "secret"), password)
-		deploytest.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), bindings(c.brakes))
-		deploytest.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
+		rig.WriteFile(t, filepath.Join(agent.Dir, "secret"), password)
+		rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), bindings(c.brakes))
+		rig.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
 kind: Agent
 metadata: {site: %s, name: main}
 dir: data
@@ -202,8 +202,8 @@ connections:
   db: {connector: %s, url: %q, auth: {method: basic, username: %s, secret_file: secret}, options: {%s}, poll: 250ms, idle_poll: 250ms}
 `, name, agent.Metrics, hubSection.Find(written), connector, url, user, options))
 		agent.Start()
-		deploytest.Eventually(t, "the agent's admin API", func() error {
-			_, err := deploytest.Try(t, agent.Dir, binary, "pact", "list")
+		rig.Eventually(t, "the agent's admin API", func() error {
+			_, err := rig.Try(t, agent.Dir, binary, "pact", "list")
 			return err
 		})
 		return &site{t: t, name: name, postgres: connector == "postgres", db: db, agent: agent}
@@ -214,7 +214,7 @@ connections:
 		new: join("new", pgAdmin, "postgres", pg.URL(pgServer.Addr), pg.Name, pgtest.Password, ""),
 	}
 	w.old.other, w.new.other = w.new, w.old
-	deploytest.WriteFile(t, filepath.Join(w.old.agent.Dir, "pact.yaml"), strings.Replace(pact, "KEY", c.orderKey, 1))
+	rig.WriteFile(t, filepath.Join(w.old.agent.Dir, "pact.yaml"), strings.Replace(pact, "KEY", c.orderKey, 1))
 	w.new.agent.Entente("pact", "accept", invitationCode.FindString(w.old.agent.Entente("pact", "invite", "new", "--pact", "pact.yaml")), "--yes")
 	w.old.agent.Await("/readyz")
 	w.new.agent.Await("/readyz")
@@ -281,7 +281,7 @@ func (s *site) holds() (list []hold) {
 // metric returns the sum of the series of the agent's metric entente_agent_NAME.
 func (s *site) metric(name string) (sum float64) {
 	s.t.Helper()
-	text, err := deploytest.Get("http://" + s.agent.Metrics + "/metrics")
+	text, err := rig.Get("http://" + s.agent.Metrics + "/metrics")
 	must(s.t, err)
 	series := regexp.MustCompile(`(?m)^entente_agent_`+name+`(?:\{.*\})? (\S+)$`).FindAllStringSubmatch(text, -1)
 	if len(series) == 0 {
@@ -309,7 +309,7 @@ func (w *world) checkDrained() error {
 // await waits until check returns nil. If it never does, the failure shows both agents' state.
 func (w *world) await(what string, check func() error) {
 	w.t.Helper()
-	deadline := time.Now().Add(deploytest.Timeout)
+	deadline := time.Now().Add(rig.Timeout)
 	for err := check(); err != nil; err = check() {
 		if time.Now().After(deadline) {
 			w.fail("waiting for %s: %v", what, err)
@@ -335,7 +335,7 @@ func (w *world) fail(format string, args ...any) {
 func (w *world) logTraces(record string) {
 	w.t.Helper()
 	for _, s := range w.sites() {
-		trace, _ := deploytest.Try(w.t, s.agent.Dir, deploytest.Binary(w.t), "record", "trace", record) // it may be unknown there
+		trace, _ := rig.Try(w.t, s.agent.Dir, rig.Binary(w.t), "record", "trace", record) // it may be unknown there
 		w.t.Logf("at %s: %s", s.name, trace)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 type cell struct{ label, column string }
@@ -287,7 +287,7 @@ func (h *history) explain(w *world, labels []string) {
 // recordOf returns the ID of a row's record, or "" if the agent has none.
 func (s *site) recordOf(r row) string {
 	var trace struct{ Record string }
-	out, _ := deploytest.Try(s.t, s.agent.Dir, deploytest.Binary(s.t), "record", "trace", r.table+":"+r.id, "-o", "jsonl")
+	out, _ := rig.Try(s.t, s.agent.Dir, rig.Binary(s.t), "record", "trace", r.table+":"+r.id, "-o", "jsonl")
 	_ = json.Unmarshal([]byte(out), &trace)
 	return trace.Record
 }

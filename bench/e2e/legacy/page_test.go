@@ -1,4 +1,4 @@
-//go:build (system && !short) || long
+//go:build long
 
 package legacy_test
 
@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/mysql/mysqltest"
 )
 
@@ -21,7 +21,7 @@ func newDatabasePage(t *testing.T, name string) *page.Page {
 	_, myPort, err := net.SplitHostPort(my.Addr)
 	must(t, err)
 	home := t.TempDir()
-	deploytest.WriteFile(t, filepath.Join(home, "my.cnf"), "[client]\nprotocol=tcp\nhost="+host+"\nport="+myPort+"\nuser=root\n")
+	rig.WriteFile(t, filepath.Join(home, "my.cnf"), "[client]\nprotocol=tcp\nhost="+host+"\nport="+myPort+"\nuser=root\n")
 	p.Env = []string{"PGHOST=" + host, "PGPORT=" + pgPort, "PGUSER=postgres", "MYSQL_HOME=" + home}
 	p.Set(p.Address("5432"), pg.Addr)
 	p.Set(p.Address("3306"), my.Addr)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/docs/page"
 )
 
 const routinePostgres = `

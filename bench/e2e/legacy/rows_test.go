@@ -1,4 +1,4 @@
-//go:build (system && !short) || long
+//go:build long
 
 package legacy_test
 

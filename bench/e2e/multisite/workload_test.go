@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 

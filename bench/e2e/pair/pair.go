@@ -16,13 +16,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
-	"github.com/entente-sync/entente/bench/internal/process"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/realtest"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/porttest"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -51,7 +50,7 @@ type Pair struct {
 	// Flags has further flags for Run, by the name of the process.
 	Flags map[string][]string
 
-	processes         map[string]*process.Process
+	processes         map[string]*rig.Process
 	founders          []pacts.Founder // nil once they have the pact
 	customDescription bool            // see UseDescriptionField
 }
@@ -59,9 +58,9 @@ type Pair struct {
 // Start builds the binary from the repository at root, starts both systems and writes the
 // configuration below dir. Call Run to start the hub and the agents.
 func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, error) {
-	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), processes: map[string]*process.Process{}}
+	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), processes: map[string]*rig.Process{}}
 	fmt.Fprintln(progress, "building entente")
-	if err := testbin.Install(ctx, root, p.Binary); err != nil {
+	if err := rig.InstallBinary(ctx, root, p.Binary); err != nil {
 		return nil, err
 	}
 	fmt.Fprintln(progress, "starting Redmine and Request Tracker")
@@ -115,7 +114,7 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("entente hub cert init: %w: %s", err, out)
 	}
-	ca, err := enroll.CADir(filepath.Join(p.Dir, "ca")).Load()
+	ca, err := cluster.CADir(filepath.Join(p.Dir, "ca")).Load()
 	if err != nil {
 		return err
 	}
@@ -189,7 +188,7 @@ func (p *Pair) Run(names ...string) error {
 		if name == Hub {
 			args[0] = "hub"
 		}
-		started, err := process.Start(p.Dir, name, p.Binary, append(args, p.Flags[name]...)...)
+		started, err := rig.StartProcess(p.Dir, name, p.Binary, append(args, p.Flags[name]...)...)
 		if err != nil {
 			return err
 		}

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package pair_test
 
@@ -25,7 +25,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/recording"
-	"github.com/entente-sync/entente/connectors/kit/recording/recordingtest"
+	"github.com/entente-sync/entente/connectors/kit/recordingtest"
 )
 
 var keepRecordings = flag.String("recordings", "", "write the recordings of the agents to this absolute directory")

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/idle"
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -21,11 +21,11 @@ func (p *Pair) WaitIdle(ctx context.Context) error { return p.WaitIdleFor(ctx, d
 // WaitIdleFor is like WaitIdle with a custom idle time. Callers that use a short one must allow for
 // late changes.
 func (p *Pair) WaitIdleFor(ctx context.Context, quiet time.Duration) error {
-	var watch idle.Watch
+	var watch rig.IdleWatch
 	for {
 		statuses, busy := p.readyStatuses(ctx)
 		if busy != nil {
-			watch = idle.Watch{}
+			watch = rig.IdleWatch{}
 		} else if busy = watch.Check(time.Now(), quiet, statuses...); busy == nil {
 			return nil
 		}

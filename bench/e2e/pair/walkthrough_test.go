@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package pair_test
 
@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/bench/docs/page"
 	"github.com/entente-sync/entente/bench/e2e/pair"
-	"github.com/entente-sync/entente/bench/internal/page"
 )
 
 // TestWalkThrough runs the tutorial for Redmine and Request Tracker against real servers.

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package promises
 
@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/all"
 )
 
@@ -145,7 +145,7 @@ var shortPass = []string{
 }
 
 func TestPromises(t *testing.T) {
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	var mu sync.Mutex
 	var cases, failedCases, cells, failedCells int
 	t.Cleanup(func() {

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package promises
 
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // Both sides insert a row with one id, and then the held one gets another, as the hold advises.
@@ -22,13 +22,13 @@ func TestCollidingRowsArriveAfterOneGetsAnotherID(t *testing.T) {
 	} {
 		t.Run(p.String(), func(t *testing.T) {
 			t.Parallel()
-			r := &run{T: t, binary: deploytest.Binary(t)}
+			r := &run{T: t, binary: rig.Binary(t)}
 			both := p.setUp(r)
 			for _, s := range both {
 				must(t, s.exec("INSERT INTO items VALUES (500, 'of %s')", s))
 			}
 			var held *system
-			deploytest.Eventually(t, "the hold", func() error {
+			rig.Eventually(t, "the hold", func() error {
 				for _, held = range both {
 					for line := range strings.Lines(held.site.entente("holds", "ls")) {
 						if f := strings.Fields(line); strings.Contains(line, "key.collision") && strings.HasPrefix(f[1], held.name) {
@@ -39,7 +39,7 @@ func TestCollidingRowsArriveAfterOneGetsAnotherID(t *testing.T) {
 				return errors.New("none")
 			})
 			must(t, held.exec("UPDATE items SET id = 600 WHERE id = 500"))
-			deploytest.Eventually(t, "both rows", func() error {
+			rig.Eventually(t, "both rows", func() error {
 				for _, s := range both {
 					if got := s.state(); !strings.Contains(got, "[600 of "+held.String()+"]") || !strings.Contains(got, "[500 of ") {
 						return fmt.Errorf("%s has %s", s, got)

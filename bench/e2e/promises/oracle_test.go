@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package promises
 
@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/idle"
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -178,7 +178,7 @@ func (r *run) find(s *system, marker string) (day.Ticket, bool) {
 // must stay has then had its chance. It reports the cells that do not hold.
 func (r *run) settle() {
 	r.Helper()
-	var watch idle.Watch
+	var watch rig.IdleWatch
 	var busy error
 	for began := time.Now(); time.Since(began) < *patience+time.Minute; time.Sleep(time.Second) {
 		if busy = watch.Check(time.Now(), quietTime, r.statuses()...); busy != nil {

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package promises
 
@@ -23,7 +23,7 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 	"github.com/entente-sync/entente/connectors/external/externaltest"
@@ -245,14 +245,14 @@ func sqLite(s *site) *system {
 
 func csvFile(s *site) *system {
 	path, id := filepath.Join(s.dir, "files", fmt.Sprintf("items%d.csv", len(s.systems))), firstID(s)
-	deploytest.WriteFile(s.t, path, fmt.Sprintf("id,title\n%d,first\n", id))
+	rig.WriteFile(s.t, path, fmt.Sprintf("id,title\n%d,first\n", id))
 	read := func() string {
 		text, err := os.ReadFile(path)
 		must(s.t, err)
 		return string(text)
 	}
 	replace := func(key connectors.Key, line string) {
-		deploytest.WriteFile(s.t, path, regexp.MustCompile(`(?m)^`+string(key)+`,.*\n`).ReplaceAllString(read(), line))
+		rig.WriteFile(s.t, path, regexp.MustCompile(`(?m)^`+string(key)+`,.*\n`).ReplaceAllString(read(), line))
 	}
 	return &system{
 		connector: "csv", settings: map[string]string{"url": "file://" + filepath.Dir(path)}, state: read,
@@ -275,7 +275,7 @@ func csvFile(s *site) *system {
 					return key
 				}
 				id++
-				deploytest.WriteFile(s.t, path, fmt.Sprintf("%s%d,%s\n", read(), id, fields["title"]))
+				rig.WriteFile(s.t, path, fmt.Sprintf("%s%d,%s\n", read(), id, fields["title"]))
 				return connectors.Key(strconv.Itoa(id))
 			},
 		},
@@ -284,7 +284,7 @@ func csvFile(s *site) *system {
 
 // external runs the example of an external connector.
 func external(s *site) *system {
-	e := externaltest.NewExample(s.t, deploytest.Root(s.t))
+	e := externaltest.NewExample(s.t, rig.Root(s.t))
 	exec := func(statement string, args ...any) (sql.Result, error) {
 		return e.DB.ExecContext(s.t.Context(), statement, args...)
 	}
@@ -337,7 +337,7 @@ func gitea(s *site) *system {
 		}
 		call(http.MethodPost, "/"+issue.String()+"/labels", map[string]any{"labels": []int{labelIDs[name]}}, nil)
 	}
-	page, err := os.ReadFile(deploytest.Root(s.t, "docs", "connectors", "rest.md"))
+	page, err := os.ReadFile(rig.Root(s.t, "docs", "connectors", "rest.md"))
 	must(s.t, err)
 	_, connection, _ := strings.Cut(string(page), "```yaml\nconnections:\n  gitea:\n")
 	connection, _, _ = strings.Cut(connection, "```")

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package promises
 
@@ -13,8 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func must(t testing.TB, err error) {
@@ -34,7 +33,7 @@ type site struct {
 }
 
 func (r *run) newSite(name string) *site {
-	s := &site{t: r.T, name: name, dir: deploytest.Dir(r), binary: r.binary, index: len(r.sites)}
+	s := &site{t: r.T, name: name, dir: rig.Dir(r), binary: r.binary, index: len(r.sites)}
 	r.sites = append(r.sites, s)
 	return s
 }
@@ -44,13 +43,13 @@ func (s *site) up(code string) {
 	s.t.Helper()
 	args := []string{"up", code}
 	if code == "" {
-		_, port, _ := strings.Cut(deploytest.FreeAddress(s.t), ":") // parallel cases would race for the default
+		_, port, _ := strings.Cut(rig.FreeAddress(s.t), ":") // parallel cases would race for the default
 		args = []string{"up", "--site", s.name, "--hub-port", port}
 	}
-	p, err := process.Start(s.dir, "up", s.binary, args...)
+	p, err := rig.StartProcess(s.dir, "up", s.binary, args...)
 	must(s.t, err)
 	s.t.Cleanup(func() { must(s.t, p.Kill()) })
-	deploytest.Eventually(s.t, "entente up", func() error {
+	rig.Eventually(s.t, "entente up", func() error {
 		log, _ := os.ReadFile(filepath.Join(s.dir, "up.log")) // empty until it exists
 		if p.ExitCode() >= 0 {
 			s.t.Fatalf("entente up has exited:\n%s", log)
@@ -64,7 +63,7 @@ func (s *site) up(code string) {
 }
 
 func (s *site) try(args ...string) (string, error) {
-	out, err := deploytest.Try(s.t, s.dir, s.binary, args...)
+	out, err := rig.Try(s.t, s.dir, s.binary, args...)
 	if err != nil {
 		err = fmt.Errorf("%s$ entente %s: %w\n%s", s.name, strings.Join(args, " "), err, out)
 	} else if *transcript {
@@ -90,14 +89,14 @@ func (s *site) connect(kind string) *system {
 		sys.name += "2"
 	}
 	s.systems = append(s.systems, sys)
-	deploytest.WriteFile(s.t, filepath.Join(s.dir, sys.name+".token"), sys.secret)
+	rig.WriteFile(s.t, filepath.Join(s.dir, sys.name+".token"), sys.secret)
 	switch {
 	case sys.connection != "":
 		path := filepath.Join(s.dir, "agent.yaml")
 		text, err := os.ReadFile(path)
 		must(s.t, err)
 		emptied := strings.Replace(string(text), "\nconnections: {}", "\nconnections:", 1)
-		deploytest.WriteFile(s.t, path, strings.Replace(emptied, "\nconnections:\n", "\nconnections:\n"+sys.connection, 1))
+		rig.WriteFile(s.t, path, strings.Replace(emptied, "\nconnections:\n", "\nconnections:\n"+sys.connection, 1))
 		s.entente("agent", "reload")
 	case sys.file != "":
 		sys.name = strings.TrimSuffix(sys.file, ".db")

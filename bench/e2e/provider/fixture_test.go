@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package provider
 
@@ -14,10 +14,9 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
@@ -200,7 +199,7 @@ func (w *fixture) startProvider(conn connectors.Connection, pacts []*pact.Pact) 
 func (w *fixture) startAgent(c agent.Config) *agent.Agent {
 	peer := w.hub.TLS(identity.Agent{Site: c.Site, Name: "main"})
 	c.Name, c.Dir, c.Hub, c.Dial = "main", filepath.Join(w.dir, string(c.Site)), w.hub.Addresses(), config.Dialer(peer)
-	c.Keyring = company.Keyring(w.hub, &c)
+	c.Keyring = rig.Keyring(w.hub, &c)
 	a, err := agent.Open(c)
 	w.check(err)
 	ctx, cancel := context.WithCancel(context.Background())

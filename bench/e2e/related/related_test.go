@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package related_test
 
@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -59,7 +59,7 @@ var documents = []string{
 
 // shop is a company with one system for each binding, named like its record type.
 type shop struct {
-	*company.Company
+	*rig.Company
 	t      *testing.T
 	tables map[string]*memory.System
 }
@@ -78,7 +78,7 @@ func startShop(t *testing.T, c *hubtest.Cluster, site crdt.Site, documents ...st
 	for _, name := range []string{"name", "phone", "customer", "parent"} {
 		schema = append(schema, connectors.FieldSchema{Name: name, Kind: connectors.FieldText})
 	}
-	s.Company = company.Options{Pact: pactText, Binding: documents[0], Configure: func(config *agent.Config) {
+	s.Company = rig.CompanyOptions{Pact: pactText, Binding: documents[0], Configure: func(config *agent.Config) {
 		bindings, findings := binding.LoadAll("shop.yaml", []byte(strings.Join(documents, "---\n")), config.Pacts...)
 		if len(findings) > 0 {
 			t.Fatal(findings)
@@ -118,7 +118,7 @@ func (s *shop) field(table string, key value.Value, name string) value.Value {
 // awaitRecord waits for the record with the given name, and returns a reference to it.
 func (s *shop) awaitRecord(table, name string) (found value.Value) {
 	s.t.Helper()
-	company.Eventually(s.t, table+" "+name, func() bool {
+	rig.Until(s.t, table+" "+name, func() bool {
 		return slices.ContainsFunc(s.tables[table].Keys(), func(key connectors.Key) bool {
 			found = value.Text(string(key))
 			return s.field(table, found, "name").AsText() == name
@@ -130,7 +130,7 @@ func (s *shop) awaitRecord(table, name string) (found value.Value) {
 // awaitAlerts waits until exactly n holds alert, all of them with the given phrase.
 func (s *shop) awaitAlerts(n int, phrase string) {
 	s.t.Helper()
-	company.Eventually(s.t, "holds about "+phrase, func() bool {
+	rig.Until(s.t, "holds about "+phrase, func() bool {
 		resp, err := s.Admin().ListHolds(s.t.Context(), &adminv1.ListHoldsRequest{})
 		check(s.t, err)
 		return len(resp.Holds) == n && !slices.ContainsFunc(resp.Holds, func(h *adminv1.Hold) bool {
@@ -169,7 +169,7 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 	// The services work for a related type.
 	since := time.Now()
 	globex.edit("customer", anaThere, fields{"phone": value.Text("2")})
-	company.Eventually(t, "the new phone number", func() bool { return acme.field("customer", ana, "phone").AsText() == "2" })
+	rig.Until(t, "the new phone number", func() bool { return acme.field("customer", ana, "phone").AsText() == "2" })
 	explained, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "customer:" + ana.AsText(), Field: "phone"})
 	check(t, err)
 	if explained.Current.Version.Value.Text != "2" || len(explained.Systems) != 1 || explained.Systems[0].System != "customer" {
@@ -186,7 +186,7 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 	undo.Hash = planned.Hash
 	_, err = acme.Admin().UndoEdits(t.Context(), undo)
 	check(t, err)
-	company.Eventually(t, "the undo", func() bool { return globex.field("customer", anaThere, "phone").AsText() == "1" })
+	rig.Until(t, "the undo", func() bool { return globex.field("customer", anaThere, "phone").AsText() == "1" })
 
 	acme.Stop()
 	globex.Stop()
@@ -195,7 +195,7 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 	acme.Run()
 	globex.Run()
 	var conflict *adminv1.Conflict
-	company.Eventually(t, "the conflict", func() bool {
+	rig.Until(t, "the conflict", func() bool {
 		resp, err := acme.Admin().ListConflicts(t.Context(), &adminv1.ListConflictsRequest{Record: explained.Record, Field: "phone"})
 		check(t, err)
 		if len(resp.Conflicts) == 1 {
@@ -203,11 +203,11 @@ func TestOrdersCustomersAndProducts(t *testing.T) {
 		}
 		return conflict != nil
 	})
-	company.Eventually(t, "the restore to be accepted", func() bool {
+	rig.Until(t, "the restore to be accepted", func() bool {
 		_, err := acme.Admin().RestoreConflict(t.Context(), &adminv1.RestoreConflictRequest{Record: conflict.Record, Field: "phone", Op: conflict.Loser.Op})
 		return err == nil
 	})
-	company.Eventually(t, "the restored value", func() bool {
+	rig.Until(t, "the restored value", func() bool {
 		return acme.field("customer", ana, "phone").AsText() == conflict.Loser.Value.Text && globex.field("customer", anaThere, "phone").AsText() == conflict.Loser.Value.Text
 	})
 

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
@@ -40,7 +40,7 @@ func TestRequest20Schedule(t *testing.T) {
 		s.acme.create(fields{"title": "Old ticket"})
 		s.start()
 		old := s.globex.await("Old ticket")
-		deploytest.Eventually(s, "the end of the first run", func() error {
+		rig.Eventually(s, "the end of the first run", func() error {
 			if out := s.acme.Agent.Entente("status"); !strings.Contains(out, "globex syncs jira on a schedule") {
 				return errors.New(out)
 			}

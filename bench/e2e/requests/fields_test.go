@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
@@ -70,7 +70,7 @@ func TestRequest04AddFieldLater(t *testing.T) {
 		s.settle()
 
 		file := filepath.Join(s.acme.Agent.Dir, "proposal.yaml")
-		deploytest.WriteFile(s, file, s.acme.Agent.Entente("pact", "show", "--document"))
+		rig.WriteFile(s, file, s.acme.Agent.Entente("pact", "show", "--document"))
 		s.addPactRecipe("later-pact")
 		s.merge(file, s.pact)
 		s.acme.Agent.Entente("pact", "propose", file, "--yes")

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -14,9 +14,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/crdt/value"
@@ -138,7 +138,7 @@ func (f *forms) request(number int, fill func(), wishes ...wish) {
 	}
 	fill()
 	for _, w := range wishes {
-		deploytest.Eventually(f, fmt.Sprint("request ", number), w.check)
+		rig.Eventually(f, fmt.Sprint("request ", number), w.check)
 	}
 	for _, c := range []*site{f.acme, f.globex} {
 		status, err := c.API.Status(f.Context())
@@ -168,7 +168,7 @@ func (f *forms) accept(choice ...string) {
 	}
 	f.right.save("Accept the change")
 	f.left.await("The proposal to", false)
-	deploytest.Eventually(f, "the rules for the new version", func() error {
+	rig.Eventually(f, "the rules for the new version", func() error {
 		if queued, _ := filepath.Glob(filepath.Join(f.acme.Agent.Dir, "data", "queued-edits", "*")); len(queued) > 0 { // the pattern is valid
 			return fmt.Errorf("%v is still there", queued)
 		}

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
@@ -38,7 +38,7 @@ func shows(c *site, field string, names ...string) condition {
 
 func (c *site) awaitHold(message string) {
 	c.setup.Helper()
-	deploytest.Eventually(c.setup, "a hold at "+c.name, func() error {
+	rig.Eventually(c.setup, "a hold at "+c.name, func() error {
 		holds, err := c.API.Holds(c.setup.Context(), nil)
 		if err == nil && !strings.Contains(fmt.Sprint(holds), message) {
 			return fmt.Errorf("no %q in the holds %v", message, holds)
@@ -78,7 +78,7 @@ func TestRequest01ShareByGroup(t *testing.T) {
 		s.acme.awaitHold("no group is named")
 		s.settle()
 		s.globex.wantNone("secret")
-		if out, err := deploytest.Try(s, s.acme.Agent.Dir, binary, "doctor"); err == nil || !strings.Contains(out, `no group is named "Database"`) {
+		if out, err := rig.Try(s, s.acme.Agent.Dir, binary, "doctor"); err == nil || !strings.Contains(out, `no group is named "Database"`) {
 			s.Errorf("doctor does not report the old name: %v\n%s", err, out)
 		}
 	}, "servicenow-jira")

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 )
 
@@ -165,7 +165,7 @@ func (c *site) postToJira(path, body string, result any) {
 // awaitTitles waits until the project has exactly these tickets.
 func (p project) awaitTitles(s *setup, want ...string) {
 	s.Helper()
-	deploytest.Eventually(s, "the tickets of "+p.name, func() error {
+	rig.Eventually(s, "the tickets of "+p.name, func() error {
 		if got := p.titles(); !slices.Equal(got, want) {
 			return fmt.Errorf("got %q, want %q", got, want)
 		}

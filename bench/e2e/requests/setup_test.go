@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -17,9 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/idle"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -33,7 +31,7 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		defer os.RemoveAll(dir)
 		binary = filepath.Join(dir, "entente")
-		err = testbin.Install(context.Background(), "../../..", binary)
+		err = rig.InstallBinary(context.Background(), "../../..", binary)
 	}
 	if err == nil {
 		err = flag.Set("test.parallel", "4")
@@ -134,7 +132,7 @@ func (c *site) addConnectionRecipe(name string, replace ...string) {
 // start runs a hub and both agents, and waits until they have synced the existing tickets.
 func (s *setup) start() {
 	s.Helper()
-	hub := deploytest.StartHub(s.T, binary)
+	hub := rig.StartHub(s.T, binary)
 	for _, c := range []*site{s.acme, s.globex} {
 		c.Join(s.T, hub, c.name)
 		c.Agent.Entente("pact", "init", "ticket", "--members", "acme,globex", "--with="+s.extras)
@@ -179,7 +177,7 @@ func (s *setup) merge(file string, recipes []string, path ...string) {
 	}
 	text, err = yaml.Marshal(&doc)
 	s.must(err)
-	deploytest.WriteFile(s, file, string(text))
+	rig.WriteFile(s, file, string(text))
 }
 
 // mergeNodes merges two mappings key by key. Any other value replaces the old one.
@@ -208,8 +206,8 @@ func mergeNodes(old, addition *yaml.Node) {
 // something did not happen.
 func (s *setup) settle() {
 	s.Helper()
-	var watch idle.Watch
-	deploytest.Eventually(s, "idle agents", func() error {
+	var watch rig.IdleWatch
+	rig.Eventually(s, "idle agents", func() error {
 		acme, err := s.acme.API.Status(s.Context())
 		s.must(err)
 		globex, err := s.globex.API.Status(s.Context())
@@ -274,7 +272,7 @@ type condition func(day.Ticket) bool
 // await waits until exactly one ticket's title contains title and that ticket meets all conditions.
 func (c *site) await(title string, conditions ...condition) (ticket day.Ticket) {
 	c.setup.Helper()
-	deploytest.Eventually(c.setup, fmt.Sprintf("%q at %s", title, c.name), func() error {
+	rig.Eventually(c.setup, fmt.Sprintf("%q at %s", title, c.name), func() error {
 		time.Sleep(400 * time.Millisecond) // leave a real system time for its agent
 		found := c.find(title)
 		if len(found) != 1 {

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package requests
 
@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/options"
@@ -59,7 +59,7 @@ func (c *site) set(key connectors.Key, name string, v value.Value) {
 func (c *site) awaitRecord(key connectors.Key, what string, check func(*connectors.Record) error) {
 	c.setup.Helper()
 	source := c.asUser().(connectors.Source)
-	deploytest.Eventually(c.setup, what+" at "+c.name, func() error {
+	rig.Eventually(c.setup, what+" at "+c.name, func() error {
 		time.Sleep(400 * time.Millisecond) // leave a real system time for its agent
 		rec, err := connectors.ReadOne(c.setup.Context(), source, key, connectors.Selection{})
 		if err != nil {

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package rest_test
 
@@ -9,20 +9,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/realtest"
 )
 
 // TestCommands runs the commands with which a user debugs a configuration.
 func TestCommands(t *testing.T) {
-	binary, s := deploytest.Binary(t), realtest.Gitea(t)
+	binary, s := rig.Binary(t), realtest.Gitea(t)
 	must(t, s.NewRepository(t.Context(), "entente-certify"))
 	must(t, s.Call(t.Context(), s.Human, "POST", "repos/entente/entente-certify/issues", object{"title": "Order toner"}, nil))
 	file := agentFile(t, "gitea", s.URL, s.Service.Token)
 	dir := filepath.Dir(file)
 	run := func(want string, args ...string) {
 		t.Helper()
-		if out, err := deploytest.Try(t, dir, binary, args...); !strings.Contains(fmt.Sprint(out, err), want) {
+		if out, err := rig.Try(t, dir, binary, args...); !strings.Contains(fmt.Sprint(out, err), want) {
 			t.Fatalf("entente %s does not print %q: %v\n%s", strings.Join(args, " "), want, err, out)
 		}
 	}
@@ -33,8 +33,8 @@ func TestCommands(t *testing.T) {
 
 	text, err := os.ReadFile(file)
 	must(t, err)
-	deploytest.WriteFile(t, file, strings.Replace(string(text), "url: html_url", "url: web_url", 1))
+	rig.WriteFile(t, file, strings.Replace(string(text), "url: html_url", "url: web_url", 1))
 	run(`options.resources.issues.url: no member "web_url" in {`, "binding", "try", "-f", "gitea.yaml", "1")
-	deploytest.WriteFile(t, file, strings.Replace(string(text), "by: link", "by: links", 1))
+	rig.WriteFile(t, file, strings.Replace(string(text), "by: link", "by: links", 1))
 	run(`unknown value "links"`, "binding", "try", "-f", "gitea.yaml", "1")
 }

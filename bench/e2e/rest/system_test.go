@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package rest_test
 
@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/realtest"

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -10,9 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/atrest"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // snapshot returns the content of each file in a stopped agent's directory.
@@ -91,9 +90,9 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 	}
 	w.must(os.Remove(keyFile))
 	mustNotOpen(keyFile)
-	other, err := atrest.Generate()
+	other, err := credentials.GenerateFileKey()
 	w.must(err)
-	deploytest.WriteFile(t, keyFile, other)
+	rig.WriteFile(t, keyFile, other)
 	mustNotOpen("another key")
 	acme.write("agent.yaml", strings.Replace(settings, "encryption_key_from", "#", 1))
 	mustNotOpen("it is encrypted")
@@ -101,7 +100,7 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 		t.Error("a command without the right key has changed files")
 	}
 
-	deploytest.WriteFile(t, keyFile+"-credential", key)
+	rig.WriteFile(t, keyFile+"-credential", key)
 	for source, variable := range map[string]string{"env:KEY": "KEY=" + key, "systemd:key-credential": "CREDENTIALS_DIRECTORY=" + filepath.Dir(keyFile)} {
 		acme.Command = []string{"env", "ENTENTE_ENCRYPTION_KEY_FROM=" + source, variable, binary}
 		acme.start()
@@ -112,7 +111,7 @@ func TestHostileCopyOfAnEncryptedDirectoryOpensNothing(t *testing.T) {
 
 func TestHostileCopyOfANewEncryptedAgentHasNoKeys(t *testing.T) {
 	w, outside := newWorld(t), t.TempDir()
-	s := &site{Server: deploytest.NewServer(w, binary, "agent"), w: w, name: "acme", recoveryKey: filepath.Join(outside, "recovery")}
+	s := &site{Server: rig.NewServer(w, binary, "agent"), w: w, name: "acme", recoveryKey: filepath.Join(outside, "recovery")}
 	args := []string{"agent", "init", w.hub.Token("acme"), "--metrics", s.Metrics, "--encryption-key-from", "file:" + filepath.Join(outside, "keys", "key"), "--save"}
 	s.mustRefuse("inside the agent's directory", append(args, "recovery.key")...)
 	s.Entente(append(args, s.recoveryKey)...)

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/credentials"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -12,8 +12,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/keyring"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"

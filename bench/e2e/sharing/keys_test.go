@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -43,7 +43,7 @@ func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
 	acme.stop()
 
 	// Globex runs the hub, and so has tokens for Acme.
-	fake := &site{Server: deploytest.NewServer(w, binary, "agent"), w: w, name: "acme"}
+	fake := &site{Server: rig.NewServer(w, binary, "agent"), w: w, name: "acme"}
 	fake.Entente("agent", "init", w.hub.Token("acme"), "--replace-keys", "--metrics", fake.Metrics)
 	fake.Start()
 	w.await("the impostor's connection", func() bool {
@@ -83,7 +83,7 @@ func TestHostileOperatorCannotTakeOverPactWithoutPartners(t *testing.T) {
 	acme.createOwnPact()
 	acme.Entente("pact", "rotate", "own") // returns after the upload
 
-	fake := &site{Server: deploytest.NewServer(w, binary, "agent"), w: w, name: "acme"}
+	fake := &site{Server: rig.NewServer(w, binary, "agent"), w: w, name: "acme"}
 	fake.Entente("agent", "init", w.hub.Token("acme"), "--replace-keys")
 	creds, err := credentials.Load(filepath.Join(fake.Dir, "data"), nil)
 	w.must(err)
@@ -136,7 +136,7 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	acme.Entente("pact", "leave", "support", "--yes")
 	acme.stop()
 
-	fake := deploytest.NewServer(w, binary, "agent")
+	fake := rig.NewServer(w, binary, "agent")
 	fake.Entente("agent", "init", w.hub.Token("acme"), "--replace-keys", "--metrics", fake.Metrics)
 	fake.Start()
 	fake.Await("/readyz")

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/recordtext"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -25,7 +25,7 @@ func (s *site) findPerson(email string) (lines []string) {
 		s.w.Errorf("the search at %s has the gaps %v", s.name, resp.Gaps)
 	}
 	for _, r := range resp.Records {
-		lines = append(lines, r.Type+": "+recordtext.PersonMatches(r.Matches))
+		lines = append(lines, r.Type+": "+display.PersonMatches(r.Matches))
 	}
 	slices.Sort(lines)
 	return lines

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -15,9 +15,9 @@ import (
 	"google.golang.org/grpc"
 	grpctls "google.golang.org/grpc/credentials"
 
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity"
@@ -25,7 +25,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-const issuerFile = "ca/" + enroll.IssuerFile
+const issuerFile = "ca/" + cluster.IssuerFile
 
 // hubNode is a node of a hub with several.
 type hubNode struct {
@@ -37,7 +37,7 @@ type hubNode struct {
 func (w *world) startNodes(rootKey string) (all []hubNode) {
 	ca, list := filepath.Join(w.TempDir(), "ca"), ""
 	for _, name := range []string{"n1", "n2", "n3"} {
-		n := hubNode{&site{Server: deploytest.NewServer(w, binary, "hub"), w: w, name: name}, deploytest.FreeAddress(w), deploytest.FreeAddress(w)}
+		n := hubNode{&site{Server: rig.NewServer(w, binary, "hub"), w: w, name: name}, rig.FreeAddress(w), rig.FreeAddress(w)}
 		list += fmt.Sprintf("    %s: {agents: %q, nodes: %q}\n", name, n.agents, n.nodes)
 		all = append(all, n)
 	}
@@ -66,7 +66,7 @@ func TestHostileThiefOfTheIntermediateCAIsLockedOut(t *testing.T) {
 	globex.stop() // it misses the revocation
 
 	n1 := nodes[0]
-	stolen, err := enroll.CADir(filepath.Join(n1.Dir, "ca")).Load()
+	stolen, err := cluster.CADir(filepath.Join(n1.Dir, "ca")).Load()
 	w.must(err)
 	stolenFile, stolenKey := n1.read(issuerFile), n1.read("data/node.key")
 	asNode, err := authority.TLSConfig(authority.Pair{CertPEM: []byte(n1.read("data/node.crt")), KeyPEM: []byte(stolenKey)}, stolen.CertPEM())

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package sharing
 
@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // tappedRelay is a world in which the hub's operator records the requests to the relay.
@@ -31,7 +31,7 @@ func newTappedRelay(t *testing.T, simulator string) *tappedRelay {
 		r.requests <- [2]string{request.URL.Path, string(body)}
 	}))
 	t.Cleanup(tap.Close)
-	r.url, r.world = tap.URL, newWorld(t, `webhook_relay: {listen: "`+deploytest.FreeAddress(t)+`", public_url: "`+tap.URL+`"}`)
+	r.url, r.world = tap.URL, newWorld(t, `webhook_relay: {listen: "`+rig.FreeAddress(t)+`", public_url: "`+tap.URL+`"}`)
 	r.acme, r.globex = r.enroll("acme", simulator, "webhook: {relay: true, register: true, secret_file: hook}"), r.join("globex", "sandbox")
 	r.acme.sim.Admin = true // so that the agent may register the webhook
 	r.acme.write("hook", "webhook-secret")

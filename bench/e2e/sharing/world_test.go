@@ -1,4 +1,4 @@
-//go:build integration || long
+//go:build servers || long
 
 package sharing
 
@@ -17,8 +17,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -40,7 +39,7 @@ func TestMain(m *testing.M) {
 	if err == nil {
 		defer os.RemoveAll(dir)
 		binary = filepath.Join(dir, "entente")
-		err = testbin.Install(context.Background(), "../../..", binary)
+		err = rig.InstallBinary(context.Background(), "../../..", binary)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -52,14 +51,14 @@ func TestMain(m *testing.M) {
 // world is a hub and the companies that have joined it.
 type world struct {
 	*testing.T
-	hub   *deploytest.Server
+	hub   *rig.Server
 	sites []*site
 }
 
 // newWorld makes the test parallel, and starts a hub. hubConfig has further keys for hub.yaml.
 func newWorld(t *testing.T, hubConfig ...string) *world {
 	t.Parallel()
-	return &world{T: t, hub: deploytest.StartHub(t, binary, hubConfig...)}
+	return &world{T: t, hub: rig.StartHub(t, binary, hubConfig...)}
 }
 
 func (w *world) must(err error) {
@@ -85,7 +84,7 @@ func (w *world) await(what string, done func() bool) {
 
 // site is a company: its agent, and one simulated system. The connection is named after the connector.
 type site struct {
-	*deploytest.Server
+	*rig.Server
 	w    *world
 	name string
 	sim  *simkit.Server
@@ -114,7 +113,7 @@ func (w *world) enroll(name, simulator string, settings ...string) *site {
 		w.Fatalf("no simulator %q", simulator)
 	}
 	s := &site{
-		Server: deploytest.NewServer(w, binary, "agent"), w: w, name: name, sim: simkit.New(d, simkit.Config{Quota: -1, Company: name}),
+		Server: rig.NewServer(w, binary, "agent"), w: w, name: name, sim: simkit.New(d, simkit.Config{Quota: -1, Company: name}),
 		recoveryKey: filepath.Join(w.TempDir(), "recovery.txt"),
 	}
 	server := httptest.NewServer(s.sim)
@@ -173,7 +172,7 @@ func (s *site) stop() {
 
 // try is like Entente for a command that may fail. The output includes standard error.
 func (s *site) try(args ...string) (string, error) {
-	return deploytest.Try(s.w, s.Dir, binary, args...)
+	return rig.Try(s.w, s.Dir, binary, args...)
 }
 
 // read returns a file of the agent's directory.
@@ -187,7 +186,7 @@ func (s *site) read(name string) string {
 // write replaces a file of the agent's directory.
 func (s *site) write(name, text string) {
 	s.w.Helper()
-	deploytest.WriteFile(s.w, filepath.Join(s.Dir, name), text)
+	rig.WriteFile(s.w, filepath.Join(s.Dir, name), text)
 }
 
 // editBinding replaces the matches of a regular expression in the binding of a pact, and reloads the agent.

@@ -21,19 +21,19 @@ func shortenings() []shortening {
 	return []shortening{
 		// Retention. The built-in pact keeps its history for 30 days, which become a minute.
 		{"hub/state/history.go", "DayMillis int64", "24 * 60 * 60 * 1000", "2000"},
-		{"agent/spec/spec.go", "DefaultJournalRetention", "30 * 24 * time.Hour", "time.Minute"},
-		{"agent/internal/core/intents/unconfirmed.go", "UnconfirmedRetention", "24 * time.Hour", "time.Minute"},
-		{"agent/internal/core/queue/tombstone.go", "unlinkedTombstoneTTL", "24 * time.Hour", "time.Minute"},
-		{"agent/internal/driver/transfer/spool/spool.go", "MaxIdle", "time.Hour", "time.Minute"},
-		{"agent/internal/driver/transfer/spool/spool.go", "MaxReplacedAge", "30 * 24 * time.Hour", "time.Minute"},
+		{"agent/run/spec/spec.go", "DefaultJournalRetention", "30 * 24 * time.Hour", "time.Minute"},
+		{"agent/core/intents/unconfirmed.go", "UnconfirmedRetention", "24 * time.Hour", "time.Minute"},
+		{"agent/core/waits/queue_tombstone.go", "unlinkedTombstoneTTL", "24 * time.Hour", "time.Minute"},
+		{"agent/driver/transfer/spool.go", "MaxIdle", "time.Hour", "time.Minute"},
+		{"agent/driver/transfer/spool.go", "MaxReplacedAge", "30 * 24 * time.Hour", "time.Minute"},
 
 		// Certificates, keys, sessions and subscriptions.
 		{"proto/identity/authority/authority.go", "IntermediateLifetime", "2 * 365 * 24 * time.Hour", "3 * time.Minute"},
 		{"proto/identity/authority/authority.go", "LeafLifetime", "365 * 24 * time.Hour", "90 * time.Second"},
-		{"hub/internal/cluster/issuer.go", "renewInterval", "time.Minute", "time.Second"},
+		{"hub/cluster/issuer.go", "renewInterval", "time.Minute", "time.Second"},
 		// A ledger keeps every key, at 6 KiB of memory each. A key a minute would be those of 15 years.
 		{"agent/pacts/keys.go", "keyLifetime", "90 * 24 * time.Hour", "10 * time.Minute"},
-		{"cmd/entente/internal/console/access/access.go", "sessionLifetime", "12 * time.Hour", "time.Minute"},
+		{"cmd/entente/console/access/access.go", "sessionLifetime", "12 * time.Hour", "time.Minute"},
 		{"agent/driver/webhook/register.go", "maxRenewDelay", "24 * time.Hour", "time.Minute"},
 
 		// The sizes at which the stores reclaim space, which the day's writes would not reach in an hour.

@@ -16,9 +16,9 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/agent/datadir"
+	"github.com/entente-sync/entente/agent/run/datadir"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
@@ -112,7 +112,7 @@ func (r *run) observeRows(s *site) {
 	must(r.T, err)
 	defer os.RemoveAll(dir)
 	must(r.T, s.Pause())
-	deploytest.Run(r, dir, "cp", "-r", datadir.Store(s.dataDir()), "copy")
+	rig.Run(r, dir, "cp", "-r", datadir.Store(s.dataDir()), "copy")
 	must(r.T, s.Resume())
 	db, err := store.Open(filepath.Join(dir, "copy"))
 	must(r.T, err)

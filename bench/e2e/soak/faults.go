@@ -3,7 +3,7 @@ package soak
 import (
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/tcpproxy"
+	"github.com/entente-sync/entente/bench/rig/tcpproxy"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/tcpproxy"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/bench/rig/tcpproxy"
 )
 
 const agentCertificateLifetime = 30 * time.Second
@@ -44,24 +44,24 @@ type hub struct {
 }
 
 func startHub(t *testing.T, binary string) *hub {
-	h := &hub{dir: deploytest.Dir(t)}
+	h := &hub{dir: rig.Dir(t)}
 	must(t, os.Mkdir(filepath.Join(h.dir, "backups"), 0o700))
-	deploytest.Run(t, h.dir, binary, "hub", "cert", "init", "--root-key-file", "root.key")
+	rig.Run(t, h.dir, binary, "hub", "cert", "init", "--root-key-file", "root.key")
 	var peers []string
 	var addresses [3]struct{ agents, nodes string }
 	for i := range addresses {
 		proxy, err := tcpproxy.New("")
 		must(t, err)
 		t.Cleanup(func() { must(t, proxy.Close()) })
-		n, at := &node{newMember(fmt.Sprint("n", i+1), deploytest.NewServer(t, binary, "hub")), proxy}, &addresses[i]
-		at.agents, at.nodes = deploytest.FreeAddress(t), deploytest.FreeAddress(t)
+		n, at := &node{newMember(fmt.Sprint("n", i+1), rig.NewServer(t, binary, "hub")), proxy}, &addresses[i]
+		at.agents, at.nodes = rig.FreeAddress(t), rig.FreeAddress(t)
 		proxy.Connect(at.agents)
 		peers = append(peers, fmt.Sprintf("    %s: {agents: %q, nodes: %q}", n.name, proxy.Address(), at.nodes))
 		h.nodes = append(h.nodes, n)
 	}
 	h.victim().killed = true
 	for i, n := range h.nodes {
-		deploytest.WriteFile(t, filepath.Join(n.Dir, "hub.yaml"),
+		rig.WriteFile(t, filepath.Join(n.Dir, "hub.yaml"),
 			fmt.Sprintf(hubConfig, addresses[i].agents, addresses[i].nodes, n.Metrics, h.dir, n.name, strings.Join(peers, "\n"), agentCertificateLifetime))
 		n.Start()
 	}
@@ -79,18 +79,18 @@ func (h *hub) leaderOf(fault int) *node { return h.nodes[(fault+len(h.nodes)-1)%
 
 // renewIssuer does what an operator must do before the intermediate CA expires.
 func (h *hub) renewIssuer(t *testing.T) {
-	if out, err := deploytest.Try(t, h.dir, h.nodes[0].Command[0], "hub", "cert", "renew", "--root-key-file", "root.key"); err != nil {
+	if out, err := rig.Try(t, h.dir, h.nodes[0].Command[0], "hub", "cert", "renew", "--root-key-file", "root.key"); err != nil {
 		t.Errorf("entente hub cert renew: %v: %s", err, out)
 	}
 }
 
 // lead makes a node the leader.
 func (h *hub) lead(t *testing.T, n *node) {
-	deploytest.Eventually(t, n.name+" to lead", func() error {
+	rig.Eventually(t, n.name+" to lead", func() error {
 		if values, err := n.metrics(t.Context()); err != nil || values["entente_hub_raft_is_leader"] == 1 {
 			return err
 		}
-		out, _ := deploytest.Try(t, n.Dir, n.Command[0], "hub", "transfer", n.name) // the metric shows the result
+		out, _ := rig.Try(t, n.Dir, n.Command[0], "hub", "transfer", n.name) // the metric shows the result
 		return fmt.Errorf("entente hub transfer: %s", out)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // hourOf samples f every ten seconds of an hour.
@@ -57,7 +57,7 @@ func TestMissingSamplesAreAnError(t *testing.T) {
 }
 
 func TestShorteningsMatchTheSource(t *testing.T) {
-	if _, err := shortenedSources(deploytest.Root(t)); err != nil {
+	if _, err := shortenedSources(rig.Root(t)); err != nil {
 		t.Error(err)
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
 // member is an agent or a hub node whose resources are sampled.
 type member struct {
-	*deploytest.Server
+	*rig.Server
 	name string
 	// killed marks a process that faults restart. Only its disk is judged, because a restart hides other leaks.
 	killed bool
@@ -27,7 +27,7 @@ type member struct {
 	samples map[resource]*series
 }
 
-func newMember(name string, s *deploytest.Server) *member {
+func newMember(name string, s *rig.Server) *member {
 	m := &member{Server: s, name: name, samples: map[resource]*series{}}
 	m.admin = adminrpc.NewClient(filepath.Join(m.dataDir(), "admin.sock"), "process")
 	for _, r := range resources() {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/zendesksim"
@@ -36,12 +36,12 @@ type site struct {
 }
 
 // addToConnection adds keys to the only connection of an agent.
-func addToConnection(t *testing.T, agent *deploytest.Server, keys ...string) {
+func addToConnection(t *testing.T, agent *rig.Server, keys ...string) {
 	path := filepath.Join(agent.Dir, "agent.yaml")
 	text, err := os.ReadFile(path)
 	must(t, err)
 	const next = "    connector: "
-	deploytest.WriteFile(t, path, strings.Replace(string(text), next, "    "+strings.Join(keys, "\n    ")+"\n"+next, 1))
+	rig.WriteFile(t, path, strings.Replace(string(text), next, "    "+strings.Join(keys, "\n    ")+"\n"+next, 1))
 }
 
 func (s *site) join(t *testing.T, h *hub, name string, prepare func()) *site {
@@ -78,7 +78,7 @@ func joinServiceNow(t *testing.T, h *hub, name string) *site {
 
 // logIn runs "entente agent login", and plays the browser.
 func logIn(t *testing.T, c *day.Company) {
-	cmd := exec.CommandContext(t.Context(), c.Agent.Command[0], "agent", "login", c.Connector, "--redirect-url", "http://"+deploytest.FreeAddress(t)+"/callback")
+	cmd := exec.CommandContext(t.Context(), c.Agent.Command[0], "agent", "login", c.Connector, "--redirect-url", "http://"+rig.FreeAddress(t)+"/callback")
 	cmd.Dir = c.Agent.Dir
 	stderr, err := cmd.StderrPipe()
 	must(t, err)
@@ -87,7 +87,7 @@ func logIn(t *testing.T, c *day.Company) {
 	for lines := bufio.NewScanner(stderr); lines.Scan(); {
 		output = append(output, lines.Text())
 		if url := strings.TrimSpace(lines.Text()); strings.HasPrefix(url, "http://") {
-			_, err := deploytest.Get(url)
+			_, err := rig.Get(url)
 			must(t, err)
 		}
 	}
@@ -102,8 +102,8 @@ func joinZendesk(t *testing.T, h *hub, name string) *site {
 	s.gateway = newGateway(authenticateAtZendesk)
 	s.company = day.SimulateWith(t, "zendesk", false, simkit.Config{Quota: -1, Admin: true}, s.gateway.wrap)
 	return s.join(t, h, name, func() {
-		agent, address := s.company.Agent, deploytest.FreeAddress(t)
-		deploytest.WriteFile(t, filepath.Join(agent.Dir, "secrets", "webhook"), "a secret that signs the deliveries")
+		agent, address := s.company.Agent, rig.FreeAddress(t)
+		rig.WriteFile(t, filepath.Join(agent.Dir, "secrets", "webhook"), "a secret that signs the deliveries")
 		addToConnection(t, agent, "webhook: {register: true, secret_file: secrets/webhook}")
 		agent.AppendConfig(fmt.Sprintf("webhooks: {listen: %q, public_url: %q}", address, "http://"+address))
 	})

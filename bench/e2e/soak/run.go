@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
@@ -215,7 +215,7 @@ func (r *run) keepTraces(p *pair, marker string) {
 	for i, s := range p.sites {
 		for _, ticket := range p.last[i] {
 			if text := fmt.Sprintf("%+v\n", ticket.Ticket); strings.Contains(text, marker) {
-				trace, _ := deploytest.Try(r, s.Dir, r.Binary, "record", "trace", string(ticket.Key)) // the output has the error
+				trace, _ := rig.Try(r, s.Dir, r.Binary, "record", "trace", string(ticket.Key)) // the output has the error
 				r.keep(s.name+"-"+marker+".txt", text+trace)
 			}
 		}

@@ -1,4 +1,4 @@
-//go:build soak
+//go:build long
 
 package soak
 
@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var (
@@ -24,7 +24,7 @@ func TestSoak(t *testing.T) {
 	}
 	if o.Binary == "" {
 		var err error
-		o.Binary, err = Build(t.Context(), deploytest.Root(t), t.TempDir())
+		o.Binary, err = Build(t.Context(), rig.Root(t), t.TempDir())
 		must(t, err)
 	}
 	Run(t, o)

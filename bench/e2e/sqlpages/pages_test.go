@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package sqlpages
 
@@ -21,8 +21,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/mysql"
@@ -89,7 +89,7 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, spec connectors
 		const poll = 50 * time.Millisecond
 		s.config.Systems = append(s.config.Systems, agent.System{Name: b.System(), Connection: "db", Binding: b, Poll: poll, IdlePoll: poll, Sweep: time.Second})
 	}
-	s.config.Keyring = company.Keyring(hub, &s.config)
+	s.config.Keyring = rig.Keyring(hub, &s.config)
 	s.start()
 	t.Cleanup(func() { s.stop() })
 	return s

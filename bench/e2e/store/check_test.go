@@ -1,4 +1,4 @@
-//go:build system || long
+//go:build servers || long
 
 package store_test
 
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -24,7 +24,7 @@ func (w *sites) await(what string, check func() error) {
 		if time.Since(start) > w.timeout || w.t.Failed() {
 			for _, agent := range w.agents {
 				for _, command := range []string{"status", "holds"} {
-					out, _ := deploytest.Try(w.t, agent.Dir, agent.Command[0], command)
+					out, _ := rig.Try(w.t, agent.Dir, agent.Command[0], command)
 					w.t.Log("\n" + out)
 				}
 			}

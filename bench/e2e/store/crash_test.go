@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/shopifysim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
@@ -122,7 +122,7 @@ func TestOversellingAndSafetyStock(t *testing.T) {
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		must(t, err)
-		deploytest.WriteFile(t, file, strings.Replace(string(text), "available: available", "available: {field: available, safety_stock: 5}", 1))
+		rig.WriteFile(t, file, strings.Replace(string(text), "available: available", "available: {field: available, safety_stock: 5}", 1))
 	}
 	w.store.Entente("agent", "reload")
 	await(stock(5, 5), stock(10, 10), "no holds")

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package store_test
 
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -40,7 +40,7 @@ func TestShopDay(t *testing.T) {
 		}
 		t.Run(pair.name, func(t *testing.T) {
 			t.Parallel()
-			d := &day{sites: sites{t: t, timeout: deploytest.Timeout}, home: pair.home(t, true), partner: pair.partner(t, false)}
+			d := &day{sites: sites{t: t, timeout: rig.Timeout}, home: pair.home(t, true), partner: pair.partner(t, false)}
 			if realStores != "" {
 				d.timeout *= 4
 			}
@@ -54,7 +54,7 @@ func TestShopDay(t *testing.T) {
 // business is a store or a warehouse, with the people who work there. Orders are identified by their note.
 type business interface {
 	connector() string
-	join(hub *deploytest.Server, site string) *deploytest.Server
+	join(hub *rig.Server, site string) *rig.Server
 
 	// offers returns what a buyer can put into the cart.
 	offers() []offer
@@ -276,7 +276,7 @@ func (d *day) open() {
 		d.home.(shop).add(p)
 	}
 	hub := startHub(d.t)
-	d.agents = []*deploytest.Server{d.home.join(hub, "home"), d.partner.join(hub, "partner")}
+	d.agents = []*rig.Server{d.home.join(hub, "home"), d.partner.join(hub, "partner")}
 	agree(d.t, d.agents[0], d.home.connector(), d.agents[1], "partner", d.partner.connector())
 	d.settle("the catalog")
 }

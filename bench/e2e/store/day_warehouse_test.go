@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package store_test
 
@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
@@ -31,7 +31,7 @@ func newWarehouse(t *testing.T, _ bool) business {
 func (w *warehouse) connector() string { return "postgres" }
 func (w *warehouse) mailed() []string  { return nil }
 
-func (w *warehouse) join(hub *deploytest.Server, site string) *deploytest.Server {
+func (w *warehouse) join(hub *rig.Server, site string) *rig.Server {
 	return joinWarehouse(w.t, hub, site, w.db, w.address)
 }
 

@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package store_test
 
@@ -21,7 +21,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/woocommercesim"
@@ -47,7 +47,7 @@ func simulate(t *testing.T, d simkit.Definition) simulated {
 
 func (s *simulated) connector() string { return s.definition.Connector }
 
-func (s *simulated) join(hub *deploytest.Server, site string) *deploytest.Server {
+func (s *simulated) join(hub *rig.Server, site string) *rig.Server {
 	return joinShop(s.t, hub, site, s.definition, s.url)
 }
 

@@ -1,4 +1,4 @@
-//go:build system || long
+//go:build servers || long
 
 package store_test
 
@@ -19,7 +19,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -53,7 +53,7 @@ func startPostgres(t *testing.T) *pgtest.Server {
 // exampleFile returns a file of the example.
 func exampleFile(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(deploytest.Root(t), example))
+	text, err := os.ReadFile(filepath.Join(rig.Root(t), example))
 	must(t, err)
 	m := regexp.MustCompile("(?s)<!-- test: write warehouse/" + regexp.QuoteMeta(name) + " -->\n\n```\\w+\n(.*?)```").FindSubmatch(text)
 	if m == nil {
@@ -65,7 +65,7 @@ func exampleFile(t *testing.T, name string) string {
 // sites are the agents of a test.
 type sites struct {
 	t       *testing.T
-	agents  []*deploytest.Server
+	agents  []*rig.Server
 	timeout time.Duration // of each wait
 }
 
@@ -76,7 +76,7 @@ type world struct {
 	db    *pgtest.Database
 	proxy *pgtest.Proxy // between the warehouse's agent and its database
 
-	store, warehouse *deploytest.Server // the agents
+	store, warehouse *rig.Server // the agents
 
 	mu             sync.Mutex
 	deltas         map[string]bool // bodies of Shopify's inventory adjustments
@@ -86,7 +86,7 @@ type world struct {
 // newWorld starts everything, with no records on either side.
 func newWorld(t *testing.T, d simkit.Definition, seed uint64) *world {
 	t.Helper()
-	w := &world{sites: sites{t: t, timeout: deploytest.Timeout}, shop: simkit.New(d, simkit.Config{Quota: -1, Seed: seed}), deltas: map[string]bool{}}
+	w := &world{sites: sites{t: t, timeout: rig.Timeout}, shop: simkit.New(d, simkit.Config{Quota: -1, Seed: seed}), deltas: map[string]bool{}}
 	t.Cleanup(w.shop.Close)
 	api := httptest.NewServer(w)
 	t.Cleanup(api.Close)
@@ -102,26 +102,26 @@ func newWorld(t *testing.T, d simkit.Definition, seed uint64) *world {
 
 	hub := startHub(t)
 	w.store, w.warehouse = joinShop(t, hub, "store", d, api.URL), joinWarehouse(t, hub, "warehouse", w.db, w.proxy.Addr)
-	w.agents = []*deploytest.Server{w.store, w.warehouse}
+	w.agents = []*rig.Server{w.store, w.warehouse}
 	agree(t, w.store, d.Connector, w.warehouse, "warehouse", "postgres")
 	return w
 }
 
-func startHub(t *testing.T) *deploytest.Server {
-	return deploytest.StartHub(t, deploytest.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
+func startHub(t *testing.T) *rig.Server {
+	return rig.StartHub(t, rig.Binary(t), "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
 }
 
 // join starts the agent of a site with one connection.
-func join(t *testing.T, hub *deploytest.Server, site, connector, url, secret string, auth, options map[string]string) *deploytest.Server {
+func join(t *testing.T, hub *rig.Server, site, connector, url, secret string, auth, options map[string]string) *rig.Server {
 	binary := hub.Command[0]
-	agent := deploytest.NewServer(t, binary, "agent")
+	agent := rig.NewServer(t, binary, "agent")
 	agent.Entente("agent", "init", hub.Token(site))
 	path := filepath.Join(agent.Dir, "agent.yaml")
 	written, err := os.ReadFile(path)
 	must(t, err)
 	auth["secret_file"] = "secret"
-	deploytest.WriteFile(t, filepath.Join(agent.Dir, "secret"), secret)
-	deploytest.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
+	rig.WriteFile(t, filepath.Join(agent.Dir, "secret"), secret)
+	rig.WriteFile(t, path, fmt.Sprintf(`apiVersion: entente/v1
 kind: Agent
 metadata: {site: %s, name: main}
 dir: data
@@ -139,14 +139,14 @@ connections:
     ambiguous_wait: 5s
 `, site, agent.Metrics, hubSection.Find(written), connector, url, yamlfile.FormatMapping(auth), yamlfile.FormatMapping(options), choose(realStores == "", "250ms", "5s")))
 	agent.Start()
-	deploytest.Eventually(t, "the agent's admin API", func() error {
-		_, err := deploytest.Try(t, agent.Dir, binary, "pact", "list")
+	rig.Eventually(t, "the agent's admin API", func() error {
+		_, err := rig.Try(t, agent.Dir, binary, "pact", "list")
 		return err
 	})
 	return agent
 }
 
-func joinShop(t *testing.T, hub *deploytest.Server, site string, d simkit.Definition, url string) *deploytest.Server {
+func joinShop(t *testing.T, hub *rig.Server, site string, d simkit.Definition, url string) *rig.Server {
 	auth := map[string]string{"method": string(d.SyncAuth.Method), "username": d.SyncAuth.Username}
 	if d.SyncAuth.ClientID != "" {
 		auth = map[string]string{"method": string(d.SyncAuth.Method), "client_id": d.SyncAuth.ClientID}
@@ -154,18 +154,18 @@ func joinShop(t *testing.T, hub *deploytest.Server, site string, d simkit.Defini
 	return join(t, hub, site, d.Connector, url, d.SyncAuth.Secret.Reveal(), auth, d.Options)
 }
 
-func joinWarehouse(t *testing.T, hub *deploytest.Server, site string, db *pgtest.Database, address string) *deploytest.Server {
+func joinWarehouse(t *testing.T, hub *rig.Server, site string, db *pgtest.Database, address string) *rig.Server {
 	return join(t, hub, site, "postgres", db.URL(address), pgtest.Password, map[string]string{"method": "basic", "username": db.Name}, nil)
 }
 
 // agree makes a store and its partner share the pacts catalog and order. A store gets its ready bindings,
 // and a warehouse those of the example.
-func agree(t *testing.T, store *deploytest.Server, connector string, partner *deploytest.Server, partnerSite, partnerConnector string) {
+func agree(t *testing.T, store *rig.Server, connector string, partner *rig.Server, partnerSite, partnerConnector string) {
 	for _, pact := range []string{"catalog", "order"} {
 		code := invitationCode.FindString(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
 		partner.Entente("pact", "accept", code, "--yes")
 		if file := "bindings/" + pact + ".yaml"; partnerConnector == "postgres" {
-			deploytest.WriteFile(t, filepath.Join(partner.Dir, file), exampleFile(t, file))
+			rig.WriteFile(t, filepath.Join(partner.Dir, file), exampleFile(t, file))
 		} else {
 			partner.Entente("binding", "init", "--from", partnerConnector, "--pact", pact)
 		}
@@ -218,9 +218,9 @@ func (w *world) query(sql string) []string {
 }
 
 // metric returns the sum of the series of an agent's metric entente_agent_NAME.
-func (w *sites) metric(agent *deploytest.Server, name string) (sum float64) {
+func (w *sites) metric(agent *rig.Server, name string) (sum float64) {
 	w.t.Helper()
-	text, err := deploytest.Get("http://" + agent.Metrics + "/metrics")
+	text, err := rig.Get("http://" + agent.Metrics + "/metrics")
 	must(w.t, err)
 	series := regexp.MustCompile(`(?m)^entente_agent_`+name+`(?:\{.*\})? (\S+)$`).FindAllStringSubmatch(text, -1)
 	if len(series) == 0 {
@@ -238,7 +238,7 @@ func (w *sites) metric(agent *deploytest.Server, name string) (sum float64) {
 // checkHolds reports an error unless the output of "entente holds" has a text at both sites.
 func (w *sites) checkHolds(want string) (err error) {
 	for _, agent := range w.agents {
-		if out, _ := deploytest.Try(w.t, agent.Dir, agent.Command[0], "holds"); !strings.Contains(out, want) {
+		if out, _ := rig.Try(w.t, agent.Dir, agent.Command[0], "holds"); !strings.Contains(out, want) {
 			err = errors.Join(err, fmt.Errorf("got these holds, want %s:\n%s", want, out))
 		}
 	}

@@ -1,4 +1,4 @@
-//go:build system && !short
+//go:build servers && long
 
 package store_test
 
@@ -7,7 +7,7 @@ import (
 	"net"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/page"
+	"github.com/entente-sync/entente/bench/docs/page"
 )
 
 func TestStoreAndWarehouseTutorial(t *testing.T) {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package up_test
 
@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -27,7 +27,7 @@ func (in *instance) invite(site, name string, flags ...string) string {
 
 func (in *instance) awaitActive(name string) {
 	in.t.Helper()
-	deploytest.Eventually(in.t, "pact "+name, func() error {
+	rig.Eventually(in.t, "pact "+name, func() error {
 		resp, err := in.api().GetPact(in.t.Context(), &adminv1.GetPactRequest{Pact: name})
 		if state := resp.GetPact().GetState(); err == nil && state != adminv1.PactState_PACT_STATE_ACTIVE {
 			return fmt.Errorf("it is in %v", state)
@@ -49,9 +49,9 @@ func (in *instance) wantSecret(code string) {
 
 func TestPartnerNeedsOneCommand(t *testing.T) {
 	t.Parallel()
-	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	binary, dir := rig.Binary(t), rig.Dir(t)
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
-	inviter := start(t, binary, deploytest.Dir(t), "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
 	inviter.connect(acme)
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
@@ -64,7 +64,7 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil || inviter.firstPage != "/setup" || partner.firstPage != "/setup/invitation" {
 		t.Errorf("the links open %s and %s, and the partner's hub: %v", inviter.firstPage, partner.firstPage, err)
 	}
-	wantRefusal(t, binary, deploytest.Dir(t), "the code has been used already", code)
+	wantRefusal(t, binary, rig.Dir(t), "the code has been used already", code)
 
 	must(t, partner.Kill())
 	if partner = start(t, binary, dir); partner.firstPage != "/setup/invitation" {
@@ -83,14 +83,14 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	partner.wantSecret(code)
 
 	// A further code must not let its holder take the place of a site that has joined.
-	wantRefusal(t, binary, deploytest.Dir(t), "has joined your partner's hub already", inviter.invite("globex", "second"))
+	wantRefusal(t, binary, rig.Dir(t), "has joined your partner's hub already", inviter.invite("globex", "second"))
 
 	// The partner's backup is enough to replace its disk, without a word to the inviter.
 	must(t, partner.Stop(time.Minute))
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "second"}))
-	partner = start(t, binary, deploytest.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
-	deploytest.Eventually(t, "the resumed system", func() error {
-		_, err := deploytest.Try(t, partner.dir, binary, "agent", "resume", "jira")
+	partner = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	rig.Eventually(t, "the resumed system", func() error {
+		_, err := rig.Try(t, partner.dir, binary, "agent", "resume", "jira")
 		return err
 	})
 	awaitTitles(t, globex, "second")
@@ -104,9 +104,9 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 
 func TestRunningAgentJoinsByPasting(t *testing.T) {
 	t.Parallel()
-	binary := deploytest.Binary(t)
-	inviter := start(t, binary, deploytest.Dir(t), "--site", "acme", "--hub-port", freePort(t))
-	partner := start(t, binary, deploytest.Dir(t), "--hub-port", freePort(t))
+	binary := rig.Binary(t)
+	inviter := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
+	partner := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
 	paste := func(code string) string { return partner.post("/setup/code", "code", code) }
 
 	wantText(t, paste(inviter.invite("globex", "other")), "for a site named globex, but this one is named local", "entente up CODE in a new, empty directory")
@@ -120,7 +120,7 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 		t.Errorf("a refused code has changed the agent's file:\n%s", text)
 	}
 	time.Sleep(time.Until(expiry))
-	wantRefusal(t, binary, deploytest.Dir(t), "the code has expired", expired)
+	wantRefusal(t, binary, rig.Dir(t), "the code has expired", expired)
 
 	code := inviter.invite("local", "first")
 	for range 2 {
@@ -143,13 +143,13 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 
 	awaitBackup(t, partner.dir)
 	must(t, partner.Stop(time.Minute))
-	restored := start(t, binary, deploytest.Dir(t), "--restore", filepath.Join(partner.dir, "backups"), "--recovery-key-file", only(t, partner.dir, "entente-recovery-*"))
+	restored := start(t, binary, rig.Dir(t), "--restore", filepath.Join(partner.dir, "backups"), "--recovery-key-file", only(t, partner.dir, "entente-recovery-*"))
 	restored.awaitActive("first")
 }
 
 func TestHubAddress(t *testing.T) {
 	t.Parallel()
-	binary, dir, port := deploytest.Binary(t), deploytest.Dir(t), freePort(t)
+	binary, dir, port := rig.Binary(t), rig.Dir(t), freePort(t)
 	in := start(t, binary, dir, "--hub-port", port)
 	in.invite("globex", "first")
 	check := func(address string) string {
@@ -177,7 +177,7 @@ func TestHubAddress(t *testing.T) {
 	wantOpen(false)
 	wantText(t, check("hub.invalid"), "does not answer at hub.invalid:"+port)
 	wantOpen(true)
-	wantRefusal(t, binary, deploytest.Dir(t), "cannot reach your partner's hub", in.invite("initech", "second"))
+	wantRefusal(t, binary, rig.Dir(t), "cannot reach your partner's hub", in.invite("initech", "second"))
 
 	must(t, in.Kill())
 	taken, err := net.Listen("tcp", ":"+port)

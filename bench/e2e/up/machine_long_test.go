@@ -1,4 +1,4 @@
-//go:build integration && long && linux
+//go:build servers && long && linux
 
 package up_test
 
@@ -15,16 +15,16 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 )
 
 // BenchmarkReady measures the time from the command until the link has signed in. The target is 3 s.
 func BenchmarkReady(b *testing.B) {
-	binary := deploytest.Binary(b)
+	binary := rig.Binary(b)
 	var first, later time.Duration
 	for b.Loop() {
-		dir := deploytest.Dir(b)
+		dir := rig.Dir(b)
 		for _, sum := range []*time.Duration{&first, &later} {
 			began := time.Now()
 			in := start(b, binary, dir)
@@ -39,14 +39,14 @@ func BenchmarkReady(b *testing.B) {
 // pairUp starts two companies with one command each, and syncs a ticket.
 func pairUp(t *testing.T, dir string) (inviter, partner *instance, acme, globex *day.Company, key connectors.Key) {
 	t.Helper()
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	acme, globex = day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
 	inviter = start(t, binary, dir, "--site", "acme", "--hub-port", freePort(t))
 	inviter.connect(acme)
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
 	code := day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
-	partner = start(t, binary, deploytest.Dir(t), code)
+	partner = start(t, binary, rig.Dir(t), code)
 	partner.connect(globex)
 	globex.Pact("accept", code)
 	awaitTitles(t, globex, "first")
@@ -54,19 +54,19 @@ func pairUp(t *testing.T, dir string) (inviter, partner *instance, acme, globex 
 }
 
 func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
-	dir := deploytest.Dir(t)
-	deploytest.Run(t, dir, "mount", "-t", "tmpfs", "-o", "size=1000000000", "tmpfs", dir)
+	dir := rig.Dir(t)
+	rig.Run(t, dir, "mount", "-t", "tmpfs", "-o", "size=1000000000", "tmpfs", dir)
 	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
 	in, _, _, _, _ := pairUp(t, dir)
 	awaitBackup(t, dir)
-	t.Log("in use:", deploytest.Run(t, dir, "du", "-sh", "."))
+	t.Log("in use:", rig.Run(t, dir, "du", "-sh", "."))
 	if status := in.entente("status"); strings.Contains(status, "disk") {
 		t.Errorf("the status mentions the disk:\n%s", status)
 	}
 
-	deploytest.Run(t, dir, "mount", "-o", "remount,size=400000000", dir)
-	deploytest.Eventually(t, "the hub's problem in the agent's status", func() error {
-		if status, _ := deploytest.Try(t, dir, in.binary, "status"); !strings.Contains(status, "the hub on this machine: ") {
+	rig.Run(t, dir, "mount", "-o", "remount,size=400000000", dir)
+	rig.Eventually(t, "the hub's problem in the agent's status", func() error {
+		if status, _ := rig.Try(t, dir, in.binary, "status"); !strings.Contains(status, "the hub on this machine: ") {
 			return errors.New(status)
 		}
 		return nil
@@ -81,11 +81,11 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 
 // TestUpMovesToACluster follows docs/operate/one-machine.md.
 func TestUpMovesToACluster(t *testing.T) {
-	in, partner, acme, globex, key := pairUp(t, deploytest.Dir(t))
+	in, partner, acme, globex, key := pairUp(t, rig.Dir(t))
 	must(t, in.Stop(time.Minute))
 	file := in.read("hub/hub.yaml")
-	agents := []string{regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(file), deploytest.FreeAddress(t), deploytest.FreeAddress(t)}
-	nodes := []string{deploytest.FreeAddress(t), deploytest.FreeAddress(t), deploytest.FreeAddress(t)}
+	agents := []string{regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(file), rig.FreeAddress(t), rig.FreeAddress(t)}
+	nodes := []string{rig.FreeAddress(t), rig.FreeAddress(t), rig.FreeAddress(t)}
 	var list string
 	for i := range agents {
 		list += fmt.Sprintf("    n%d: {agents: %q, nodes: %q}\n", i+1, agents[i], nodes[i])
@@ -96,24 +96,24 @@ func TestUpMovesToACluster(t *testing.T) {
 			fmt.Sprintf("    n1: {agents: %q}\n", agents[0]), list, "name: n1", fmt.Sprint("name: n", i+1), "../backups", filepath.Join(in.dir, "backups"),
 		).Replace(file)
 	}
-	deploytest.WriteFile(t, filepath.Join(in.dir, "hub", "hub.yaml"), fileOf(0))
+	rig.WriteFile(t, filepath.Join(in.dir, "hub", "hub.yaml"), fileOf(0))
 	in = start(t, in.binary, in.dir)
-	var node *deploytest.Server
+	var node *rig.Server
 	for i := 1; i < len(agents); i++ {
-		node = deploytest.NewServer(t, in.binary, "hub")
+		node = rig.NewServer(t, in.binary, "hub")
 		must(t, os.CopyFS(filepath.Join(node.Dir, "ca"), os.DirFS(filepath.Join(in.dir, "hub", "ca"))))
-		deploytest.WriteFile(t, filepath.Join(node.Dir, "hub.yaml"), fileOf(i)+"metrics: "+node.Metrics+"\n")
+		rig.WriteFile(t, filepath.Join(node.Dir, "hub.yaml"), fileOf(i)+"metrics: "+node.Metrics+"\n")
 		node.Start()
 	}
-	deploytest.Eventually(t, "three voters", func() error {
-		if out, _ := deploytest.Try(t, node.Dir, in.binary, "hub", "members"); !strings.Contains(out, "failure tolerance 1") {
+	rig.Eventually(t, "three voters", func() error {
+		if out, _ := rig.Try(t, node.Dir, in.binary, "hub", "members"); !strings.Contains(out, "failure tolerance 1") {
 			return errors.New(out)
 		}
 		return nil
 	})
 	for _, site := range []*instance{in, partner} {
 		first := fmt.Sprintf("- %q", agents[0])
-		deploytest.WriteFile(t, filepath.Join(site.dir, "agent.yaml"), strings.Replace(site.read("agent.yaml"), first, fmt.Sprintf("- %q\n    - %q", agents[1], agents[2]), 1))
+		rig.WriteFile(t, filepath.Join(site.dir, "agent.yaml"), strings.Replace(site.read("agent.yaml"), first, fmt.Sprintf("- %q\n    - %q", agents[1], agents[2]), 1))
 		site.entente("agent", "reload")
 	}
 
@@ -131,19 +131,19 @@ func TestSudoLeavesNoFilesOfRoot(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
-	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	binary, dir := rig.Binary(t), rig.Dir(t)
 	openSQLite(t, filepath.Join(dir, "shop.db")).run(shopSchema)
 	in := start(t, binary, dir, "--hub-port", freePort(t))
-	deploytest.Run(t, dir, "chown", "nobody", "agent.yaml")
+	rig.Run(t, dir, "chown", "nobody", "agent.yaml")
 	in.entente("sync", "create", "shop.db", "copy.db", "--yes")
-	if files := deploytest.Run(t, dir, "find", "agent.yaml", "copy.db", "!", "-user", "nobody"); files != "" {
+	if files := rig.Run(t, dir, "find", "agent.yaml", "copy.db", "!", "-user", "nobody"); files != "" {
 		t.Errorf("sync create has given these to root:\n%s", files)
 	}
 	must(t, in.Stop(time.Minute))
 
-	deploytest.Run(t, dir, "chown", "-R", "nobody", ".")
+	rig.Run(t, dir, "chown", "-R", "nobody", ".")
 	wantRefusal(t, binary, dir, "run it as that user")
-	if files := deploytest.Run(t, dir, "find", ".", "!", "-user", "nobody"); files != "" {
+	if files := rig.Run(t, dir, "find", ".", "!", "-user", "nobody"); files != "" {
 		t.Errorf("the refused start has left:\n%s", files)
 	}
 }

@@ -1,4 +1,4 @@
-//go:build integration && long
+//go:build servers && long
 
 package up_test
 
@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -19,8 +19,8 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	server, err := pgtest.Start(15)
 	must(t, err)
 	t.Cleanup(server.Close)
-	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
-	deploytest.WriteFile(t, filepath.Join(in.dir, "password"), pgtest.Password)
+	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
+	rig.WriteFile(t, filepath.Join(in.dir, "password"), pgtest.Password)
 	schema := strings.ReplaceAll(shopSchema, "id INTEGER PRIMARY KEY", "id serial PRIMARY KEY")
 	args, databases := []string{"sync", "create", "eu", "us"}, map[string]database{}
 	for name, schema := range map[string]string{
@@ -34,7 +34,7 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	}
 
 	// Without a terminal, the command only prints the statements, which the administrators run.
-	out, _ := deploytest.Try(t, in.dir, in.binary, args...)
+	out, _ := rig.Try(t, in.dir, in.binary, args...)
 	for _, m := range regexp.MustCompile(`(?s)-- (\w+) needs these statements:\n(.*?);\n\n`).FindAllStringSubmatch(out, -1) {
 		databases[m[1]].run(m[2])
 	}

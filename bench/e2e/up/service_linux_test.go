@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package up_test
 
@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // standIn takes the place of systemctl and loginctl. It runs the command of the unit file.
@@ -27,9 +27,9 @@ esac
 
 func TestUpInstallsItselfAsAService(t *testing.T) {
 	t.Parallel()
-	home := deploytest.Dir(t)
+	home := rig.Dir(t)
 	binary := filepath.Join(home, "entente")
-	deploytest.Run(t, home, "cp", deploytest.Binary(t), binary)
+	rig.Run(t, home, "cp", rig.Binary(t), binary)
 	for _, name := range []string{"systemctl", "loginctl"} {
 		must(t, os.WriteFile(filepath.Join(home, name), []byte(standIn), 0o755))
 	}

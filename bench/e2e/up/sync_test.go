@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package up_test
 
@@ -16,7 +16,7 @@ import (
 	_ "modernc.org/sqlite" // the application's driver
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const shopSchema = `CREATE TABLE customers (id INTEGER PRIMARY KEY, name TEXT NOT NULL);
@@ -48,7 +48,7 @@ func (d database) run(statements string) {
 // await waits until the orders are as listed, each as ID:CUSTOMER:NOTE.
 func (d database) await(want string) {
 	d.t.Helper()
-	deploytest.Eventually(d.t, "the orders", func() error {
+	rig.Eventually(d.t, "the orders", func() error {
 		var got sql.NullString
 		err := d.QueryRowContext(d.t.Context(), `SELECT string_agg(o.id || ':' || name || ':' || coalesce(note, '-'), ' ' ORDER BY o.id)
 			FROM orders o JOIN customers c ON c.id = customer_id`).Scan(&got)
@@ -71,17 +71,17 @@ func editBoth(first, second database) {
 
 func (in *instance) wantFailure(message string, args ...string) {
 	in.t.Helper()
-	if out, err := deploytest.Try(in.t, in.dir, in.binary, args...); err == nil || !strings.Contains(out, message) {
+	if out, err := rig.Try(in.t, in.dir, in.binary, args...); err == nil || !strings.Contains(out, message) {
 		in.t.Errorf("entente %v: %v, want %q:\n%s", args, err, message, out)
 	}
 }
 
 func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	t.Parallel()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, deploytest.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
 	in.wantFailure("no such file", "sync", "create", "typo.db", "copy.db")
 	wantText(t, in.entente("sync", "create", "shop.db", "copy.db", "--yes"), "started SQLite (shop) ⇄ SQLite (copy)")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
@@ -102,7 +102,7 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 		must(t, err)
 		return status.Holds
 	}
-	deploytest.Eventually(t, "the hold", func() error {
+	rig.Eventually(t, "the hold", func() error {
 		if countHolds() == 0 {
 			return errors.New("none")
 		}
@@ -118,7 +118,7 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 // An administrator tries the backup right after the setup, within the hour of the hub's first backup.
 func TestNewSyncIsInTheBackup(t *testing.T) {
 	t.Parallel()
-	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	binary, dir := rig.Binary(t), rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
 	in := start(t, binary, dir, "--hub-port", freePort(t))
@@ -128,14 +128,14 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	must(t, in.Stop(time.Minute))
 
-	in = start(t, binary, deploytest.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
+	in = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
 	wantText(t, in.read("up.log"), "entente binding plan --system NAME", "entente agent resume --all")
-	deploytest.Eventually(t, "the plan", func() error {
+	rig.Eventually(t, "the plan", func() error {
 		status, err := in.api().Status(t.Context())
 		if err != nil || len(status.Systems) < 4 {
 			return errors.Join(err, errors.New("systems are missing"))
 		}
-		_, err = deploytest.Try(t, in.dir, binary, "binding", "plan", "--system", status.Systems[0].System)
+		_, err = rig.Try(t, in.dir, binary, "binding", "plan", "--system", status.Systems[0].System)
 		return err
 	})
 	in.entente("agent", "resume", "--all")
@@ -150,11 +150,11 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	t.Parallel()
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
-	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
 	args := []string{"sync", "create", "jira:" + team.Scope["project"], "zendesk"}
 	in.wantFailure("run entente sync connect jira --url ADDRESS", args...)
 	for _, c := range []*day.Company{desk, team} {
-		deploytest.WriteFile(t, filepath.Join(in.dir, c.Connector+".txt"), c.Secret)
+		rig.WriteFile(t, filepath.Join(in.dir, c.Connector+".txt"), c.Secret)
 		args = append(args, "--url", c.Connector+"="+c.Connect[1], c.Connect[4], c.Connector+"="+c.Connect[5], "--secret-file", c.Connector+"="+c.Connector+".txt")
 	}
 	in.wantFailure("Jira does not accept the credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
@@ -167,7 +167,7 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	must(t, err)
 	must(t, desk.System.Comment(t.Context(), key, "It is urgent", false))
 	awaitTitles(t, team, "escalated")
-	deploytest.Eventually(t, "a byline with the system's name", func() error {
+	rig.Eventually(t, "a byline with the system's name", func() error {
 		tickets, err := team.System.Tickets(t.Context())
 		if text := fmt.Sprint(tickets); err == nil && !strings.Contains(text, " (zendesk, ") {
 			return errors.New(text)
@@ -180,9 +180,9 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	files, _ := filepath.Glob(filepath.Join(in.dir, "bindings", "*jira.yaml")) // the pattern is valid
 	text, err := os.ReadFile(files[0])
 	must(t, err)
-	deploytest.WriteFile(t, files[0], string(text)+"routes: [{scope: {project: KAN}}]\n")
-	deploytest.Eventually(t, "the route's warning", func() error {
-		if out, _ := deploytest.Try(t, in.dir, in.binary, "status"); !strings.Contains(out, `local field "priority" is not on`) {
+	rig.WriteFile(t, files[0], string(text)+"routes: [{scope: {project: KAN}}]\n")
+	rig.Eventually(t, "the route's warning", func() error {
+		if out, _ := rig.Try(t, in.dir, in.binary, "status"); !strings.Contains(out, `local field "priority" is not on`) {
 			return errors.New(out)
 		}
 		return nil
@@ -191,7 +191,7 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 
 func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	t.Parallel()
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	// setUp takes the second screen, and returns the revision on the last.
 	setUp := func(in *instance, query, sync string) string {
 		wantText(t, in.post("/setup/records?"+query, "template", "mirror"), "Run them and continue")
@@ -206,7 +206,7 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 		db.run(statements)
 		return db, []string{"a", "new:sqlite", "a.url", "file://" + filepath.ToSlash(path)}
 	}
-	inviter := start(t, binary, deploytest.Dir(t), "--site", "acme", "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
 	first, form := connect(inviter, shopSchema)
 	wantText(t, inviter.post("/setup", append(form, "b", "partner", "partner", "globex")...), "/setup/records?a=sqlite&partner=globex")
 	const sync = "acme-sqlite-globex"
@@ -214,7 +214,7 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 	page := inviter.post("/syncs/"+sync+"/invite", "partner", "globex")
 	code, _, _ := strings.Cut(day.InvitationCode(page), "<")
 
-	partner := start(t, binary, deploytest.Dir(t), code)
+	partner := start(t, binary, rig.Dir(t), code)
 	second, form := connect(partner, "VACUUM")
 	_, hash, _ := strings.Cut(partner.post("/setup/invitation"), `name="hash" value="`)
 	hash, _, _ = strings.Cut(hash, `"`)
@@ -226,16 +226,16 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 
 func TestDeleteAtACopyStaysThere(t *testing.T) {
 	t.Parallel()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, deploytest.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
 	in.entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	copied.run("UPDATE orders SET note = 'mine' WHERE id = 3; DELETE FROM orders WHERE id = 1")
 	in.awaitHold("record.deleted_here")
-	deploytest.Eventually(t, "the edit to show", func() error {
+	rig.Eventually(t, "the edit to show", func() error {
 		if out := in.entente("record", "why", "copy-shop-copy-order:3", "note"); !strings.Contains(out, "copy-shop-copy-order has a different version") {
 			return errors.New(out)
 		}
@@ -251,7 +251,7 @@ func TestDeleteAtACopyStaysThere(t *testing.T) {
 func TestTicketWhoseIssueWasDeletedSaysSo(t *testing.T) {
 	t.Parallel()
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
-	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
 	in.entente("sync", "create", in.addSystem("desk", desk), in.addSystem("team", team))
 	key, err := desk.System.Create(t.Context(), map[string]string{"title": "Crash", "labels": "escalate"})
 	must(t, err)
@@ -266,7 +266,7 @@ func TestTicketWhoseIssueWasDeletedSaysSo(t *testing.T) {
 	must(t, desk.System.Comment(t.Context(), key, "Any news?", false))
 	in.awaitHold("record.missing_elsewhere")
 	must(t, desk.System.Comment(t.Context(), key, "/escalate", true))
-	deploytest.Eventually(t, "the answer", func() error {
+	rig.Eventually(t, "the answer", func() error {
 		tickets, err := desk.System.Tickets(t.Context())
 		if text := fmt.Sprint(tickets); err == nil && !strings.Contains(text, "its copy in team was deleted") {
 			return errors.New(text)
@@ -277,10 +277,10 @@ func TestTicketWhoseIssueWasDeletedSaysSo(t *testing.T) {
 
 func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 	t.Parallel()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, deploytest.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
 	in.entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
 	openSQLite(t, filepath.Join(dir, "copy.db")).await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	in.entente("sync", "create", "copy.db", "third.db", "--template", "copy", "--yes")
@@ -300,7 +300,7 @@ func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 
 func (in *instance) awaitHold(code string) {
 	in.t.Helper()
-	deploytest.Eventually(in.t, "the hold "+code, func() error {
+	rig.Eventually(in.t, "the hold "+code, func() error {
 		if out := in.entente("holds", "ls"); !strings.Contains(out, code) {
 			return errors.New(out)
 		}
@@ -311,14 +311,14 @@ func (in *instance) awaitHold(code string) {
 // The hold's advice is to give one of the rows another key.
 func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	t.Parallel()
-	binary := deploytest.Binary(t)
-	acme := start(t, binary, deploytest.Dir(t), "--site", "acme", "--hub-port", freePort(t))
+	binary := rig.Binary(t)
+	acme := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
 	first := openSQLite(t, filepath.Join(acme.dir, "shop.db"))
 	first.run(shopSchema)
 	acme.entente("sync", "connect", "shop.db")
 	acme.entente("binding", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
 	first.run(acme.entente("binding", "prepare", "--from", "shop", "--pact", "shop.yaml"))
-	globex := start(t, binary, deploytest.Dir(t), "--site", "globex", "--hub-port", freePort(t))
+	globex := start(t, binary, rig.Dir(t), "--site", "globex", "--hub-port", freePort(t))
 	second := openSQLite(t, filepath.Join(globex.dir, "shop.db"))
 	second.run("VACUUM")
 	globex.entente("sync", "connect", "shop.db")
@@ -334,7 +334,7 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	first.run("INSERT INTO orders (customer_id, note) VALUES (1, 'first')")
 	second.run("INSERT INTO orders (customer_id, note) VALUES (1, 'second')")
 	held, want := second, "4:Ana:first 5000:Ana:second"
-	deploytest.Eventually(t, "the hold", func() error {
+	rig.Eventually(t, "the hold", func() error {
 		if strings.Contains(acme.entente("holds", "ls"), "key.collision") { // Globex's row was faster
 			held, want = first, "4:Ana:second 5000:Ana:first"
 		} else if out := globex.entente("holds", "ls"); !strings.Contains(out, "key.collision") {

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 package up_test
 
@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -22,7 +22,7 @@ import (
 // addSystem connects a company's system under a name, and returns it as an argument of "sync create".
 func (in *instance) addSystem(name string, c *day.Company) string {
 	in.t.Helper()
-	deploytest.WriteFile(in.t, filepath.Join(in.dir, name+".txt"), c.Secret)
+	rig.WriteFile(in.t, filepath.Join(in.dir, name+".txt"), c.Secret)
 	args := []string{"sync", "connect", name, "--connector", c.Connector, "--secret-file", name + ".txt"}
 	for pair := range slices.Chunk(c.Connect, 2) {
 		switch flag, value := pair[0], pair[1]; flag {
@@ -48,7 +48,7 @@ func (in *instance) addSystem(name string, c *day.Company) string {
 // try runs a command that must succeed, and returns both of its outputs.
 func (in *instance) try(args ...string) string {
 	in.t.Helper()
-	out, err := deploytest.Try(in.t, in.dir, in.binary, args...)
+	out, err := rig.Try(in.t, in.dir, in.binary, args...)
 	if err != nil {
 		in.t.Fatalf("entente %v: %v\n%s", args, err, out)
 	}
@@ -67,7 +67,7 @@ func (in *instance) wantNoTrace() {
 func TestTrialGoesThroughTheSync(t *testing.T) {
 	t.Parallel()
 	desk, team, other := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)
-	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
 	args := []string{"sync", "create", in.addSystem("desk", desk), in.addSystem("team", team), "--try"}
 	wantText(t, in.try(append(args, "--no-start")...), "skipped: all steps, because the sync has not been started")
 	in.entente("sync", "create", "desk", in.addSystem("other", other), "--template", "mirror")
@@ -87,7 +87,7 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	path := only(t, in.dir, "bindings", "*team.yaml")
 	text := in.read(filepath.Join("bindings", filepath.Base(path)))
 	before, _, _ := strings.Cut(text, "  attachments:")
-	deploytest.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
+	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
 	in.entente("agent", "reload")
 	in.wantFailure("the file did not arrive from desk within a minute; team holds", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
@@ -99,7 +99,7 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			t.Parallel()
 			first, second := day.Simulate(t, d.Name, false), day.Simulate(t, "jira", false)
-			in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
+			in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
 			args := []string{"sync", "create", in.addSystem("first", first), in.addSystem("second", second), "--template", "mirror", "--try"}
 			if d.Name == "jsm-datacenter" { // its creates need a setting that only the binding's file can have
 				in.wantFailure("the copy did not arrive from second within a minute; first holds a change: create.refused", args...)
@@ -120,11 +120,11 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 
 func TestTrialOfDatabases(t *testing.T) {
 	t.Parallel()
-	dir := deploytest.Dir(t)
+	dir := rig.Dir(t)
 	shop, source := openSQLite(t, filepath.Join(dir, "shop.db")), openSQLite(t, filepath.Join(dir, "source.db"))
 	shop.run(shopSchema)
 	source.run(shopSchema + "; CREATE TRIGGER untouched BEFORE INSERT ON customers BEGIN SELECT RAISE(ABORT, 'written'); END")
-	in := start(t, deploytest.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
 	out := in.try("sync", "create", "source.db", "report.db", "--template", "copy", "--yes", "--try")
 	if wantText(t, out, "this system only sends, and is never written"); strings.Contains(out, "created") {
 		t.Errorf("the trial of a copy has written:\n%s", out)
@@ -148,7 +148,7 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 			_, _ = io.WriteString(w, strings.ReplaceAll(response.Body.String(), `"private":true`, `"private":false`))
 		})
 	})
-	in := start(t, deploytest.Binary(t), deploytest.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
 	args := []string{"sync", "create", in.addSystem("code", repository), in.addSystem("team", day.Simulate(t, "jira", false)), "--template", "mirror"}
 	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps, because the record would reach the public in code")
 	awaitTitles(t, repository, "")
@@ -157,11 +157,11 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 
 func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	t.Parallel()
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
-	inviter := start(t, binary, deploytest.Dir(t), "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
 	inviter.connect(acme)
-	partner := start(t, binary, deploytest.Dir(t), day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
+	partner := start(t, binary, rig.Dir(t), day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
 	_, err := partner.api().AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{})
 	must(t, err)
 	partner.awaitActive("ticket")

@@ -1,4 +1,4 @@
-//go:build integration
+//go:build servers
 
 // Package up_test runs "entente up" as a process.
 package up_test
@@ -23,9 +23,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/process"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/hub/cluster"
 )
 
 // TestMain runs more tests at once than there are cores, because they mostly wait for polls.
@@ -45,7 +44,7 @@ func must(t testing.TB, err error) {
 
 // instance is a running "entente up", with a session in its console.
 type instance struct {
-	*process.Process
+	*rig.Process
 	binary, dir string
 	t           testing.TB
 	client      *http.Client
@@ -59,11 +58,11 @@ func start(t testing.TB, binary, dir string, flags ...string) *instance {
 	t.Helper()
 	log := filepath.Join(dir, "up.log")
 	must(t, os.RemoveAll(log))
-	p, err := process.Start(dir, "up", binary, append([]string{"up"}, flags...)...)
+	p, err := rig.StartProcess(dir, "up", binary, append([]string{"up"}, flags...)...)
 	must(t, err)
 	t.Cleanup(func() { must(t, p.Kill()) })
 	var link []byte
-	deploytest.Eventually(t, "the link", func() error {
+	rig.Eventually(t, "the link", func() error {
 		text, _ := os.ReadFile(log) // empty until it exists
 		if p.ExitCode() >= 0 {
 			t.Fatalf("entente up has exited:\n%s", text)
@@ -101,7 +100,7 @@ func (in *instance) post(path string, pairs ...string) string {
 
 func (in *instance) entente(args ...string) string {
 	in.t.Helper()
-	return deploytest.Run(in.t, in.dir, in.binary, args...)
+	return rig.Run(in.t, in.dir, in.binary, args...)
 }
 
 func (in *instance) api() *admin.API {
@@ -118,17 +117,17 @@ func (in *instance) read(name string) string {
 // connect adds a company's system to the agent.
 func (in *instance) connect(c *day.Company) {
 	in.t.Helper()
-	deploytest.WriteFile(in.t, filepath.Join(in.dir, "secrets", "jira"), c.Secret)
-	deploytest.WriteFile(in.t, filepath.Join(in.dir, "agent.yaml"), strings.Replace(in.read("agent.yaml"), "connections: {}", fmt.Sprintf(
+	rig.WriteFile(in.t, filepath.Join(in.dir, "secrets", "jira"), c.Secret)
+	rig.WriteFile(in.t, filepath.Join(in.dir, "agent.yaml"), strings.Replace(in.read("agent.yaml"), "connections: {}", fmt.Sprintf(
 		"connections: {jira: {connector: jira, url: %q, poll: 1s, auth: {username: %q, secret_file: secrets/jira}}}", c.Connect[1], c.Connect[5]), 1))
-	c.Agent = deploytest.NewServer(in.t, in.binary, "agent")
+	c.Agent = rig.NewServer(in.t, in.binary, "agent")
 	c.Agent.Dir = in.dir
 	c.Agent.Entente("agent", "reload")
 }
 
 // freePort returns a port for --hub-port. Tests that run in parallel would race for the default one.
 func freePort(t *testing.T) string {
-	_, port, _ := strings.Cut(deploytest.FreeAddress(t), ":")
+	_, port, _ := strings.Cut(rig.FreeAddress(t), ":")
 	return port
 }
 
@@ -144,7 +143,7 @@ func wantText(t *testing.T, got string, wants ...string) {
 // wantRefusal checks that "entente up" fails with the message, and prints no invitation code.
 func wantRefusal(t *testing.T, binary, dir, message string, flags ...string) {
 	t.Helper()
-	out, err := deploytest.Try(t, dir, binary, append([]string{"up"}, flags...)...)
+	out, err := rig.Try(t, dir, binary, append([]string{"up"}, flags...)...)
 	if err == nil || strings.Count(out, message) != 1 || strings.Contains(out, "entente-invite-") {
 		t.Errorf("entente up: %v, want %q once:\n%s", err, message, out)
 	}
@@ -161,7 +160,7 @@ func only(t *testing.T, pattern ...string) string {
 
 func awaitTitles(t *testing.T, c *day.Company, want string) {
 	t.Helper()
-	deploytest.Eventually(t, "the tickets of "+c.Name, func() error {
+	rig.Eventually(t, "the tickets of "+c.Name, func() error {
 		tickets, err := c.System.Tickets(t.Context())
 		var titles []string
 		for _, ticket := range tickets {
@@ -176,7 +175,7 @@ func awaitTitles(t *testing.T, c *day.Company, want string) {
 
 func awaitBackup(t *testing.T, dir string) {
 	t.Helper()
-	deploytest.Eventually(t, "a backup", func() error {
+	rig.Eventually(t, "a backup", func() error {
 		if receipts, _ := filepath.Glob(filepath.Join(dir, "backups", "*.verified")); len(receipts) == 0 { // the pattern is valid
 			return errors.New("none")
 		}
@@ -186,12 +185,12 @@ func awaitBackup(t *testing.T, dir string) {
 
 func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	t.Parallel()
-	binary, dir := deploytest.Binary(t), deploytest.Dir(t)
+	binary, dir := rig.Binary(t), rig.Dir(t)
 	p := start(t, binary, dir, "--site", "acme", "--hub-port", freePort(t))
 	recovery := filepath.Join(t.TempDir(), "recovery.txt")
 	must(t, os.Rename(only(t, dir, "entente-recovery-*"), recovery))
 	wantRefusal(t, binary, dir, "already running")
-	ca, err := enroll.CADir(filepath.Join(dir, "hub", "ca")).Load()
+	ca, err := cluster.CADir(filepath.Join(dir, "hub", "ca")).Load()
 	must(t, err)
 	if issuer, root := ca.Certificate().NotAfter, ca.Root().NotAfter; !issuer.Equal(root) {
 		t.Errorf("the intermediate expires on %v, before the root on %v, but no operator will renew it", issuer, root)
@@ -200,7 +199,7 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	// Acme connects its system, and invites a partner to its hub.
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)
 	p.connect(acme)
-	hub := deploytest.NewServer(t, binary, "hub")
+	hub := rig.NewServer(t, binary, "hub")
 	hub.Dir = filepath.Join(dir, "hub")
 	globex.Join(t, hub, "globex")
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
@@ -222,12 +221,12 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 
 	restore := []string{"--restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
 	wantRefusal(t, binary, dir, "choose a new directory", restore...)
-	acme.Agent.Dir = deploytest.Dir(t)
+	acme.Agent.Dir = rig.Dir(t)
 	wantRefusal(t, binary, acme.Agent.Dir, "give a copy of the subdirectory backups", "--restore", dir, "--recovery-key-file", recovery)
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "third"}))
 	start(t, binary, acme.Agent.Dir, restore...)
-	deploytest.Eventually(t, "the resumed system", func() error {
-		_, err := deploytest.Try(t, acme.Agent.Dir, binary, "agent", "resume", "jira")
+	rig.Eventually(t, "the resumed system", func() error {
+		_, err := rig.Try(t, acme.Agent.Dir, binary, "agent", "resume", "jira")
 		return err
 	})
 	awaitTitles(t, globex, "third")
@@ -236,10 +235,10 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 
 func TestUpLeavesOtherDirectoriesAlone(t *testing.T) {
 	t.Parallel()
-	binary := deploytest.Binary(t)
+	binary := rig.Binary(t)
 	for _, name := range []string{"hub.yaml", "data/notes.txt"} {
 		dir := t.TempDir()
-		deploytest.WriteFile(t, filepath.Join(dir, name), "mine")
+		rig.WriteFile(t, filepath.Join(dir, name), "mine")
 		wantRefusal(t, binary, dir, "was not set up by entente up")
 		only(t, dir, "*")
 	}

@@ -15,7 +15,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -69,7 +69,7 @@ type database struct {
 	t      *testing.T
 	server *pgtest.Server
 	db     *sql.DB
-	agent  *deploytest.Server
+	agent  *rig.Server
 }
 
 func (d *database) adminURL() string {
@@ -77,7 +77,7 @@ func (d *database) adminURL() string {
 }
 
 // startDatabase follows docs/guides/share-a-database.md up to a running agent.
-func startDatabase(t *testing.T, hub *deploytest.Server, site string) *database {
+func startDatabase(t *testing.T, hub *rig.Server, site string) *database {
 	t.Helper()
 	server, err := pgtest.Start(15)
 	must(t, err)
@@ -120,7 +120,7 @@ func (d *database) orders() map[string]string {
 }
 
 // startDatabases copies a database to an empty one.
-func startDatabases(t *testing.T, hub *deploytest.Server) *scene {
+func startDatabases(t *testing.T, hub *rig.Server) *scene {
 	t.Helper()
 	a, b := startDatabase(t, hub, "acme"), startDatabase(t, hub, "globex")
 	a.administer(shopSchema)
@@ -129,7 +129,7 @@ func startDatabases(t *testing.T, hub *deploytest.Server) *scene {
 	b.agent.Entente("pact", "accept", day.InvitationCode(a.agent.Entente("pact", "invite", "globex", "--pact", "shop.yaml")), "--yes")
 	b.administer(b.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", "shop"))
 	b.agent.Entente("binding", "init", "--from", "postgres", "--pact", "shop")
-	deploytest.Eventually(t, "the first load", func() error {
+	rig.Eventually(t, "the first load", func() error {
 		if copied := b.orders(); !maps.Equal(copied, a.orders()) {
 			return fmt.Errorf("%d rows", len(copied))
 		}

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/e2e/day"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
@@ -215,11 +215,11 @@ func setKey(t *testing.T, file, value string, path ...string) {
 	must(t, err)
 	edited, err := yamlfile.Set(string(text), value, path...)
 	must(t, err)
-	deploytest.WriteFile(t, file, edited)
+	rig.WriteFile(t, file, edited)
 }
 
 // pair gives two companies the built-in pact and the ready bindings, with one more field for a reference.
-func pair(t *testing.T, hub *deploytest.Server, trackers [2]*tracker) {
+func pair(t *testing.T, hub *rig.Server, trackers [2]*tracker) {
 	t.Helper()
 	for i, c := range trackers {
 		c.Join(t, hub, []string{"acme", "globex"}[i])
@@ -299,7 +299,7 @@ func (c *tracker) byMarker(t *testing.T) map[string]ticket {
 }
 
 // startTrackers pairs two ticket systems, and creates a ticket for each kind of difference in each.
-func startTrackers(t *testing.T, hub *deploytest.Server, acme, globex *tracker) *scene {
+func startTrackers(t *testing.T, hub *rig.Server, acme, globex *tracker) *scene {
 	t.Helper()
 	trackers := [2]*tracker{acme, globex}
 	pair(t, hub, trackers)
@@ -353,7 +353,7 @@ func startTrackers(t *testing.T, hub *deploytest.Server, acme, globex *tracker) 
 		}
 	}
 	for done := range copied {
-		deploytest.Eventually(t, fmt.Sprintf("the copy of the ticket t%dt", done), func() error {
+		rig.Eventually(t, fmt.Sprintf("the copy of the ticket t%dt", done), func() error {
 			if now[0] == nil || !copied[done]() {
 				sc.read()
 				return fmt.Errorf("got %v and %v", now[0][fmt.Sprintf("t%dt", done)], now[1][fmt.Sprintf("t%dt", done)])

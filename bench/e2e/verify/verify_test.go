@@ -16,24 +16,24 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 func TestPlantedDifferences(t *testing.T) {
-	binary, results := deploytest.Binary(t), &results{cells: map[string]map[string]string{}}
+	binary, results := rig.Binary(t), &results{cells: map[string]map[string]string{}}
 	t.Cleanup(func() { t.Log("\n" + results.String()) })
-	for name, start := range map[string]func(*testing.T, *deploytest.Server) *scene{
+	for name, start := range map[string]func(*testing.T, *rig.Server) *scene{
 		"postgres-postgres": startDatabases,
-		"redmine-servicenow": func(t *testing.T, hub *deploytest.Server) *scene {
+		"redmine-servicenow": func(t *testing.T, hub *rig.Server) *scene {
 			return startTrackers(t, hub, newRedmine(t), newSimulator(t, "servicenow", "parent_incident"))
 		},
-		"jira-zendesk": func(t *testing.T, hub *deploytest.Server) *scene {
+		"jira-zendesk": func(t *testing.T, hub *rig.Server) *scene {
 			return startTrackers(t, hub, newSimulator(t, "jira", "parent", "search_lag=10s"), newSimulator(t, "zendesk", "problem"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			start(t, deploytest.StartHub(t, binary, "storage: {ballast_bytes: 0}")).run(t, results)
+			start(t, rig.StartHub(t, binary, "storage: {ballast_bytes: 0}")).run(t, results)
 		})
 	}
 }
@@ -48,7 +48,7 @@ type scene struct {
 
 type site struct {
 	system string // its column in the table of results
-	agent  *deploytest.Server
+	agent  *rig.Server
 	// rarePolls means that the agent does not poll during the test.
 	rarePolls bool
 }
@@ -130,11 +130,11 @@ func (s *scene) plantAndRepair(t *testing.T) {
 
 // verify runs the command at one site after the other. It repeats a check that finds a change under way, as when an
 // agent has just noticed a missing record by itself.
-func (s *scene) verify(args ...string) (results [2]deploytest.Verification) {
+func (s *scene) verify(args ...string) (results [2]rig.Verification) {
 	for i, site := range s.sites {
 		for range 3 {
 			results[i] = site.agent.Verify(args...)
-			if len(args) > 0 || !slices.ContainsFunc(results[i].Differences, func(d deploytest.Difference) bool { return d.Outcome == "under_way" }) {
+			if len(args) > 0 || !slices.ContainsFunc(results[i].Differences, func(d rig.Difference) bool { return d.Outcome == "under_way" }) {
 				break
 			}
 		}
@@ -143,7 +143,7 @@ func (s *scene) verify(args ...string) (results [2]deploytest.Verification) {
 }
 
 // expect checks that each site has reported the right differences for each plant, with a remedy, and nothing else.
-func (s *scene) expect(t *testing.T, stage string, results [2]deploytest.Verification, isRight func(p *plant, site int, got []string) bool) {
+func (s *scene) expect(t *testing.T, stage string, results [2]rig.Verification, isRight func(p *plant, site int, got []string) bool) {
 	t.Helper()
 	for i, result := range results {
 		name, reported := s.sites[i].system, map[string][]string{}
@@ -196,7 +196,7 @@ func (s *scene) awaitIdle(t *testing.T) {
 	t.Helper()
 	const quiet = 8 * time.Second // longer than a connector lists a record again
 	since := time.Now()
-	deploytest.Eventually(t, "idle agents", func() error {
+	rig.Eventually(t, "idle agents", func() error {
 		time.Sleep(400 * time.Millisecond)
 		polled := true
 		for _, site := range s.sites {

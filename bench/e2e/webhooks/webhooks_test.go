@@ -16,10 +16,10 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/driver/webhook"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/jira"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
@@ -115,7 +115,7 @@ func (w *fixture) startAgent(site crdt.Site, titleField string, c agent.Config) 
 	c.Systems[0].Name, c.Systems[0].Binding = "tracker", b
 	c.Site, c.Name, c.Dir, c.Hub, c.Pacts = site, "main", w.TempDir(), w.hub.Addresses(), []*pact.Pact{w.pact}
 	c.Dial = config.Dialer(w.hub.TLS(identity.Agent{Site: site, Name: c.Name}))
-	c.Keyring = company.Keyring(w.hub, &c)
+	c.Keyring = rig.Keyring(w.hub, &c)
 	a, err := agent.Open(c)
 	check(w.T, err)
 	done := make(chan error)

@@ -22,9 +22,9 @@ import (
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
-	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/health/metrics"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -156,7 +156,7 @@ func processCPU() time.Duration {
 // Register implements prometheus.Registerer. It keeps only the event counters, because the other
 // metrics read the store and would distort the measurement.
 func (s *worker) Register(c prometheus.Collector) error {
-	m, ok := c.(*monitor.Metrics)
+	m, ok := c.(*metrics.Metrics)
 	if !ok {
 		return fmt.Errorf("unexpected collector %T", c)
 	}

@@ -6,12 +6,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/health/metrics"
 )
 
 // The nil source would panic if counting read the agent's status.
 func TestNoticesAreCountedWithoutReadingTheStore(t *testing.T) {
-	s, metrics := &worker{counters: prometheus.NewRegistry()}, monitor.NewMetrics(nil, nil)
+	s, metrics := &worker{counters: prometheus.NewRegistry()}, metrics.NewMetrics(nil, nil)
 	if err := s.Register(metrics); err != nil {
 		t.Fatal(err)
 	}

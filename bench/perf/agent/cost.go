@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 // The suffixes of the three figures for each metric. The ratio is that of each round, secured to

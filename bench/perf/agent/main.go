@@ -16,8 +16,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 func main() {

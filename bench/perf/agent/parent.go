@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
+	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 // pollInterval is the agent's default. The benchmark also triggers a poll after each edit.

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/spec"
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )

@@ -17,8 +17,8 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/entente-sync/entente/agent/spec"
-	"github.com/entente-sync/entente/bench/internal/rig"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"

@@ -16,8 +16,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/report"
-	"github.com/entente-sync/entente/bench/internal/testbin"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // settings are the flags of a run.
@@ -71,7 +71,7 @@ func run(ctx context.Context, args []string, out io.Writer) (err error) {
 	if b.dir, err = filepath.Abs(s.state); err != nil {
 		return err
 	}
-	if err := testbin.Install(ctx, ".", b.binary); err != nil {
+	if err := rig.InstallBinary(ctx, ".", b.binary); err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, b.close()) }()

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/audit"
-	"github.com/entente-sync/entente/bench/internal/process"
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/sandbox"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -43,8 +43,8 @@ type testbed struct {
 // server is a hub or an agent, with its own directory.
 type server struct {
 	binary, dir, role string
-	api               *admin.API       // of an agent
-	process           *process.Process // nil while it is stopped
+	api               *admin.API   // of an agent
+	process           *rig.Process // nil while it is stopped
 }
 
 func (b *testbed) newServer(name, role string) *server {
@@ -56,7 +56,7 @@ func (b *testbed) newServer(name, role string) *server {
 func (s *server) socket() string { return filepath.Join(s.dir, "admin.sock") }
 
 func (s *server) start() (err error) {
-	s.process, err = process.Start(s.dir, s.role, s.binary, s.role, "run", "-f", s.role+".yaml", "--log-level", "warn")
+	s.process, err = rig.StartProcess(s.dir, s.role, s.binary, s.role, "run", "-f", s.role+".yaml", "--log-level", "warn")
 	return err
 }
 
@@ -224,7 +224,7 @@ func (b *testbed) build(ctx context.Context, records int) error {
 	var nodes, partnerAddress string
 	for _, address := range []*string{&st.Hub, &nodes, &st.System, &partnerAddress} {
 		var err error
-		if *address, err = process.FreeAddress(); err != nil {
+		if *address, err = rig.ReserveAddress(); err != nil {
 			return err
 		}
 	}

@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/client"
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/client"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 func main() {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
+	"github.com/entente-sync/entente/bench/perf/nodes"
 )
 
 func TestMain(m *testing.M) {

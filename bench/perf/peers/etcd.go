@@ -11,7 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
 
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 func etcdSystems() []system {

@@ -1,4 +1,4 @@
-// Command peers runs the same load (bench/internal/workload) against a hub and against alternative
+// Command peers runs the same load (bench/perf/workload) against a hub and against alternative
 // systems on this machine, in interleaved rounds: A B C, A B C, and so on. In every round each
 // system starts with an empty directory, with each node in its own process on loopback. Every
 // register is written once before the window starts. Afterwards, systems that merge by version must
@@ -27,10 +27,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/client"
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/report"
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/client"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 func main() {

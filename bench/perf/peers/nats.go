@@ -13,8 +13,8 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 func natsSystems() []system {

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/bench/internal/report"
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 // memory is a mergingStore in a map. With keepFirst, it wrongly ignores all but the first write of

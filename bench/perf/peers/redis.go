@@ -10,8 +10,8 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/workload"
 )
 
 func redisSystems() []system {

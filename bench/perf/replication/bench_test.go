@@ -17,8 +17,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -102,7 +102,7 @@ func TestReplication(t *testing.T) {
 	names, binaries := selectTools(t)
 	source, target := startServer(t), startServer(t)
 	if slices.Contains(names, "Entente") {
-		binaries["Entente"] = deploytest.Binary(t)
+		binaries["Entente"] = rig.Binary(t)
 	}
 	for i := range *rounds {
 		for _, items := range tables {
@@ -149,7 +149,7 @@ func selectTools(t *testing.T) (names []string, binaries map[string]string) {
 	}
 	path := *baseline
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(deploytest.Root(t), path)
+		path = filepath.Join(rig.Root(t), path)
 	}
 	_, err := os.Stat(path)
 	must(t, err)

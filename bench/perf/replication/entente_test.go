@@ -22,9 +22,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/nodes"
-	"github.com/entente-sync/entente/bench/internal/workload"
+	"github.com/entente-sync/entente/bench/perf/nodes"
+	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -73,25 +73,25 @@ var (
 
 // connectEntente runs a hub of one node and two agents, as separate processes with default settings. It returns them
 // by name once the pact is accepted.
-func connectEntente(r *round) map[string]*deploytest.Server {
-	hub := deploytest.StartHub(r.T, r.binary)
-	servers := map[string]*deploytest.Server{"hub": hub}
-	join := func(site string, db *pgtest.Database) *deploytest.Server {
-		agent := deploytest.NewServer(r.T, r.binary, "agent")
+func connectEntente(r *round) map[string]*rig.Server {
+	hub := rig.StartHub(r.T, r.binary)
+	servers := map[string]*rig.Server{"hub": hub}
+	join := func(site string, db *pgtest.Database) *rig.Server {
+		agent := rig.NewServer(r.T, r.binary, "agent")
 		agent.Entente("agent", "init", hub.Token(site))
 		path := filepath.Join(agent.Dir, "agent.yaml")
 		written, err := os.ReadFile(path)
 		must(r, err)
 		r.hubAddress = string(loopback.Find(hubSection.Find(written)))
-		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "secret"), pgtest.Password)
-		deploytest.WriteFile(r.T, filepath.Join(agent.Dir, "bindings", "items.yaml"), fmt.Sprintf(binding, r.items.eachColumn(", %[1]s: %[1]s")))
-		deploytest.WriteFile(r.T, path, fmt.Sprintf(agentFile, site, agent.Metrics, hubSection.Find(written), db.URL(db.Server.Addr), db.Name))
+		rig.WriteFile(r.T, filepath.Join(agent.Dir, "secret"), pgtest.Password)
+		rig.WriteFile(r.T, filepath.Join(agent.Dir, "bindings", "items.yaml"), fmt.Sprintf(binding, r.items.eachColumn(", %[1]s: %[1]s")))
+		rig.WriteFile(r.T, path, fmt.Sprintf(agentFile, site, agent.Metrics, hubSection.Find(written), db.URL(db.Server.Addr), db.Name))
 		agent.Start()
 		servers[site+" agent"] = agent
 		return agent
 	}
 	source, target := join("source", r.source), join("target", r.target)
-	deploytest.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), fmt.Sprintf(pact, workload.HistoryDays, r.items.eachColumn(", %s: {type: text}")))
+	rig.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), fmt.Sprintf(pact, workload.HistoryDays, r.items.eachColumn(", %s: {type: text}")))
 	target.Entente("pact", "accept", invitationCode.FindString(source.Entente("pact", "invite", "target", "--pact", "pact.yaml")), "--yes")
 	for name, s := range servers {
 		r.processes[name] = s.PID()
@@ -107,7 +107,7 @@ func startEntente(r *round) {
 	if *profiles != "" {
 		r.profile = func(phase string) func() { return r.startProfiles(servers, phase) }
 	}
-	agents := map[string]*deploytest.Server{"source agent": servers["source agent"], "target agent": servers["target agent"]}
+	agents := map[string]*rig.Server{"source agent": servers["source agent"], "target agent": servers["target agent"]}
 	r.bytes = func() map[string]int64 {
 		bytes := r.traffic(r.hubAddress, agents)
 		for name, s := range servers {
@@ -120,13 +120,13 @@ func startEntente(r *round) {
 
 // traffic returns the bytes that each agent has sent to the hub and received from it, including the
 // overhead of TLS and gRPC. It reads the kernel's counters, which costs the measured processes nothing.
-func (r *round) traffic(hubAddress string, agents map[string]*deploytest.Server) map[string]int64 {
+func (r *round) traffic(hubAddress string, agents map[string]*rig.Server) map[string]int64 {
 	number := func(text string) int64 {
 		n, err := strconv.ParseInt(text, 10, 64)
 		must(r, err)
 		return n
 	}
-	out := deploytest.Run(r.T, "", "ss", "--tcp", "--info", "--numeric", "--processes", "dst", hubAddress)
+	out := rig.Run(r.T, "", "ss", "--tcp", "--info", "--numeric", "--processes", "dst", hubAddress)
 	bytes := map[string]int64{}
 	for _, c := range connection.FindAllStringSubmatch(out, -1) {
 		for name, agent := range agents {
@@ -142,9 +142,9 @@ func (r *round) traffic(hubAddress string, agents map[string]*deploytest.Server)
 	return bytes
 }
 
-func socket(s *deploytest.Server) string { return filepath.Join(s.Dir, "data", "admin.sock") }
+func socket(s *rig.Server) string { return filepath.Join(s.Dir, "data", "admin.sock") }
 
-func (r *round) isIdle(agent *deploytest.Server) bool {
+func (r *round) isIdle(agent *rig.Server) bool {
 	status, err := admin.NewClient(socket(agent)).Status(r.Context())
 	must(r, err)
 	if status.Holds > 0 {
@@ -155,7 +155,7 @@ func (r *round) isIdle(agent *deploytest.Server) bool {
 }
 
 // watchResources reports the servers' memory, and how much their files have grown when the round ends.
-func (r *round) watchResources(servers map[string]*deploytest.Server) {
+func (r *round) watchResources(servers map[string]*rig.Server) {
 	peaks, empty := map[string]float64{}, map[string]int64{}
 	for name, s := range servers {
 		empty[name] = r.diskUsage(s)
@@ -199,7 +199,7 @@ func (r *round) watchResources(servers map[string]*deploytest.Server) {
 }
 
 // memoryMB returns the resident memory of a server, without mapped files.
-func memoryMB(s *deploytest.Server) (float64, error) {
+func memoryMB(s *rig.Server) (float64, error) {
 	process, err := procfs.NewProc(s.PID())
 	if err != nil {
 		return 0, err
@@ -208,14 +208,14 @@ func memoryMB(s *deploytest.Server) (float64, error) {
 	return float64(status.RssAnon) / 1e6, err
 }
 
-func (r *round) diskUsage(s *deploytest.Server) int64 {
+func (r *round) diskUsage(s *rig.Server) int64 {
 	size, err := nodes.DiskBytes(s.Dir)
 	must(r, err)
 	return size
 }
 
 // startProfiles records the CPU profile of each server until the returned function is called.
-func (r *round) startProfiles(servers map[string]*deploytest.Server, phase string) func() {
+func (r *round) startProfiles(servers map[string]*rig.Server, phase string) func() {
 	dir := filepath.Join(*profiles, fmt.Sprintf("%s-%d-columns", r.tool, r.items.columns))
 	must(r, os.MkdirAll(dir, 0o755))
 	var running sync.WaitGroup

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -29,9 +29,9 @@ func startBucardo(r *round) {
 	// Bucardo converts the paths in its settings to lower case.
 	dir := filepath.Join(os.TempDir(), "bucardo"+port)
 	must(r, os.MkdirAll(dir, 0o700))
-	deploytest.Run(r.T, dir, server.Program("psql"), "--quiet", "--file="+bucardoSchema, superuserURL(r.source))
+	rig.Run(r.T, dir, server.Program("psql"), "--quiet", "--file="+bucardoSchema, superuserURL(r.source))
 	flags := []string{"--dbhost", host, "--dbport", port, "--dbuser", "postgres"}
-	bucardo := func(args ...string) { deploytest.Run(r.T, dir, "bucardo", slices.Concat(flags, args)...) }
+	bucardo := func(args ...string) { rig.Run(r.T, dir, "bucardo", slices.Concat(flags, args)...) }
 	r.Cleanup(func() {
 		r.await("Bucardo's database to be renamed", func() bool { // see newDatabase for why it is not dropped
 			return server.Exec(context.WithoutCancel(r.Context()), "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = 'bucardo'",

@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -34,7 +34,7 @@ func (r *round) pgbench() {
 	var transactions [2]int
 	for i, db := range []*pgtest.Database{r.source, r.target} {
 		script := filepath.Join(r.TempDir(), "script.sql")
-		deploytest.WriteFile(r.T, script, fmt.Sprintf(pgbenchScript, r.items.rows, []string{"a", "b"}[i]))
+		rig.WriteFile(r.T, script, fmt.Sprintf(pgbenchScript, r.items.rows, []string{"a", "b"}[i]))
 		group.Go(func() error {
 			out, err := exec.CommandContext(r.Context(), db.Server.Program("pgbench"), "--no-vacuum", "--client=2", "--max-tries=10", "--file="+script,
 				fmt.Sprint("--rate=", pgbenchRate), fmt.Sprint("--time=", int(*load/time.Second)), superuserURL(db)).CombinedOutput()

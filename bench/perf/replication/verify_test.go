@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/bench/internal/deploytest"
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
@@ -27,7 +27,7 @@ const (
 func TestVerify(t *testing.T) {
 	source, target := startServer(t), startServer(t)
 	r := &round{
-		T: t, tool: "Entente", items: table{columns: narrowColumns, rows: *rows}, results: &report.Run{}, binary: deploytest.Binary(t), processes: map[string]int{},
+		T: t, tool: "Entente", items: table{columns: narrowColumns, rows: *rows}, results: &report.Run{}, binary: rig.Binary(t), processes: map[string]int{},
 	}
 	r.source, r.target = r.newDatabase(source), r.newDatabase(target)
 	r.exec(r.source, r.items.insert(), r.items.rows)
@@ -50,9 +50,9 @@ func TestVerify(t *testing.T) {
 }
 
 // verify runs "entente verify", which must find all rows equal. It returns the time and the agent's peak memory.
-func (r *round) verify(agent *deploytest.Server) (took time.Duration, peakMB float64) {
+func (r *round) verify(agent *rig.Server) (took time.Duration, peakMB float64) {
 	if *profiles != "" {
-		defer r.startProfiles(map[string]*deploytest.Server{"agent": agent}, "verify")()
+		defer r.startProfiles(map[string]*rig.Server{"agent": agent}, "verify")()
 	}
 	ctx, stop := context.WithCancel(r.Context())
 	defer stop()

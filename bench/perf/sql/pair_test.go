@@ -1,4 +1,4 @@
-//go:build system || long
+//go:build servers || long
 
 package sql
 
@@ -21,8 +21,8 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/pactfile"
-	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/postgres"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
@@ -139,7 +139,7 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, br
 		s.config.Pacts = append(s.config.Pacts, agreed)
 		s.config.Systems = append(s.config.Systems, agent.System{Name: bound.System(), Connection: "db", Binding: bound, Poll: 250 * time.Millisecond})
 	}
-	s.config.Keyring = company.Keyring(hub, &s.config)
+	s.config.Keyring = rig.Keyring(hub, &s.config)
 	t.Cleanup(s.stop)
 	return s
 }

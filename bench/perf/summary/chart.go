@@ -7,7 +7,7 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 // chart is a picture of bar charts, two in each row.

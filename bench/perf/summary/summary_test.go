@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 func TestVerdicts(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/entente-sync/entente/bench/internal/report"
+	"github.com/entente-sync/entente/bench/perf/report"
 )
 
 // Names of figures in the results of bench/perf/peers.

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -257,7 +257,7 @@ func (a *agent) write(e effect.Write) {
 // serveFile returns the content that the agent serves when a site requests an attachment, or nil.
 func (a *agent) serveFile(entry crdt.Key, site crdt.Site) []byte {
 	return view(a, func(tx store.Tx) ([]byte, error) {
-		at, ok, err := children.LocateAttachment(tx, a.cfg, entry, site)
+		at, ok, err := entries.LocateAttachment(tx, a.cfg, entry, site)
 		if !ok {
 			return nil, err
 		}
@@ -265,8 +265,8 @@ func (a *agent) serveFile(entry crdt.Key, site crdt.Site) []byte {
 	})
 }
 
-func (a *agent) holds(p *partner) []holds.Hold {
-	return view(a, func(tx store.Tx) ([]holds.Hold, error) { return holds.List(tx, string(p.site)) })
+func (a *agent) holds(p *partner) []waits.Hold {
+	return view(a, func(tx store.Tx) ([]waits.Hold, error) { return waits.ListHolds(tx, string(p.site)) })
 }
 
 // resolveHold skips a hold of the hostile pact, as an operator who keeps a deleted record does. Skipping
@@ -287,7 +287,7 @@ func (a *agent) confirmNewRecords() {
 	}
 	for _, p := range a.w.partners() {
 		for _, h := range a.holds(p) {
-			if rec, _ := a.w.system.Get(h.Key); h.Code == holds.CodeLinkUnreadable && h.Outgoing && !rec.CreatedBy.Self {
+			if rec, _ := a.w.system.Get(h.Key); h.Code == waits.CodeLinkUnreadable && h.Outgoing && !rec.CreatedBy.Self {
 				a.step(event.ReleaseHoldCommand{NowMillis: a.w.now, System: h.System, Record: h.Record})
 			}
 		}

@@ -9,16 +9,16 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/keyring"
-	"github.com/entente-sync/entente/agent/keyring/keyringtest"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/hub/admission"
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/hub/state/statetest"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -64,7 +64,7 @@ type partner struct {
 	binding   *binding.Binding // of acme
 	keys      *keyring.Keyring
 	hub       *state.Machine
-	admission *admission.Admission
+	admission *service.Admission
 	index     uint64 // of the hub's log
 	seq       crdt.Seq
 	ids       []crdt.RecordID // of the pact's records
@@ -99,8 +99,8 @@ func newPartner(w *world, site crdt.Site, name crdt.Pact) *partner {
 	check(yamlfile.Err(findings))
 	p.ledger = ledgertest.FoundWithoutKeys(p.pact, "main")
 	p.keys = keyring.New(keyringtest.FromLedger(p.ledger, agentOf(site), 0))
-	rate := admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}
-	p.admission = admission.New(admission.Config{
+	rate := service.Rate{Ops: 1 << 20, Bytes: 1 << 30}
+	p.admission = service.NewAdmission(service.AdmissionConfig{
 		Log: p, State: p.hub, Now: w.clock, Self: p.Leader(), AgentAddress: func(string) string { return "" }, SiteRate: rate, PactRate: rate,
 		OnPublishResult: func(wire.BatchResult) {}, OnReseedResult: func(wire.BatchResult, bool) {},
 	})
@@ -109,10 +109,10 @@ func newPartner(w *world, site crdt.Site, name crdt.Pact) *partner {
 	return p
 }
 
-// Leader implements admission.Log.
+// Leader implements service.AdmissionLog.
 func (*partner) Leader() string { return "n1" }
 
-// ProposeAsync implements admission.Log. It applies the command at once.
+// ProposeAsync implements service.AdmissionLog. It applies the command at once.
 func (p *partner) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	b := command.NewBuilder(p.w.now, 5000, 0)
 	if !b.Add(c) {

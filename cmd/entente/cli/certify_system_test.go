@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package cli
 
@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 

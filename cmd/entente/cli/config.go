@@ -10,10 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/authoring"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )
@@ -44,11 +43,11 @@ func newConfigShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			settings, err := cliconfig.Settings(file, specs)
+			settings, err := cmdutil.Settings(file, specs)
 			if err != nil {
 				return err
 			}
-			for _, warning := range cliconfig.EnvWarnings(file, specs) {
+			for _, warning := range cmdutil.EnvWarnings(file, specs) {
 				fmt.Fprintln(c.ErrOrStderr(), "WARNING:", render.Printable(warning))
 			}
 			if render.Structured(c) {
@@ -90,7 +89,7 @@ func addConfigFlag(c *cobra.Command, file *string) {
 // findConfig returns path, or else ENTENTE_CONFIG, if it is a file. If it is a directory or empty,
 // findConfig looks in that or the working directory for agent.yaml, then hub.yaml.
 func findConfig(path string) (string, error) {
-	path = cmp.Or(path, os.Getenv(cliconfig.FileEnv))
+	path = cmp.Or(path, os.Getenv(cmdutil.FileEnv))
 	dir := cmp.Or(path, ".")
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		return path, nil // the loader reports a missing file

@@ -11,9 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/internal/bundle"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/internal/doctor"
+	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -47,7 +46,7 @@ and no error texts, which could quote them. Nothing is sent anywhere.`,
 			if err != nil {
 				return err
 			}
-			o := bundle.Options{File: file, Version: readVersion(), Doctor: doctor.Options{Specs: specs, Software: cmdutil.Software()}}
+			o := doctor.BundleOptions{File: file, Version: readVersion(), Doctor: doctor.Options{Specs: specs, Software: cmdutil.Software()}}
 			if logFile == "-" {
 				o.Log = c.InOrStdin()
 			} else if logFile != "" {
@@ -67,12 +66,12 @@ and no error texts, which could quote them. Nothing is sent anywhere.`,
 	return c
 }
 
-func writeBundle(c *cobra.Command, path string, o bundle.Options) error {
+func writeBundle(c *cobra.Command, path string, o doctor.BundleOptions) error {
 	out, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return render.Usagef("cannot create the archive: %w; give another name as the argument", err)
 	}
-	b := bundle.Collect(c.Context(), o)
+	b := doctor.CollectBundle(c.Context(), o)
 	if err := atomicfile.Fill(out, func(w io.Writer) error { return errors.Join(c.Context().Err(), b.Write(w)) }); err != nil {
 		return err
 	}
@@ -88,6 +87,6 @@ func writeBundle(c *cobra.Command, path string, o bundle.Options) error {
 	}
 	return render.Done(c, summary, "", struct {
 		Archive string `json:"archive"`
-		*bundle.Bundle
+		*doctor.Bundle
 	}{path, b})
 }

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/demo"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 )

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/internal/doctor"
-	"github.com/entente-sync/entente/cmd/entente/internal/syncs"
+	"github.com/entente-sync/entente/cmd/entente/cli/doctor"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -69,7 +69,7 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 	c.Flags().StringSliceVar(&checks, "check", nil, "run only these checks: "+strings.Join(doctor.Checks, ", "))
 	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
 	c.Flags().StringSliceVar(&trial, "trial", nil, "also take a marked record through the sync of each of these systems")
-	c.Flags().Bool("outside", false, syncs.OutsideUsage)
+	c.Flags().Bool("outside", false, display.OutsideUsage)
 	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
 	record.Add(c)
 	render.AddOutputFlag(c)

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
 func newExplain() *cobra.Command {

@@ -12,8 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 const (
@@ -33,7 +32,7 @@ func newHealth(server, defaultFile string) *cobra.Command {
 			"containers that have no other program. The exit code is 0 if the check passes, and 1 if it fails.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			address, err := cliconfig.MetricsAddress(file)
+			address, err := cmdutil.MetricsAddress(file)
 			if err != nil {
 				return err
 			}

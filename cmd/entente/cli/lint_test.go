@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/internal/workspace"
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -59,7 +59,7 @@ func TestLintFindsEachMistake(t *testing.T) {
 
 func lint(t *testing.T, paths ...string) []yamlfile.Finding {
 	t.Helper()
-	w, err := workspace.Open(paths, workspace.Options{})
+	w, err := authoring.OpenWorkspace(paths, authoring.WorkspaceOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

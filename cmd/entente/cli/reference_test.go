@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
 )
 
 // The tests in this file check that the pages of docs/reference are up to date, and write them with

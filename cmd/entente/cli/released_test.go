@@ -16,8 +16,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/entente-sync/entente/agent/notify"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/agent/health/notify"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // The directory of each release has lists of facts, one on each line, that docs/compatibility.md promises to keep.

@@ -1,6 +1,9 @@
 // Package cli assembles the entente command and runs it. Most commands are in the
 // subpackages agentcmd, pactcmd, hubcmd and authoring, and all print through package render.
 // To add a command, put it under its noun and give it a line in examples.txt.
+//
+// Within cmd/entente, it may import agentcmd, authoring, cmdutil, codes, demo, display, doctor, hubcmd, pactcmd,
+// render and upcmd.
 package cli
 
 import (
@@ -13,13 +16,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/agentcmd"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/authoring"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/hubcmd"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/pactcmd"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/upcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/pactcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/upcmd"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 

@@ -12,11 +12,11 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/entente-sync/entente/agent/credentials"
-	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/enroll"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -71,7 +71,7 @@ func issueCredentials(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: issue_credentials CA_DIR SITE DATA_DIR")
 	}
-	ca, err := enroll.CADir(ts.MkAbs(args[0])).Load()
+	ca, err := cluster.CADir(ts.MkAbs(args[0])).Load()
 	ts.Check(err)
 	_, err = credentials.Issue(ts.MkAbs(args[2]), ca, identity.Agent{Site: crdt.Site(args[1]), Name: "main"}, credentials.NewRecovery())
 	ts.Check(err)

@@ -1,5 +1,7 @@
 // Package codes is the catalog of error and hold codes that "entente explain" prints.
 // To add a code, add a line to codes.txt. A test fails if a code is missing or unused.
+//
+// It imports nothing else of cmd/entente.
 package codes
 
 import (

@@ -114,7 +114,7 @@ func search(t *testing.T, pattern *regexp.Regexp, dirs ...string) map[string]str
 
 func TestHoldsHaveConsoleTexts(t *testing.T) {
 	general := codes.ForHold("")
-	for code := range search(t, codeLiteral, "agent/core/holds", "agent/binding/mapping") {
+	for code := range search(t, codeLiteral, "agent/core/waits", "agent/binding/mapping") {
 		if strings.HasPrefix(code, "binding.") {
 			continue
 		}

@@ -14,8 +14,7 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
-	"github.com/entente-sync/entente/cmd/entente/internal/agentproc"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt"
@@ -89,12 +88,12 @@ func (h *host) writeBinding(site crdt.Site, name string, text []byte) error {
 }
 
 // openAgent writes a site's agent.yaml and its secrets, and opens the agent. Run starts it.
-func (h *host) openAgent(site crdt.Site, c tour.Connection, setUp webhookSetup) (err error) {
+func (h *host) openAgent(site crdt.Site, c tourConnection, setUp webhookSetup) (err error) {
 	specs, err := all.Specs()
 	if err != nil {
 		return err
 	}
-	opts := agentproc.Options{
+	opts := daemon.Options{
 		File:    h.agentFile(site),
 		Runtime: config.Runtime{Specs: specs, Log: h.members[site].log, Software: h.cfg.Software},
 	}
@@ -112,7 +111,7 @@ func (h *host) openAgent(site crdt.Site, c tour.Connection, setUp webhookSetup) 
 		return err
 	}
 	opts.Runtime.Metrics = siteRegistry{prometheus.WrapRegistererWith(prometheus.Labels{"process": string(site)}, h.agentMetrics), h.agentMetrics}
-	p, err := agentproc.Open(opts)
+	p, err := daemon.Open(opts)
 	if err != nil {
 		return err
 	}
@@ -129,7 +128,7 @@ func (h *host) openAgent(site crdt.Site, c tour.Connection, setUp webhookSetup) 
 
 // writeConnected writes an agent.yaml that starts with header and has one connection. If the connector
 // can register webhooks, the file enables them on the returned listener.
-func (h *host) writeConnected(site crdt.Site, header []byte, c tour.Connection, rt config.Runtime, setUp webhookSetup) (net.Listener, error) {
+func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, rt config.Runtime, setUp webhookSetup) (net.Listener, error) {
 	file, secretFile := h.agentFile(site), config.SecretsDir+"/"+c.Name
 	text := fmt.Appendf(header, agentConnection, c.Name, c.Connector, c.URL, formatAuth(c, secretFile), h.cfg.Poll, agentRate)
 	if len(c.Options) > 0 {
@@ -177,7 +176,7 @@ func (h *host) writeConnected(site crdt.Site, header []byte, c tour.Connection, 
 }
 
 // formatAuth returns the value of a connection's auth key.
-func formatAuth(c tour.Connection, secretFile string) string {
+func formatAuth(c tourConnection, secretFile string) string {
 	auth := map[string]string{"method": c.Method, "secret_file": secretFile}
 	for key, text := range map[string]string{"username": c.Username, "client_id": c.ClientID, "token_url": c.TokenURL} {
 		if text != "" {

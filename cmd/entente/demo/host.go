@@ -1,9 +1,3 @@
-// Package demo implements "entente dev": a hub and two companies, each with an agent and a
-// system, in one process. The systems are sandboxes in a [SandboxDemo] and vendor simulators in a
-// [Pair], [RecordPair] or [OneWay].
-// Each agent runs from its own files in the state directory, and package tour serves the start page.
-// All traffic uses the real protocols over loopback, with certificates from a
-// temporary CA. The pact is founded with an invitation, and all values are encrypted and signed.
 package demo
 
 import (
@@ -26,11 +20,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
-	"github.com/entente-sync/entente/cmd/entente/internal/agentproc"
-	"github.com/entente-sync/entente/cmd/entente/internal/console"
-	"github.com/entente-sync/entente/cmd/entente/internal/console/access"
-	"github.com/entente-sync/entente/cmd/entente/internal/console/web"
+	"github.com/entente-sync/entente/cmd/entente/console"
+	"github.com/entente-sync/entente/cmd/entente/console/access"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/hub"
@@ -88,9 +81,9 @@ type host struct {
 	ca         *authority.Authority
 	members    map[crdt.Site]*member
 	hubConsole *access.Server
-	agents     []*agentproc.Process
-	started    bool        // Run was called, so the agents close their connections
-	page       tour.Config // collects the sides for serveTour
+	agents     []*daemon.Process
+	started    bool       // Run was called, so the agents close their connections
+	page       tourConfig // collects the sides for serveTour
 	registry   *prometheus.Registry
 	// agentMetrics is apart from registry, because its metrics have the additional label process.
 	agentMetrics *prometheus.Registry

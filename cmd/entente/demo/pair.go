@@ -11,8 +11,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
+	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -137,7 +136,7 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		}
 		if h.page.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
 			text = bytes.Replace(text, []byte(jiraPriorities), []byte(jiraPrioritiesWithGap), 1)
-			h.page.Gap = &tour.Gap{Site: string(s.site), Value: "Lowest", MapsTo: "low"}
+			h.page.Gap = &tourGap{Site: string(s.site), Value: "Lowest", MapsTo: "low"}
 		}
 		if err := h.writeBinding(s.site, file, text); err != nil {
 			return err
@@ -150,7 +149,7 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 			s.bindings = append(s.bindings, b)
 		}
 	}
-	side := &tour.Side{Product: s.spec.Title, Connection: connectionOf(d, s.url), UserToken: d.UserAuth.Secret.Reveal()}
+	side := &tourSide{Product: s.spec.Title, Connection: connectionOf(d, s.url), UserToken: d.UserAuth.Secret.Reveal()}
 	if builtin.Identify(h.pacts[0]) == builtin.Ticket {
 		side.Use, side.Page, side.TicketPage = s.server.Use, s.url+simkit.PagePath, s.url+simkit.PagePath+"?key="
 		if side.Started = s.terms.Local("status", "in_progress"); side.Started == s.terms.Local("status", "open") {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/builtin"
+	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/crdt"

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sandbox"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -56,7 +55,7 @@ func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 		}
 	}
 	demo.page.Comments = true
-	demo.page.Gap = &tour.Gap{Site: string(sites[0]), Value: "Urgent", MapsTo: "high"}
+	demo.page.Gap = &tourGap{Site: string(sites[0]), Value: "Urgent", MapsTo: "high"}
 	if err := demo.serveTour(true, "Open a ticket by its title, and add an internal comment. It is not synced."); err != nil {
 		return nil, errors.Join(err, demo.Close())
 	}
@@ -91,10 +90,10 @@ func (demo *SandboxDemo) openSandbox(c company, port int) error {
 		return err
 	}
 	demo.Sides = append(demo.Sides, s)
-	return demo.openSide(s.site, &tour.Side{
+	return demo.openSide(s.site, &tourSide{
 		Product: "Sandbox " + c.system, Page: s.URL + "/", TicketPage: s.URL + "/tickets/", UserToken: s.Token, Started: c.started,
 		Use: func(f func(simkit.Tracker)) { f(sandboxTracker{s}) },
-		Connection: tour.Connection{
+		Connection: tourConnection{
 			Name: c.system, Connector: sandbox.Spec().Name, URL: s.URL, Method: string(connectors.AuthToken), Secret: account,
 			Options: map[string]string{"vocabulary": c.vocabulary.Name},
 		},

@@ -9,8 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/builtin"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
+	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	settings "github.com/entente-sync/entente/connectors/kit/options"
@@ -32,9 +31,9 @@ func lookupSimulator(name string) (simkit.Definition, connectors.Spec, error) {
 }
 
 // connectionOf returns the settings with which an agent reaches a simulator at a URL.
-func connectionOf(d simkit.Definition, url string) tour.Connection {
+func connectionOf(d simkit.Definition, url string) tourConnection {
 	a := d.SyncAuth
-	c := tour.Connection{
+	c := tourConnection{
 		Name: d.Connector, Connector: d.Connector, URL: url, Options: d.Options, Scope: d.Scope,
 		Method: string(a.Method), Username: a.Username, ClientID: a.ClientID, Secret: a.Secret.Reveal(),
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -12,7 +11,7 @@ import (
 var companyNames = map[crdt.Site]string{"acme": "Acme", "globex": "Globex"}
 
 // openSide adds a company to the start page, and opens its agent.
-func (h *host) openSide(site crdt.Site, s *tour.Side, setUp webhookSetup) error {
+func (h *host) openSide(site crdt.Site, s *tourSide, setUp webhookSetup) error {
 	s.Site, s.Company, s.Socket, s.File = string(site), companyNames[site], h.socket(site), h.agentFile(site)
 	if site == sites[0] {
 		h.page.Acme = s
@@ -30,13 +29,13 @@ func (h *host) serveTour(guided bool, hints ...string) error {
 	}
 	h.URL = "http://" + listener.Addr().String()
 	c := h.page
-	c.URL, c.Dir, c.Metrics, c.Hub = h.URL, h.Dir, h.Metrics, tour.Hub{Address: h.HubAddress, Socket: h.hubSocket()}
+	c.URL, c.Dir, c.Metrics, c.Hub = h.URL, h.Dir, h.Metrics, tourHub{Address: h.HubAddress, Socket: h.hubSocket()}
 	if c.Unpaired = h.cfg.Unpaired; c.Unpaired {
 		c.Gap = nil
 	} else {
 		c.Guided, c.Hints = guided, hints
 	}
-	h.serveOn(listener, tour.New(c))
+	h.serveOn(listener, newTour(c))
 	return nil
 }
 

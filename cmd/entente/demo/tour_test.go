@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/demo/tour"
 )
 
 // request sends a request without following redirects. headers are pairs of names and values.
@@ -86,11 +85,11 @@ func TestUnpaired(t *testing.T) {
 	if !demo.WaitForAgents(t.Context()) {
 		t.Fatal("the agents did not start")
 	}
-	var info tour.Config
+	var info tourConfig
 	if err := json.Unmarshal([]byte(get(t, demo.URL+"/info.json")), &info); err != nil {
 		t.Fatal(err)
 	}
-	for _, side := range []*tour.Side{info.Acme, info.Globex} {
+	for _, side := range []*tourSide{info.Acme, info.Globex} {
 		status, err := admin.NewClient(side.Socket).Status(t.Context())
 		if err != nil || len(status.Systems)+len(status.Pacts) > 0 || status.ConfigFile != side.File {
 			t.Errorf("%s: status %v, %v", side.Site, status, err)

@@ -1,5 +1,7 @@
 // Package caldavtest starts real Radicale and Xandikos servers on loopback for tests, and uses them
 // as a calendar program would. ".ci/setup-servers caldav" installs them.
+//
+// Within connectors, it may import connectors.
 package caldavtest
 
 import (

@@ -3,6 +3,8 @@
 //
 // Each connection gets its own sshd in inetd mode, which ends with the connection. No server therefore
 // outlives the test, and the machine's accounts and configuration are not changed.
+//
+// Within connectors, it may import connectors and csv.
 package sftptest
 
 import (

@@ -1,6 +1,8 @@
 // Package child runs a program that does not inherit this process's environment and does not outlive
 // it, even if this process is killed. The same holds for the processes that the program starts, unless
 // they leave its process group.
+//
+// It imports nothing else of connectors.
 package child
 
 import (

@@ -1,4 +1,6 @@
 // Package externaltest runs the example connector, which is written in Python, for tests.
+//
+// It imports nothing else of connectors.
 package externaltest
 
 import (

@@ -1,4 +1,6 @@
 // Package anonymous finds out whether a project can be read without signing in, for connectors.Schema.Public.
+//
+// Within connectors, it may import connectors and httpx.
 package anonymous
 
 import (

@@ -1,6 +1,8 @@
 // Package auth provides the credentials of a connection: secrets that are read
 // from files, a durable store for refresh tokens, OAuth 2.0 access tokens, and
 // the interactive login. Package httpx uses it to authenticate requests.
+//
+// Within connectors, it may import connectors and transport.
 package auth
 
 import (

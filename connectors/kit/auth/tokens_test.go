@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/auth/authtest"
+	"github.com/entente-sync/entente/connectors/kit/authtest"
 )
 
 const clientSecret = "s3cr3t +/&"

@@ -1,5 +1,7 @@
 // Package batch implements the batch methods of the connector port for APIs
 // that read or write one record, or a limited number of records, per call.
+//
+// Within connectors, it may import connectors and httpx.
 package batch
 
 import (

@@ -1,5 +1,7 @@
 // Package cache keeps slowly changing data, such as field definitions and users,
 // so that connectors do not fetch it for every record.
+//
+// Within connectors, it may import connectors.
 package cache
 
 import (

@@ -1,5 +1,7 @@
 // Package catalog has what the connectors of stores share for the built-in pact catalog: the notation of
 // options, generated SKUs, weights, and the state that a store keeps about a copied product.
+//
+// Within connectors, it may import connectors and schema.
 package catalog
 
 import (

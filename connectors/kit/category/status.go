@@ -4,6 +4,8 @@
 // What the system reports comes first. Names decide only what it leaves open, such as whether a
 // finished status means canceled, and which of several statuses is best to write. The names are
 // those of the vendors' templates in English and in their most common translations.
+//
+// Within connectors, it may import connectors.
 package category
 
 import (

@@ -1,6 +1,8 @@
 // Package condition finds the values that a scope's condition in JQL, WIQL or SOQL requires, so that a
 // connector can give them to the records that it creates. Without them, a new record would be outside
 // the scope, and the agent could not read it again.
+//
+// Within connectors, it may import connectors.
 package condition
 
 import (

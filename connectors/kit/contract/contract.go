@@ -1,6 +1,8 @@
 // Package contract validates HTTP traffic against a vendor's official OpenAPI
 // description. Tests put it between a connector and a simulator, so that neither
 // can drift from what the vendor documents. It is for tests only.
+//
+// Within connectors, it may import sim/simkit.
 package contract
 
 import (

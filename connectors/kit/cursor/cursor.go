@@ -1,5 +1,7 @@
 // Package cursor encodes listing cursors and tracks positions in listings that
 // are ordered by update time.
+//
+// Within connectors, it may import connectors.
 package cursor
 
 import (

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/auth/authtest"
+	"github.com/entente-sync/entente/connectors/kit/authtest"
 )
 
 var (

@@ -2,6 +2,8 @@
 // keeps to rate limits and quotas, retries only what is safe to retry, and limits
 // the size of responses. Every failure is a *connectors.Error whose class states
 // whether the call may have had an effect.
+//
+// Within connectors, it may import connectors, auth, netguard and transport.
 package httpx
 
 import (

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/auth/authtest"
+	"github.com/entente-sync/entente/connectors/kit/authtest"
 )
 
 // serveTLS starts an HTTPS server and returns it with a pool that trusts it.

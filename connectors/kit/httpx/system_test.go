@@ -1,4 +1,4 @@
-//go:build system
+//go:build servers
 
 package httpx
 
@@ -20,7 +20,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
-	"github.com/entente-sync/entente/connectors/kit/auth/authtest"
+	"github.com/entente-sync/entente/connectors/kit/authtest"
 )
 
 // startPeer runs a program that .ci/setup-network installs on a free loopback port,

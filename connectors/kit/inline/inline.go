@@ -7,6 +7,8 @@
 //
 // The account can usually download uploads of other records too. A partner must not get one by writing its
 // address into a text, so an address that the agent wrote is never followed; see [Pattern.Find] and [Pattern.Shield].
+//
+// Within connectors, it may import connectors, cache and markup.
 package inline
 
 import (

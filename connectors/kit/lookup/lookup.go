@@ -3,6 +3,8 @@
 //
 // A connector describes one list of items as a [Source], and gets a caching [Directory] for it from the [Cache] of its
 // connection. A name that fits no item or several is a ClassInvalid error, for which the agent holds the field.
+//
+// Within connectors, it may import connectors and cache.
 package lookup
 
 import (

@@ -4,6 +4,8 @@
 // The names are in Record.People, under the mention as markup.Read returns it, such as "@jdoe".
 //
 // [Find] does the reverse for a comment that the agent writes, if the binding asks for that.
+//
+// Within connectors, it may import connectors and markup.
 package mention
 
 import (

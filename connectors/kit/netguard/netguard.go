@@ -1,6 +1,8 @@
 // Package netguard keeps connectors from dialing internal addresses that the
 // administrator did not name. The check runs after name resolution and before
 // every dial, so neither a redirect nor DNS rebinding can bypass it.
+//
+// It imports nothing else of connectors.
 package netguard
 
 import (

@@ -1,6 +1,8 @@
 // Package options reads the struct tags of a connector's Options and Scope
 // types, as described at connectors.Spec. Validation, the reference docs and
 // "entente connector ls" are generated from the result.
+//
+// It imports nothing else of connectors.
 package options
 
 import (

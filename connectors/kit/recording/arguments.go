@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/recording/internal/scrub"
+	"github.com/entente-sync/entente/connectors/kit/scrub"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

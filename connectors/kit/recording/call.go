@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/recording/internal/scrub"
+	"github.com/entente-sync/entente/connectors/kit/scrub"
 )
 
 // Source returns source with its calls made known to the recording of its connection, if there is one, so that

@@ -5,6 +5,8 @@
 // [Recorder.Attach] makes a connection record its requests. They can be replayed if the object is made known with
 // [Register], and is called through [Source], [Sink], [Check] or [Discover]. Without a recording, those only
 // pass the call on.
+//
+// Within connectors, it may import connectors, scrub and transport.
 package recording
 
 import (
@@ -24,7 +26,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/recording/internal/scrub"
+	"github.com/entente-sync/entente/connectors/kit/scrub"
 	"github.com/entente-sync/entente/connectors/kit/transport"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/connectors/kit/recording/internal/scrub"
+	"github.com/entente-sync/entente/connectors/kit/scrub"
 )
 
 // maxBodyBytes limits the bodies that are recorded. Of a larger one, only the size is.

@@ -1,6 +1,8 @@
 // Package sale has the amounts and options of an order in the form of the built-in pact "order", for the connectors
 // of stores. A store computes an order's total itself, so a copy of an order keeps the original [Terms]
 // and is entered with a [Bill] that adds up to the same total.
+//
+// Within connectors, it may import connectors and schema.
 package sale
 
 import (

@@ -1,5 +1,7 @@
 // Package schema describes the fields of a JSON API in one table, from which
 // reading, writing and discovery follow.
+//
+// Within connectors, it may import connectors.
 package schema
 
 import (

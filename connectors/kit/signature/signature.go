@@ -1,4 +1,6 @@
 // Package signature creates and verifies webhook signatures.
+//
+// Within connectors, it may import connectors.
 package signature
 
 import (

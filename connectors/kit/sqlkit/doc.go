@@ -3,4 +3,6 @@
 // control flow of reads and writes. It leaves the SQL to an [Executor].
 //
 // Package postgres has an Executor for pgx, and package sqltable one for database/sql drivers.
+//
+// Within connectors, it may import connectors, batch, cache, cursor and netguard.
 package sqlkit

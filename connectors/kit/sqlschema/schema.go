@@ -1,6 +1,8 @@
 // Package sqlschema describes a whole database for its setup, and writes the statements that create tables
 // and keep the sequences of several databases apart. A connector's connection implements [Database]. The
 // package runs no statements itself.
+//
+// Within connectors, it may import sqlkit.
 package sqlschema
 
 import (

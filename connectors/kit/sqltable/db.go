@@ -4,6 +4,8 @@
 // A record is a row and its key is the text of the key columns. Its revision is a digest of all columns,
 // so the table needs no version column. A write locks its row, compares the revision and reads the row
 // back in one transaction.
+//
+// Within connectors, it may import connectors, sqlkit and sqlschema.
 package sqltable
 
 import (

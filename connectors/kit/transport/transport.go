@@ -1,5 +1,7 @@
 // Package transport builds the HTTP transport of a connection from its network
 // settings: proxy, private CA, client certificate and the address guard.
+//
+// Within connectors, it may import connectors and netguard.
 package transport
 
 import (

@@ -1,5 +1,7 @@
 // Package mysqltest runs throwaway MySQL and MariaDB servers on loopback for tests and benchmarks. The
 // script .ci/setup-servers installs them.
+//
+// Within connectors, it may import connectors.
 package mysqltest
 
 import (

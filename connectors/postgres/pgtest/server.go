@@ -1,5 +1,7 @@
 // Package pgtest runs throwaway PostgreSQL servers on loopback for tests and
 // benchmarks. The script .ci/setup-postgres installs them.
+//
+// Within connectors, it may import connectors.
 package pgtest
 
 import (

@@ -3,6 +3,8 @@
 //
 // The messages follow pubsub_api.proto in https://github.com/forcedotcom/pub-sub-api.
 // They are encoded by hand because only ten fields are used.
+//
+// Within connectors, it may import connectors and kit/...
 package pubsub
 
 import (

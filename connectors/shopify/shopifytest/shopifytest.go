@@ -1,5 +1,7 @@
 // Package shopifytest validates the traffic of a test against Shopify's official GraphQL schema,
 // which ".ci/setup-servers shopify-schema" installs.
+//
+// Within connectors, it may import shopify and sim/simkit.
 package shopifytest
 
 import (

@@ -3,6 +3,8 @@
 // connector's tests check it against the official description. The organization is at
 // the root of the server, as with the addresses ORGANIZATION.visualstudio.com.
 //
+// Within connectors, it may import connectors, markup and simkit.
+//
 // # Data
 //
 // Project Fabrikam has the Basic process (Issue, Task and Epic) and the areas Web and

@@ -6,6 +6,8 @@
 // https://docs.github.com/graphql. Where they are silent, it does what is harder
 // for a client: editing a comment or changing a parent leaves the issue's
 // updated_at alone.
+//
+// Within connectors, it may import connectors and simkit.
 package githubsim
 
 import (

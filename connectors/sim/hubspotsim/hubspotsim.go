@@ -4,6 +4,8 @@
 // With rate limits on, it allows 100 calls in ten seconds, and 5 searches a second.
 // Config.SearchLag delays the search index. Each access token belongs to an app of its own, and the
 // Editor and the Tracker act as simkit.People.User, whom this package calls Alice.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package hubspotsim
 
 import (

@@ -13,7 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
-	"github.com/entente-sync/entente/connectors/sim/jirasim/jirasimtest"
+	"github.com/entente-sync/entente/connectors/sim/jirasimtest"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 

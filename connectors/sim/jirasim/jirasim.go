@@ -3,6 +3,8 @@
 // recordings of real sites, and package jirasimtest checks the Cloud variant
 // against the official description. The Data Center variant has no such check.
 //
+// Within connectors, it may import connectors, kit/..., markup and simkit.
+//
 // # Data
 //
 // Project OPS has the statuses To Do, In Progress, In Review, On Hold and Done, with

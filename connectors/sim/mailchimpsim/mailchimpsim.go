@@ -9,6 +9,8 @@
 //
 // It does not simulate the OAuth server, the limit on simultaneous requests, groups, marketing
 // permissions, the parameters fields and exclude_fields, or the form media type of webhooks.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package mailchimpsim
 
 import (

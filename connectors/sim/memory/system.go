@@ -5,6 +5,8 @@
 // It is deterministic: times and random choices depend only on the [Config] and the order of calls.
 // Seeded simulations rely on that, so a change must not add, remove or reorder clock reads or
 // random draws under an existing Config.
+//
+// Within connectors, it may import connectors.
 package memory
 
 import (

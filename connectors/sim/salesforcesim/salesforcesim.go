@@ -3,6 +3,8 @@
 // follows the developer guides and recordings of real orgs; there is no official
 // description to check it against.
 //
+// Within connectors, it may import connectors, kit/..., salesforce/pubsub and simkit.
+//
 // # Data
 //
 // The org has the objects Case, Lead, Contact, Account, Campaign and Shipment__c (see

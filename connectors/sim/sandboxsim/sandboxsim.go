@@ -1,5 +1,7 @@
 // Package sandboxsim runs a sandbox as a simkit simulator, so that it can take the
 // place of any vendor simulator.
+//
+// Within connectors, it may import connectors, sandbox and simkit.
 package sandboxsim
 
 import (

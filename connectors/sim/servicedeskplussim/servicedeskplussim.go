@@ -3,6 +3,8 @@
 // documentation and Ansible collection, on-premises responses from 2022, and public
 // clients. docs/connectors/servicedeskplus.md lists its assumptions.
 //
+// Within connectors, it may import connectors, markup and simkit.
+//
 // # Data
 //
 // There are requests, problems and changes, with the default statuses and priorities,

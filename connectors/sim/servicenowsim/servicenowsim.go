@@ -5,6 +5,8 @@
 //
 // It is not ServiceNow. Like the real system, it ignores invalid conditions and unknown
 // fields, removes hidden rows after paging, and evaluates "javascript:" values.
+//
+// Within connectors, it may import connectors and simkit.
 package servicenowsim
 
 import (

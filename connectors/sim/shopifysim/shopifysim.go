@@ -5,6 +5,8 @@
 // With rate limits on, each access token has a bucket of 2,000 cost points that refills at 100 a
 // second, or at ten points for each call of Config.Quota. Config.SearchLag delays the filter
 // updated_at. A sale changes the update time of its inventory level and of nothing else.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package shopifysim
 
 import (

@@ -4,6 +4,8 @@
 //
 // A simulator is not the real system. It implements only what the vendor
 // documents, and package contract checks it against the official description.
+//
+// Within connectors, it may import connectors.
 package simkit
 
 import (

@@ -1,5 +1,7 @@
 // Package simulators lists the vendor simulators that users can run with
 // "entente dev".
+//
+// Within connectors, it may import sim/...
 package simulators
 
 import (

@@ -1,6 +1,8 @@
 // Package slacksim simulates the part of Slack's Web API that posts and lists
 // messages. It is not the real system: it follows https://docs.slack.dev, and tests
 // validate it against Slack's OpenAPI description.
+//
+// Within connectors, it may import connectors and simkit.
 package slacksim
 
 import (

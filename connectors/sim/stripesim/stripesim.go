@@ -7,6 +7,8 @@
 // It does not simulate API versions, restricted keys, the delay of events, or the creation of
 // payments and refunds through the API. It knows only the parameters that the connector and its
 // tests use.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package stripesim
 
 import (

@@ -3,6 +3,8 @@
 //
 // The store sells in US dollars, and has no rate limits. It has one tax rate for each country, and coupons for a
 // percentage.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package woocommercesim
 
 import (

@@ -4,6 +4,8 @@
 // With rate limits on, it allows 400 calls a minute, 10 of them to the export, and 30
 // updates of one ticket in ten minutes, and the export withholds the last minute.
 // Config.SearchLag replaces that minute, with or without rate limits.
+//
+// Within connectors, it may import connectors, kit/... and simkit.
 package zendesksim
 
 import (

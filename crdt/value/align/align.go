@@ -1,5 +1,7 @@
 // Package align finds the longest common subsequence of two tokenized texts, with bounded time and
 // memory.
+//
+// It imports nothing else of crdt.
 package align
 
 // changesMax limits the edit distance of one search, and so its memory to 2 MiB. For texts that

@@ -4,6 +4,8 @@
 // A literal is a map with the entry "$sql.KIND", which has the value's text: {"$sql.number": "1.50"}. SQL
 // connectors return an ordinary value wherever that loses nothing, and a literal otherwise. An exact field of a
 // pact carries a literal unchanged. All other fields, and all other systems, see the result of [Plain].
+//
+// Within crdt, it may import value.
 package literal
 
 import (

@@ -4,6 +4,8 @@
 // and a replica that has diverged can only do harm, so neither is retried. All
 // parts of a replica share one Latch: they call Trip or Poison on a fatal error
 // and check Err before they do more work.
+//
+// It imports nothing else of hub.
 package failstop
 
 import (

@@ -9,6 +9,8 @@
 //   - The tail hint, a separately stored lower bound of the last index. Without it, a log whose
 //     newest file was lost looks like a shorter, valid log.
 //   - Atomic votes, and repair of a segment that was being sealed during a crash.
+//
+// Within hub, it may import state/..., disk and failstop.
 package raftlog
 
 import (
@@ -28,9 +30,9 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 	"github.com/hashicorp/raft-wal/segment"
 
-	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // ErrCorrupt reports an entry with a bad checksum, or a log that has lost its tail. The node
@@ -356,7 +358,7 @@ func entryChecksum(entry *raft.Log) [checksumBytes]byte {
 	binary.LittleEndian.PutUint64(head[8:], entry.Term)
 	head[16] = byte(entry.Type)
 	out := [checksumBytes]byte{checksumVersion}
-	binary.LittleEndian.PutUint32(out[1:], codec.Checksum(head[:], entry.Data))
+	binary.LittleEndian.PutUint32(out[1:], command.Checksum(head[:], entry.Data))
 	return out
 }
 

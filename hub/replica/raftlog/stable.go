@@ -8,9 +8,9 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/entente-sync/entente/hub/internal/codec"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // Keys that the Raft library uses (see keyLastVoteTerm in its raft.go).
@@ -139,7 +139,7 @@ func (s *StableStore) put(key string, value []byte) error {
 	}
 	framed := make([]byte, 0, checksumBytes+len(value))
 	framed = append(framed, checksumVersion)
-	framed = binary.LittleEndian.AppendUint32(framed, codec.Checksum([]byte(key), value))
+	framed = binary.LittleEndian.AppendUint32(framed, command.Checksum([]byte(key), value))
 	end := s.watchdog.Begin("write " + key)
 	err := s.meta.SetStable([]byte(key), append(framed, value...))
 	end()
@@ -162,7 +162,7 @@ func (s *StableStore) get(key string) ([]byte, error) {
 			key, framed[0], checksumVersion)
 	}
 	if len(framed) < checksumBytes || framed[0] != checksumVersion ||
-		binary.LittleEndian.Uint32(framed[1:]) != codec.Checksum([]byte(key), framed[checksumBytes:]) {
+		binary.LittleEndian.Uint32(framed[1:]) != command.Checksum([]byte(key), framed[checksumBytes:]) {
 		return nil, fmt.Errorf("%w: %s", ErrStableCorrupt, key)
 	}
 	return framed[checksumBytes:], nil

@@ -4,6 +4,8 @@
 // the directory of a node whose cluster has lost its quorum, and Survivor.Replace swaps
 // in a newly seeded one. Both leave a marker file while they work; a node calls
 // CheckComplete and refuses to start if it finds one.
+//
+// Within hub, it may import state/..., disk, failstop, fsm, raftlog, store and transport.
 package recovery
 
 import (
@@ -12,8 +14,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/entente-sync/entente/hub/internal/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/state"

@@ -7,6 +7,8 @@
 //   - A size limit for every message, and a check that its sender is the node in the certificate.
 //   - A handshake before the first message, and the query that audits use.
 //   - Other protocols on the same port, selected by ALPN.
+//
+// Within hub, it may import state/...
 package transport
 
 import (
@@ -25,7 +27,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/command"
 )
 
 // Config configures a Transport.

@@ -1,11 +1,13 @@
 // Package statetest builds the commands that give a hub's state a pact, for tests and simulations.
+//
+// Within hub, it may import command and state.
 package statetest
 
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
 )

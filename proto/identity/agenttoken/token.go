@@ -1,4 +1,6 @@
 // Package agenttoken implements the text of the token with which an agent joins a hub.
+//
+// Within proto, it may import hubdial and identity.
 package agenttoken
 
 import (

@@ -2,6 +2,8 @@
 // and agents, with their identity in a URI (see package identity). The root's key stays offline and
 // signs only intermediates, which the nodes hold. The package stores nothing; callers persist the
 // result of [Authority.Encode].
+//
+// Within proto, it may import platform/... and identity.
 package authority
 
 import (

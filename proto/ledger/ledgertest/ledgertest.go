@@ -1,5 +1,7 @@
 // Package ledgertest builds ledgers for tests. The agents' keys are derived from their names, so they
 // are reproducible and not secret.
+//
+// Within proto, it may import ledger.
 package ledgertest
 
 import (

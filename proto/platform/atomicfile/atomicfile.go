@@ -1,6 +1,8 @@
 // Package atomicfile writes files so that a crash leaves either the old or the new content. It
 // writes a temporary file, syncs it, renames it, and syncs the directory. It also has helpers for
 // creating directories durably and measuring disk space.
+//
+// It imports nothing else of proto.
 package atomicfile
 
 import (

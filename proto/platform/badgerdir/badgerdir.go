@@ -11,6 +11,8 @@
 //     restores the data.
 //
 // The package supports only databases without encryption and compression.
+//
+// Within proto, it may import atomicfile.
 package badgerdir
 
 import (

@@ -1,6 +1,8 @@
 // Package configfile has what the configuration files of agents and hub nodes share: overrides from the
 // environment, paths and addresses, secret and TLS files, the console's section, and the list of
 // effective settings. Errors in a file wrap ErrInvalid and include the line and column.
+//
+// Within proto, it may import yamlfile.
 package configfile
 
 import (

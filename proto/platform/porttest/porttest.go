@@ -1,5 +1,7 @@
 // Package porttest reserves loopback ports for test servers that must know their address before
 // they start, or keep it across a restart.
+//
+// It imports nothing else of proto.
 package porttest
 
 import (

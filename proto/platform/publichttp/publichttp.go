@@ -1,5 +1,7 @@
 // Package publichttp runs an HTTP server that anyone on the internet may reach,
 // such as a webhook receiver. It bounds the time and memory that a client can use.
+//
+// It imports nothing else of proto.
 package publichttp
 
 import (

@@ -1,4 +1,6 @@
 // Package retry provides exponential backoff for repeated attempts.
+//
+// It imports nothing else of proto.
 package retry
 
 import (

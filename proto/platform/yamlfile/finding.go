@@ -4,6 +4,8 @@
 // Load decodes a file into a struct. Errors are returned as findings, with a position and a
 // suggestion, and callers add their own with Document.Fail. Shapes.Describe derives a JSON Schema
 // from the same struct.
+//
+// It imports nothing else of proto.
 package yamlfile
 
 import (

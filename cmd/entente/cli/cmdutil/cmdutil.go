@@ -1,4 +1,3 @@
-// Package cmdutil holds the flags and process setup that several command packages share.
 package cmdutil
 
 import (
@@ -12,8 +11,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/proto/adminrpc"
 )
 
@@ -26,7 +25,7 @@ const (
 // DefaultFile returns the configuration file to use without a flag: the one in ENTENTE_CONFIG, or
 // else name, which is AgentFile or HubFile. If the variable is a directory, the file is name in it.
 func DefaultFile(name string) string {
-	path := os.Getenv(cliconfig.FileEnv)
+	path := os.Getenv(FileEnv)
 	if info, err := os.Stat(path); path == "" || err == nil && info.IsDir() {
 		return filepath.Join(path, name)
 	}
@@ -36,7 +35,7 @@ func DefaultFile(name string) string {
 // HasDefaultFile reports whether ENTENTE_CONFIG is set, or the working directory has the file name.
 func HasDefaultFile(name string) bool {
 	_, err := os.Stat(name)
-	return os.Getenv(cliconfig.FileEnv) != "" || !errors.Is(err, os.ErrNotExist)
+	return os.Getenv(FileEnv) != "" || !errors.Is(err, os.ErrNotExist)
 }
 
 // NewGroup returns a command that only groups subcommands.
@@ -93,8 +92,8 @@ func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 
 // CheckDir returns an error that names setting, a flag or a key, if dir cannot be written or created.
 func CheckDir(setting, dir string) error {
-	if err := cliconfig.CheckWritable(dir); err != nil {
-		return adminrpc.Errorf(adminrpc.Denied, "start.directory", "%s: %v", setting, err).WithHint(cliconfig.AdviceDir)
+	if err := daemon.CheckWritableDir(dir); err != nil {
+		return adminrpc.Errorf(adminrpc.Denied, "start.directory", "%s: %v", setting, err).WithHint(daemon.AdviceDir)
 	}
 	return nil
 }

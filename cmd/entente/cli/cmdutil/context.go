@@ -6,8 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // ContextFlag is the --context flag, which selects a saved set of admin sockets.
@@ -21,13 +20,13 @@ func (f *ContextFlag) Add(c *cobra.Command) {
 }
 
 // Explicit returns the context named by the flag or the environment, or "".
-func (f *ContextFlag) Explicit() string { return cmp.Or(f.Name, os.Getenv(cliconfig.ContextEnv)) }
+func (f *ContextFlag) Explicit() string { return cmp.Or(f.Name, os.Getenv(ContextEnv)) }
 
 // Resolve returns the explicit context, or else the selected one. The name is ""
 // if there is neither.
-func (f *ContextFlag) Resolve() (target cliconfig.Context, name string, err error) {
+func (f *ContextFlag) Resolve() (target Context, name string, err error) {
 	name = f.Explicit()
-	if _, err := cliconfig.ContextsFile(); err != nil && name == "" {
+	if _, err := ContextsFile(); err != nil && name == "" {
 		return target, "", nil // a user without a home directory has no contexts
 	}
 	all, err := loadContexts()
@@ -42,12 +41,12 @@ func (f *ContextFlag) Resolve() (target cliconfig.Context, name string, err erro
 }
 
 // loadContexts reads the user's contexts file.
-func loadContexts() (*cliconfig.Contexts, error) {
-	path, err := cliconfig.ContextsFile()
+func loadContexts() (*Contexts, error) {
+	path, err := ContextsFile()
 	if err != nil {
 		return nil, render.EnvironmentError(err)
 	}
-	return cliconfig.LoadContexts(path)
+	return LoadContexts(path)
 }
 
 // contextNames returns the names of the saved contexts, for shell completion.

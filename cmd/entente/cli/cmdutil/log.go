@@ -10,8 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/cmd/entente/cliconfig"
-	"github.com/entente-sync/entente/cmd/entente/internal/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -24,15 +23,15 @@ type LogFlags struct {
 
 // Add adds the flags to c, with level as the default unless the environment has one.
 func (f *LogFlags) Add(c *cobra.Command, level string) {
-	c.Flags().StringVar(&f.level, "log-level", cmp.Or(os.Getenv(cliconfig.LogLevelEnv), level), "debug, info, warn or error")
-	c.Flags().StringVar(&f.format, "log-format", cmp.Or(os.Getenv(cliconfig.LogFormatEnv), "text"), "text or json")
+	c.Flags().StringVar(&f.level, "log-level", cmp.Or(os.Getenv(LogLevelEnv), level), "debug, info, warn or error")
+	c.Flags().StringVar(&f.format, "log-format", cmp.Or(os.Getenv(LogFormatEnv), "text"), "text or json")
 }
 
 // Logger returns a logger that writes to w.
 func (f *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if err := level.UnmarshalText([]byte(f.level)); err != nil {
-		return nil, render.Usagef("%s: unknown level %q; use debug, info, warn or error", source("--log-level", cliconfig.LogLevelEnv, f.level), f.level)
+		return nil, render.Usagef("%s: unknown level %q; use debug, info, warn or error", source("--log-level", LogLevelEnv, f.level), f.level)
 	}
 	options := &slog.HandlerOptions{Level: level}
 	switch f.format {
@@ -41,7 +40,7 @@ func (f *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, options)), nil
 	}
-	return nil, render.Usagef("%s: unknown format %q; use text or json", source("--log-format", cliconfig.LogFormatEnv, f.format), f.format)
+	return nil, render.Usagef("%s: unknown format %q; use text or json", source("--log-format", LogFormatEnv, f.format), f.format)
 }
 
 // source returns the name of the variable if value is from there, and otherwise that of the flag.
@@ -54,7 +53,7 @@ func source(flag, variable, value string) string {
 
 // LogEnvWarnings logs the environment variables that set nothing in a server's file.
 func LogEnvWarnings(log *slog.Logger, file string, specs map[string]connectors.Spec) {
-	for _, warning := range cliconfig.EnvWarnings(file, specs) {
+	for _, warning := range EnvWarnings(file, specs) {
 		log.Warn("ignoring an environment variable", "reason", warning)
 	}
 }

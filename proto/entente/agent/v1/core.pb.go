@@ -300,7 +300,7 @@ func (x *SystemState) GetCommandsMillis() int64 {
 	return 0
 }
 
-// ExistingRecords is a system's progress with the records that it had before it was bound; see package existing.
+// ExistingRecords is a system's progress with the records that it had before it was bound; see package links.
 type ExistingRecords struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Phase           string                 `protobuf:"bytes,1,opt,name=phase" json:"phase,omitempty"`
@@ -394,7 +394,7 @@ func (x *ExistingRecords) GetWaitingOffset() uint64 {
 }
 
 // PastListing is the progress of listing the records that were last changed before a system's change
-// stream began. It goes back in periods; see package queue.
+// stream began. It goes back in periods; see package waits.
 type PastListing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	StartMillis   int64                  `protobuf:"varint,1,opt,name=start_millis,json=startMillis" json:"start_millis,omitempty"` // where the change stream began, on the system's clock
@@ -464,7 +464,7 @@ type WorkState struct {
 	Stale         bool                   `protobuf:"varint,4,opt,name=stale" json:"stale,omitempty"`                          // the result of the read in flight is to be ignored
 	Attempts      uint64                 `protobuf:"varint,5,opt,name=attempts" json:"attempts,omitempty"`
 	InBacklog     bool                   `protobuf:"varint,6,opt,name=in_backlog,json=inBacklog" json:"in_backlog,omitempty"`
-	Cause         uint64                 `protobuf:"varint,7,opt,name=cause" json:"cause,omitempty"`      // the only reason for the read, if it has just one; see package queue
+	Cause         uint64                 `protobuf:"varint,7,opt,name=cause" json:"cause,omitempty"`      // the only reason for the read, if it has just one; see package waits
 	Missing       bool                   `protobuf:"varint,8,opt,name=missing" json:"missing,omitempty"`  // backing off because the system did not return the record
 	Revision      string                 `protobuf:"bytes,9,opt,name=revision" json:"revision,omitempty"` // set if the next read is needed only to see this revision
 	unknownFields protoimpl.UnknownFields
@@ -766,7 +766,7 @@ func (x *Hold) GetRefusal() *Refusal {
 	return nil
 }
 
-// Refusal is the retry state of a write that a system refused; see package holds.
+// Refusal is the retry state of a write that a system refused; see package waits.
 type Refusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         string                 `protobuf:"bytes,1,opt,name=group" json:"group,omitempty"`
@@ -984,7 +984,7 @@ func (x *RefusedRecord) GetState() string {
 // CreateSearch is the progress of finding the fields without which a system accepts a create.
 type CreateSearch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stage         uint32                 `protobuf:"varint,1,opt,name=stage" json:"stage,omitempty"`    // selects the kinds of fields that are left out; see package creates
+	Stage         uint32                 `protobuf:"varint,1,opt,name=stage" json:"stage,omitempty"`    // selects the kinds of fields that are left out; see package lifecycle
 	Blamed        []string               `protobuf:"bytes,2,rep,name=blamed" json:"blamed,omitempty"`   // left out because an error named them
 	Needed        []string               `protobuf:"bytes,3,rep,name=needed" json:"needed,omitempty"`   // named while they were left out
 	Message       string                 `protobuf:"bytes,4,opt,name=message" json:"message,omitempty"` // of the first error

@@ -169,7 +169,7 @@ func (x *VerifyCounts) GetUnreadable() uint64 {
 	return 0
 }
 
-// Sweep is the progress of a comparison of a system with its pact. Package sweep describes its phases.
+// Sweep is the progress of a comparison of a system with its pact. Package scan describes its phases.
 type Sweep struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Phase             uint32                 `protobuf:"varint,1,opt,name=phase" json:"phase,omitempty"`                                      // see sweep.Phase

@@ -1,0 +1,231 @@
+// Package bindingfile reads and replaces one system's document in a binding file. The file's other
+// documents keep every byte.
+//
+// The new text may come from a remote administrator, so [File.Read] limits the files that it can name.
+//
+// Within agent, it may import binding.
+package bindingfile
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// File is the content of a binding file, with the changes that have not been written yet. It is not
+// safe for concurrent use.
+type File struct {
+	Path string
+
+	stored  []byte // the content on disk
+	content []byte
+	system  string
+	index   int      // of the system's document
+	named   []string // the people files that the stored document names
+	people  *table   // a changed people file, or nil
+}
+
+type table struct {
+	name            string
+	stored, content []byte
+}
+
+// Open reads the file at path and finds the document of a system.
+func Open(path, system string) (*File, error) {
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return nil, unreadable(path, err)
+	}
+	f := &File{Path: path, stored: content, content: content, system: system}
+	if documents := yamlfile.Split(content); len(documents) > 1 {
+		document, err := binding.Select(path, content, system)
+		if err != nil {
+			return nil, unreadable(path, err)
+		}
+		f.index = slices.IndexFunc(documents, func(d []byte) bool { return bytes.Equal(binding.SourceFor(d, system), document) })
+	}
+	if doc, _ := yamlfile.Parse(path, []byte(f.Source())); doc != nil {
+		fields, _ := doc.Root().Get("fields")
+		for _, e := range fields.Entries() {
+			people, _ := e.Value.Get("people")
+			if name, ok := people.Text(); ok {
+				f.named = append(f.named, name)
+			}
+		}
+	}
+	return f, nil
+}
+
+func unreadable(path string, err error) error {
+	return adminrpc.Errorf(adminrpc.Refused, "config.file", "cannot read the binding in %s: %v", path, err).
+		WithHint("correct the file on the agent's host")
+}
+
+// Hash returns the hash of a file's content.
+func Hash(content []byte) string {
+	sum := sha256.Sum256(content)
+	return hex.EncodeToString(sum[:16])
+}
+
+// Hash returns the hash of the whole file as it was last read or written.
+func (f *File) Hash() string { return Hash(f.stored) }
+
+// Changed returns the error for an edit that began with another content of f.
+func (f *File) Changed() error {
+	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s was changed in the meantime, so nothing was saved", filepath.Base(f.Path)).
+		WithHint("make your change again in the current file")
+}
+
+// Source returns the system's document. Its lines end with "\n".
+func (f *File) Source() string {
+	start, end := yamlfile.Span(f.content, f.index)
+	return strings.ReplaceAll(string(f.content[start:end]), "\r\n", "\n")
+}
+
+// SetSource replaces the system's document. It fails if that changes the number of documents.
+func (f *File) SetSource(source string) error {
+	start, end := yamlfile.Span(f.content, f.index)
+	source = strings.TrimLeft(strings.ReplaceAll(string(binding.Document([]byte(source))), "\r\n", "\n"), "\n")
+	if !strings.HasSuffix(source, "\n") {
+		source += "\n"
+	}
+	before := f.content[:start]
+	if bytes.HasSuffix(before, []byte("---")) && !strings.HasPrefix(strings.TrimLeft(source, " \t"), "#") {
+		source = "\n" + source
+	} else if bytes.HasSuffix(before, []byte("---")) && source[0] == '#' {
+		source = " " + source
+	}
+	if bytes.Contains(f.stored, []byte("\r\n")) {
+		source = strings.ReplaceAll(source, "\n", "\r\n")
+	}
+	content := slices.Concat(before, []byte(source), f.content[end:])
+	if len(content) > yamlfile.MaxBytes || len(yamlfile.Split(content)) != len(yamlfile.Split(f.content)) {
+		return adminrpc.Invalidf("the text must be one binding, and its file must not exceed %d bytes", yamlfile.MaxBytes)
+	}
+	f.content = content
+	return nil
+}
+
+// Header loads the system's document as the agent does.
+func (f *File) Header() (*binding.Header, []binding.Finding) {
+	return binding.LoadHeader(f.Path, binding.SourceFor(yamlfile.Split(f.content)[f.index], f.system), binding.Sources{Read: f.Read})
+}
+
+// Revisions returns the revision of each system in the file, or 0 for an invalid one.
+func (f *File) Revisions() []uint32 {
+	documents := binding.Split(f.content)
+	all := make([]uint32, len(documents))
+	for i, document := range documents {
+		if h, _ := binding.LoadHeader(f.Path, document, binding.Sources{Read: f.Read}); h != nil {
+			all[i] = h.Revision()
+		}
+	}
+	return all
+}
+
+// Read returns a people file by its path relative to f. Unless the document on disk names it, the file
+// must be in f's directory or below, also after following links. The error for any other file does
+// not reveal whether it exists or what it contains.
+func (f *File) Read(name string) (content []byte, err error) {
+	dir := filepath.Dir(f.Path)
+	switch {
+	case f.people != nil && f.people.name == name:
+		return f.people.content, nil
+	case slices.Contains(f.named, name):
+		return os.ReadFile(filepath.Join(dir, name))
+	}
+	if root, err := os.OpenRoot(dir); err == nil {
+		defer root.Close()
+		if info, err := root.Stat(name); err == nil && info.Mode().IsRegular() && info.Size() <= yamlfile.MaxBytes {
+			content, _ = root.ReadFile(name) // Parse rejects a missing content
+		}
+	}
+	if doc, _ := yamlfile.Parse(name, content); doc == nil || doc.Kind() != binding.KindPeople {
+		return nil, fmt.Errorf("%q is not a people file in the directory of the binding", name)
+	}
+	return content, nil
+}
+
+// EditPeople replaces a people file with the result of edit, whose lines end with "\n". It can be
+// called only once.
+func (f *File) EditPeople(name string, edit func(source string) (string, error)) error {
+	stored, err := f.Read(name)
+	if err != nil {
+		return unreadable(f.Path, err)
+	}
+	source, err := edit(strings.ReplaceAll(string(stored), "\r\n", "\n"))
+	if err != nil {
+		return err
+	}
+	if bytes.Contains(stored, []byte("\r\n")) {
+		source = strings.ReplaceAll(source, "\n", "\r\n")
+	}
+	f.people = &table{name, stored, []byte(source)}
+	return nil
+}
+
+// Write writes the changed files, each atomically. It fails with adminrpc.CodeStale if one differs from what
+// was read.
+func (f *File) Write() error {
+	if p := f.people; p != nil {
+		if err := f.rewrite(filepath.Join(filepath.Dir(f.Path), p.name), p.stored, p.content); err != nil {
+			return err
+		}
+	}
+	if err := f.rewrite(f.Path, f.stored, f.content); err != nil {
+		return err
+	}
+	f.stored = f.content
+	return nil
+}
+
+func (f *File) rewrite(path string, stored, content []byte) error {
+	if now, err := os.ReadFile(path); err != nil || !bytes.Equal(now, stored) {
+		return f.Changed()
+	}
+	if bytes.Equal(stored, content) {
+		return nil
+	}
+	err := CheckWritable(path)
+	if err == nil {
+		err = atomicfile.Rewrite(path, content)
+	}
+	if err != nil {
+		return adminrpc.Errorf(adminrpc.Refused, "config.read_only", "cannot write %s, so nothing was changed: %v", path, err).
+			WithHint("let the agent write to the file and its directory, or change the file where it is deployed from")
+	}
+	return nil
+}
+
+// CheckWritable returns an error unless the agent may replace the configuration file at path. A file
+// whose owner has no write permission counts as locked, although a rename could replace it. The check
+// briefly creates a hidden file in the same directory.
+func CheckWritable(path string) error {
+	path, err := filepath.EvalSymlinks(path)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if info.Mode().Perm()&0o200 == 0 {
+		return errors.New("the file is read-only")
+	}
+	probe, err := os.CreateTemp(filepath.Dir(path), ".probe-*")
+	if err != nil {
+		return err
+	}
+	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}

@@ -1,0 +1,332 @@
+// Package tables relates the record types of a pact to the tables of a database. [Locate] finds or names
+// the tables, [Prepare] plans what the database lacks, [Collisions] checks its sequences, and [FindDrift] finds
+// later changes.
+//
+// Within agent, it may import binding and mapping.
+package tables
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Place is where a database keeps the records of one type, or the items of one field.
+type Place struct {
+	// View has the type's fields.
+	View *pact.Pact
+	// Table has only a name if New is set.
+	Table *sqlschema.Table
+	New   bool
+	// Columns names the column of each field that needs one. The table may lack it.
+	Columns map[crdt.Field]string
+	// Children has the places of the items that are the rows of another table. Parent is the column of such a
+	// table that refers to the record.
+	Children map[crdt.Field]*Place
+	Parent   string
+	// Direction is that of the record type's binding, or "" for both.
+	Direction mapping.Direction
+
+	// scope is that of an existing binding, or nil.
+	scope map[string]string
+}
+
+// SendsOnly reports whether the agent only reads the table. Its rows, sequences and triggers then stay as they are.
+func (p *Place) SendsOnly() bool { return p.Direction == mapping.Send }
+
+// Role is the part that a database takes in a pact.
+type Role struct {
+	Site crdt.Site
+	// Other is the schema of the pact's only other database, or nil if that is unknown, as a partner's is.
+	Other *sqlschema.Schema
+}
+
+// Column returns the existing column of a field, or nil.
+func (p *Place) Column(f crdt.Field) *sqlschema.Column { return p.Table.Column(p.Columns[f]) }
+
+// Choice is what the user has decided about a record type. All its fields are optional.
+type Choice struct {
+	// Scope is the scope of a binding.
+	Scope     map[string]string
+	Columns   map[crdt.Field]string
+	Direction mapping.Direction
+}
+
+// ChoiceOf returns the table, the columns and the direction of a binding. A field with several columns gets the first.
+func ChoiceOf(b *binding.Binding) Choice {
+	choice := Choice{Scope: b.Scope(), Columns: map[crdt.Field]string{}, Direction: b.Direction()}
+	if b.SendsOnly() {
+		choice.Direction = mapping.Send
+	}
+	for _, f := range b.Fields() {
+		if locals := b.Locals(f); len(locals) > 0 {
+			choice.Columns[f] = locals[0]
+		}
+	}
+	return choice
+}
+
+// Name returns the sqlschema.Table.Name for a value of scope.table.
+func Name(s *sqlschema.Schema, table string) string {
+	if s.Dialect == sqlkit.Postgres {
+		return sqlschema.JoinName(sqlschema.SplitName(table))
+	}
+	if i := slices.IndexFunc(s.Tables, func(t *sqlschema.Table) bool { return strings.EqualFold(t.Name, table) }); i >= 0 && s.Table(table) == nil {
+		return s.Tables[i].Name
+	}
+	return table
+}
+
+// Locate returns a place for each record type in choices, in the pact's order. Unless the user has chosen
+// otherwise, a table or column has the name that the pact describes, or differs only in case and separators.
+// A record type without a description is in the table of its name, in the singular or plural.
+func Locate(p *pact.Pact, s *sqlschema.Schema, choices map[crdt.Type]Choice) ([]*Place, error) {
+	var places []*Place
+	var wanted []wish
+	for _, t := range p.RecordTypes() {
+		if choice, ok := choices[t.Name]; ok {
+			view := p.ViewFor(t.Name)
+			places, wanted = append(places, &Place{View: view, Direction: choice.Direction}), append(wanted, tableWish(s, view, choice))
+		}
+	}
+	var existing []string
+	for _, t := range s.Tables {
+		existing = append(existing, t.Name)
+	}
+	for i, name := range assign(s, wanted, existing) {
+		place := places[i]
+		if err := place.setTable(s, name); err != nil {
+			return nil, err
+		}
+		choice := choices[place.View.Record]
+		if place.locateColumns(s, choice.Columns); choice.Columns != nil {
+			place.scope = choice.Scope
+		}
+	}
+	for _, place := range places {
+		if err := place.locateChildren(s, choices[place.View.Record]); err != nil {
+			return nil, err
+		}
+	}
+	return places, nil
+}
+
+// All returns an empty choice for each record type of p.
+func All(p *pact.Pact) map[crdt.Type]Choice {
+	choices := map[crdt.Type]Choice{}
+	for _, t := range p.RecordTypes() {
+		choices[t.Name] = Choice{}
+	}
+	return choices
+}
+
+// wish is the name that a table or column should have.
+type wish struct {
+	name string
+	// others are the names by which it is found too.
+	others []string
+	// chosen means that the name is final.
+	chosen bool
+}
+
+func tableWish(s *sqlschema.Schema, view *pact.Pact, choice Choice) wish {
+	if table := choice.Scope["table"]; table != "" {
+		return wish{name: Name(s, table), chosen: true}
+	}
+	if view.Table == nil {
+		name := strings.ReplaceAll(string(view.Record), "-", "_")
+		return wish{name: name, others: []string{name + "s", name + "es", strings.TrimSuffix(name, "y") + "ies"}}
+	}
+	namespace, name := "public", view.Table.Name
+	if view.Table.Dialect == string(sqlkit.Postgres) {
+		namespace, name = sqlschema.SplitName(name)
+	}
+	if s.Dialect == sqlkit.Postgres {
+		legal := func(name string) string { return s.LegalName(strings.ReplaceAll(name, `"`, "_")) }
+		return wish{name: sqlschema.JoinName(legal(namespace), legal(name))}
+	}
+	if namespace != "public" {
+		name = namespace + "_" + name
+	}
+	return wish{name: s.LegalName(strings.ReplaceAll(name, "`", "_"))}
+}
+
+// assign returns a distinct name for each wish: an existing one if it can, and else one that can be created.
+// All equal names are assigned before any similar one.
+func assign(s *sqlschema.Schema, wishes []wish, existing []string) []string {
+	names, taken := make([]string, len(wishes)), map[string]bool{}
+	folded := map[string][]string{}
+	for _, name := range existing {
+		folded[sqlschema.Fold(name)] = append(folded[sqlschema.Fold(name)], name)
+	}
+	each := func(find func(wish) string) {
+		for i, w := range wishes {
+			if names[i] == "" {
+				names[i] = find(w)
+				taken[names[i]] = true
+			}
+		}
+	}
+	free := func(candidates []string) []string {
+		return slices.DeleteFunc(slices.Clone(candidates), func(name string) bool { return taken[name] })
+	}
+	each(func(w wish) string {
+		if w.chosen || !taken[w.name] && slices.Contains(existing, w.name) {
+			return w.name
+		}
+		return ""
+	})
+	each(func(w wish) string {
+		for _, name := range slices.Concat([]string{alternative(s, w.name), w.name}, w.others) {
+			if similar := free(folded[sqlschema.Fold(name)]); len(similar) == 1 {
+				return similar[0]
+			}
+		}
+		return ""
+	})
+	each(func(w wish) string {
+		for name := range taken { // only PostgreSQL tells names apart by case
+			if name == w.name || s.Dialect != sqlkit.Postgres && strings.EqualFold(name, w.name) {
+				return alternative(s, w.name)
+			}
+		}
+		return w.name
+	})
+	return names
+}
+
+// alternative returns the name to create if another table or column has taken the name itself.
+func alternative(s *sqlschema.Schema, name string) string {
+	return s.LegalName(name + "_" + sqlkit.Digest(name)[:4])
+}
+
+func (p *Place) setTable(s *sqlschema.Schema, name string) error {
+	if p.Table = s.Table(name); p.Table != nil {
+		return nil
+	}
+	p.Table, p.New = &sqlschema.Table{Name: name}, true
+	namespace, base := sqlschema.SplitName(name)
+	lower := strings.ToLower(name)
+	switch {
+	case slices.Contains(s.Views, name):
+		return fmt.Errorf("record type %s needs a table, but %s is a view; name another table as %[1]s=TABLE", p.View.Record, name)
+	case s.Dialect == sqlkit.Postgres && (strings.HasPrefix(namespace, "pg_") || slices.Contains(s.Reserved, namespace) || namespace == "" || base == ""),
+		s.Dialect == sqlkit.SQLite && strings.HasPrefix(lower, "sqlite_"), lower == "entente_correlations":
+		return fmt.Errorf("record type %s names the table %s, which is reserved; name another table as %[1]s=TABLE", p.View.Record, name)
+	}
+	return nil
+}
+
+// ordered returns the fields in the order of their columns. Those without a description come last, after the key.
+func ordered(view *pact.Pact) (fields []*pact.Field) {
+	for i := range view.Fields {
+		fields = append(fields, &view.Fields[i])
+	}
+	rank := func(f *pact.Field) int {
+		switch {
+		case f.Column != nil:
+			return f.Column.Position
+		case slices.Contains(view.Key, f.Name):
+			return pact.FieldsMax + 1
+		}
+		return pact.FieldsMax + 2
+	}
+	slices.SortStableFunc(fields, func(a, b *pact.Field) int { return cmp.Compare(rank(a), rank(b)) })
+	return fields
+}
+
+func (p *Place) locateColumns(s *sqlschema.Schema, chosen map[crdt.Field]string) {
+	var fields []crdt.Field
+	var wanted []wish
+	for _, f := range ordered(p.View) {
+		w := wish{name: strings.ReplaceAll(string(f.Name), "-", "_")}
+		switch {
+		case f.Type.IsCollection() || f.Type == pact.TypeRefSet:
+			continue
+		case chosen[f.Name] != "":
+			w = wish{name: chosen[f.Name], chosen: true}
+		case f.Column != nil:
+			w.name = s.LegalName(f.Column.Name)
+		case f.Type == pact.TypeRef && !strings.HasSuffix(w.name, "_id"):
+			w = wish{name: s.LegalName(w.name + "_id"), others: []string{w.name}}
+		}
+		fields, wanted = append(fields, f.Name), append(wanted, w)
+	}
+	var existing []string
+	for _, c := range p.Table.Columns {
+		if c.Name != p.Parent {
+			existing = append(existing, c.Name)
+		}
+	}
+	p.Columns = map[crdt.Field]string{}
+	for i, name := range assign(s, wanted, existing) {
+		p.Columns[fields[i]] = name
+	}
+}
+
+// locateChildren finds a table for each field with items, unless a column holds them as JSON.
+func (p *Place) locateChildren(s *sqlschema.Schema, choice Choice) error {
+	for _, f := range ordered(p.View) {
+		if f.Type != pact.TypeItems || p.Column(f.Name) != nil || len(p.Table.Key()) > 1 || p.New && p.View.PrimaryKey && len(p.View.Key) > 1 {
+			continue
+		}
+		prefix := "children/" + p.Columns[f.Name]
+		child := &Place{View: &pact.Pact{Record: p.View.Record, Fields: f.Parts}, Parent: choice.Scope[prefix+"/parent"]}
+		name := Name(s, choice.Scope[prefix+"/table"])
+		if child.Parent == "" {
+			name, child.Parent = p.findChild(s, f.Name)
+		}
+		if err := child.setTable(s, name); err != nil {
+			return err
+		}
+		if child.locateColumns(s, nil); p.Children == nil {
+			p.Children = map[crdt.Field]*Place{}
+		}
+		p.Children[f.Name] = child
+	}
+	return nil
+}
+
+// findChild returns the table, such as order_lines for the lines of an order, and its column that refers to p.
+func (p *Place) findChild(s *sqlschema.Schema, field crdt.Field) (table, parent string) {
+	for _, t := range s.Tables {
+		keys := slices.DeleteFunc(slices.Clone(t.ForeignKeys), func(key sqlschema.ForeignKey) bool { return key.Table != p.Table.Name })
+		if len(keys) == 1 && len(keys[0].Columns) == 1 && t != p.Table && strings.HasSuffix(sqlschema.Fold(t.Name), sqlschema.Fold(string(field))) {
+			return t.Name, keys[0].Columns[0]
+		}
+	}
+	record := strings.ReplaceAll(string(p.View.Record), "-", "_")
+	return s.LegalName(record + "_" + strings.ReplaceAll(string(field), "-", "_")), s.LegalName(record + "_id")
+}
+
+// collate separates the type and the collation in pact.Column.Type.
+const collate = " collate "
+
+// DescribeType returns the pact.Column.Type for a column's type.
+func DescribeType(t sqlkit.ColumnType) string {
+	if t.Collation == "" {
+		return t.Name
+	}
+	return t.Name + collate + t.Collation
+}
+
+// SourceType returns the type of the column from which a field was generated, if the pact describes it.
+func SourceType(view *pact.Pact, f *pact.Field) (sqlkit.ColumnType, bool) {
+	if view.Table == nil || f.Column == nil {
+		return sqlkit.ColumnType{}, false
+	}
+	t := sqlkit.ColumnType{Dialect: sqlkit.Dialect(view.Table.Dialect), Labels: f.Column.Labels, NotNull: f.Column.NotNull, Zone: f.Zone}
+	t.Name, t.Collation, _ = strings.Cut(f.Column.Type, collate)
+	return t, true
+}
+
+// IsCopy reports whether the records of a view are the rows of a table at every site.
+func IsCopy(view *pact.Pact) bool { return view.Table != nil || view.PrimaryKey }

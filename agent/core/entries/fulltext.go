@@ -1,0 +1,211 @@
+package entries
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Of a text that is too long for an op, only the beginning is shared. The whole text is shared as a file
+// that the local system does not have: its content is derived from the record whenever it is needed. The
+// file's name identifies its source and its content, so an edit withdraws the file and adds another.
+
+// fullTextKey starts the local key of such a file. Its name follows.
+const fullTextKey = "full-text:"
+
+const (
+	textMedia = "text/plain"
+	// nameHashBytes is the length of each of the two hashes in the name of a text's file.
+	nameHashBytes = 4
+)
+
+var textFileName = regexp.MustCompile(`^full-text-[0-9a-f]{8}-[0-9a-f]{8}\.txt$`)
+
+// namePrefix returns the start of the names of the files for a source, which is a comment or a field.
+func namePrefix(source string) string {
+	sum := sha256.Sum256([]byte(source))
+	return "full-text-" + hex.EncodeToString(sum[:nameHashBytes]) + "-"
+}
+
+// textFile returns the attachment, without a key, that has the text of a source.
+func textFile(source, text string) connectors.Entry {
+	sum := sha256.Sum256([]byte(text))
+	return connectors.Entry{Name: namePrefix(source) + hex.EncodeToString(sum[:nameHashBytes]) + ".txt", Media: textMedia, Bytes: int64(len(text)), Sum: sum}
+}
+
+// IsFullText reports whether the local key of an attachment names the file of a long text. Its content
+// comes from [FullText], not from the connector.
+func IsFullText(attachment string) bool { return strings.HasPrefix(attachment, fullTextKey) }
+
+// fullText is the file of a local field or comment.
+type fullText struct {
+	file    connectors.Entry
+	text    string
+	field   crdt.Field        // of the text in the pact
+	comment *connectors.Entry // nil for a field
+}
+
+func fieldSource(f crdt.Field) string { return "field " + string(f) }
+func commentSource(key string) string { return "comment " + key }
+
+// fullTexts returns the files of the long texts of rec, whether or not those are shared.
+func fullTexts(b model.Binding, rec *connectors.Record) (texts []fullText) {
+	long, ok := b.(model.LongTextBinding)
+	if !ok {
+		return nil
+	}
+	for _, f := range b.Fields() {
+		if text, ok := long.FullText(f, rec.Fields); ok {
+			file := textFile(fieldSource(f), text)
+			file.At = rec.Created
+			texts = append(texts, fullText{file: file, text: text, field: f})
+		}
+	}
+	for _, rule := range b.Collections() {
+		long, ok := rule.(model.LongTextRule)
+		for i := 0; ok && rule.Collection() == connectors.Comments && i < len(rec.Comments()); i++ {
+			c := &rec.Comments()[i]
+			if text, ok := long.FullText(c.Body, c.Format); ok && !rule.Excludes(*c) {
+				file := textFile(commentSource(c.Key), text)
+				file.At, file.Author.Person, file.Internal = c.At, c.Author.Person, c.Internal
+				texts = append(texts, fullText{file: file, text: text, field: rule.Field(), comment: c})
+			}
+		}
+	}
+	for i := range texts {
+		texts[i].file.Key = fullTextKey + texts[i].file.Name
+	}
+	return texts
+}
+
+// FullText returns the content of an attachment of rec for which [IsFullText] is true. ok is false if the
+// text has changed.
+func FullText(cfg *model.Config, system string, rec *connectors.Record, attachment string) (text string, ok bool) {
+	for _, full := range fullTexts(model.ForRecord(cfg.Systems[system].Binding, rec), rec) {
+		if full.file.Key == attachment {
+			return full.text, true
+		}
+	}
+	return "", false
+}
+
+// captureFullTexts withdraws the files of texts that were changed or withdrawn and, unless the record is
+// paused, emits those of the shared texts.
+func captureFullTexts(t *txn.Txn, rc *record.Context, in *plan.Intent, attachments *collectionCtx) error {
+	if attachments == nil {
+		return nil
+	}
+	texts := fullTexts(fields.RecordBinding(t, rc.System, rc.Rec), rc.Rec)
+	l := &collectionCtx{rule: attachments.rule, entryLinks: attachments.fullTextLinks}
+	for _, key := range slices.Sorted(maps.Keys(l.entryLinks)) {
+		link := l.entryLinks[key]
+		if link.Gone || slices.ContainsFunc(texts, func(full fullText) bool { return full.file.Key == key }) {
+			continue
+		}
+		unread, err := isSourceUnread(t, rc, strings.TrimPrefix(key, fullTextKey))
+		if err != nil {
+			return err
+		}
+		if !unread {
+			if err := captureRemovedEntry(t, rc, l, &link, causeRedacted); err != nil {
+				return err
+			}
+		}
+	}
+	for i := 0; i < len(texts) && !rc.Shadow.State().IsPaused(); i++ {
+		shared, err := isBeginningShared(t, rc, &texts[i])
+		if err != nil {
+			return err
+		}
+		if shared && texts[i].file.Bytes <= l.rule.BytesMax() && mayCarry(rc.Pact, l.rule.Field(), texts[i].field) {
+			l.observed = []connectors.Entry{texts[i].file}
+			if err := captureEntry(t, rc, l, in, &l.observed[0]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// mayCarry reports whether a file of the field files shows the text of the field text to nobody else.
+func mayCarry(p *pact.Pact, files, text crdt.Field) bool {
+	carrier, _ := p.Field(files)
+	source, _ := p.Field(text)
+	if carrier == nil || source == nil || source.Visibility == pact.VisibilityInternal && carrier.Visibility != pact.VisibilityInternal {
+		return false
+	}
+	return len(source.Readers) == 0 ||
+		len(carrier.Readers) > 0 && !slices.ContainsFunc(carrier.Readers, func(site crdt.Site) bool { return !source.MayRead(site) })
+}
+
+// isSourceUnread reports whether the read lacks the source of the file with a name, although that may still exist.
+func isSourceUnread(t *txn.Txn, rc *record.Context, name string) (bool, error) {
+	for _, f := range rc.Sys.Binding.Fields() {
+		if _, read := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); !read && strings.HasPrefix(name, namePrefix(fieldSource(f))) {
+			return true, nil
+		}
+	}
+	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
+	if err != nil {
+		return false, err
+	}
+	for _, key := range slices.Sorted(maps.Keys(links)) {
+		if !links[key].Gone && strings.HasPrefix(name, namePrefix(commentSource(key))) {
+			return !slices.ContainsFunc(rc.Rec.Comments(), func(c connectors.Entry) bool { return c.Key == key }), nil
+		}
+	}
+	return false, nil
+}
+
+// isBeginningShared reports whether the pact has the beginning of the text as it was just read. Whatever keeps
+// the text from being sent, such as a filter, a brake or a debounce time, thus keeps its file too.
+func isBeginningShared(t *txn.Txn, rc *record.Context, full *fullText) (bool, error) {
+	if c := full.comment; c != nil {
+		links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
+		link, linked := links[c.Key]
+		if err != nil || !linked || !isLocalOriginal(t, rc, &link) || link.ObservedDigest != model.Digest(entryContent(connectors.Comments, c)) {
+			return false, err
+		}
+		rule := ruleOf(t, rc.System, connectors.Comments)
+		e, ok, err := loadEntry(t, rc, rule, link.Child)
+		sends, _ := rule.Sends(*c)
+		return ok && sends && !e.deleted && link.SharedDigest == model.Digest(e.content), err
+	}
+	r, err := t.DesiredRegister(rc.Key(full.field))
+	if err != nil {
+		return false, err
+	}
+	_, held, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, full.field)
+	shared, _ := txn.ReadableValue(t, rc.Pact, &r)
+	observed, _ := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(full.field))
+	sh := rc.Shadow.Fields.Get(full.field)
+	return !held && rc.Sys.Binding.Sends(full.field) && sh.Version.ID == r.Op.ID() && sh.Observed == shadow.ValuesOf(observed) &&
+		strings.Contains(shared.AsText(), model.ShortenedMark), err
+}
+
+// relinkFullText links e if it is the file of a local text whose link was lost with a store, and reports
+// whether it did. The file must not be written to the system as a copy.
+func relinkFullText(t *txn.Txn, rc *record.Context, e *entry) (bool, error) {
+	key := fullTextKey + e.text("name")
+	if !textFileName.MatchString(e.text("name")) || t.EntryID(rc.System, rc.Shadow.Key, connectors.Attachments, key) != e.child {
+		return false, nil
+	}
+	if err := putEntryLink(t, rc, &shadow.EntryLink{Collection: connectors.Attachments, Key: key, Child: e.child, CreatedHere: true}); err != nil {
+		return false, err
+	}
+	return true, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+}

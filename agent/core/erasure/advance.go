@@ -1,0 +1,129 @@
+package erasure
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// An erasure that waits is checked again after a quarter of the time since its last progress, within these
+// limits. A copy with a task is read again, because many systems do not list deletions.
+const (
+	minHubWait, maxHubWait   = 250 * time.Millisecond, 30 * time.Second
+	minTaskWait, maxTaskWait = 30 * time.Second, 6 * time.Hour
+)
+
+// WakeIfDue requests a call of Advance, if a pact has an erasure that is not finished.
+func WakeIfDue(t *txn.Txn, name crdt.Pact) error {
+	return table.DueErasures.Range(string(name)).Keys(t.Tx, func(table.Key) error {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+		return store.ErrStop
+	})
+}
+
+// Advance continues the due erasures of a pact whose feed is f.
+func Advance(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+	if t.Config.Pacts[name] == nil || !f.Ready() || f.Reseed.Active {
+		return nil
+	}
+	for started := false; ; started = true {
+		var next table.Key
+		err := table.DueErasures.Range(string(name)).Keys(t.Tx, func(k table.Key) error {
+			next = k
+			return store.ErrStop
+		})
+		if err != nil || next == nil {
+			return err
+		}
+		if due := int64(next.Number(1)); due > t.Now || started && t.BudgetExhausted() {
+			t.AddEffect(effect.Wake{AtMillis: max(due, t.Now)})
+			return nil
+		}
+		e, err := load(t.Tx, crdt.Key{Pact: name, Type: crdt.Type(next.Text(2)), Record: next.ID(3)})
+		if err != nil {
+			return err
+		}
+		t.SpendRow()
+		if err := e.advance(t); err != nil {
+			return err
+		}
+	}
+}
+
+func (e *erasure) advance(t *txn.Txn) error {
+	idle := time.Duration(t.Now-e.ChangedMillis) * time.Millisecond
+	var waits bool
+	if !isEntry(e.key) {
+		var err error
+		if waits, err = e.advanceRecord(t, idle >= minTaskWait); err != nil {
+			return err
+		}
+	}
+	// An op cannot leave the outbox unsent. The report follows all earlier ops of the record and its entries.
+	pending, err := t.PendingEntriesOf(e.key)
+	if err != nil {
+		return err
+	}
+	if waits || !e.Purged && len(pending) > 0 {
+		return e.save(t.Tx, t.Now+min(max(idle/4, minHubWait), maxHubWait).Milliseconds())
+	}
+	if !e.Purged {
+		if err := table.DuePurges.At(keyParts(e.key)...).Put(t.Tx, nil); err != nil {
+			return err
+		}
+	}
+	if e.report().Copies.IsOpen() {
+		return e.save(t.Tx, t.Now+min(max(idle/4, minTaskWait), maxTaskWait).Milliseconds())
+	}
+	return e.save(t.Tx, 0)
+}
+
+// advanceRecord emits the ops that the erasure of a record needs, and reports whether it must wait for a
+// create or for the erasure of entries. If reread is set, it also has the open copies read.
+func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error) {
+	creating, err := e.unlinkAll(t)
+	if err != nil {
+		return false, err
+	}
+	entriesLeft, err := eraseEntries(t, e.key)
+	if err != nil {
+		return false, err
+	}
+	for _, c := range e.Copies {
+		if reread && stateOf(c).IsOpen() && t.PactOf(c.System) != nil {
+			if err := e.reread(t, c); err != nil {
+				return false, err
+			}
+		}
+	}
+	systems, err := systemsOf(t, e.key)
+	if err != nil {
+		return false, err
+	}
+	for _, system := range systems {
+		if err := e.publishCopies(t, system); err != nil {
+			return false, err
+		}
+	}
+	report := e.key.Sibling(crdt.ErasureReportField(t.Config.Site, t.Config.Agent))
+	return creating || entriesLeft, setRegister(t, report, e.report().value())
+}
+
+func (e *erasure) reread(t *txn.Txn, c *localCopy) error {
+	_, linked, err := t.RecordByKey(c.System, connectors.Key(c.Key))
+	if err != nil {
+		return err
+	}
+	if linked { // the system gave its key to a record that the agent created
+		c.Released = true
+		return e.closeCopy(t, c, Deleted)
+	}
+	return waits.EnqueueNow(t, c.System, itemOf(c))
+}

@@ -1,0 +1,240 @@
+// Package erasure carries out the erasure of records, in these steps:
+//
+//  1. [HandleCommand] or [Expire] emits a tombstone for each entry of a record, and then one for the record.
+//  2. When the feed delivers a tombstone, the inbox drops the registers, and [Receive] replaces each
+//     link and shadow by a copy: the local key, and what is needed to decide on its deletion.
+//  3. A read of the copy reaches [HandleRead], which deletes it or opens a task, and keeps it from
+//     being shared again.
+//  4. [Advance] erases entries that arrive late, publishes the agent's report, and requests the purge.
+//  5. [Purge] runs while the agent is stopped. It deletes the remaining rows and has the files rewritten.
+//
+// The package owns the tables Erasures, DueErasures, DuePurges and Expiries.
+//
+// Within agent, it may import store/..., effect, event, intents, lifecycle, links, model, plan, record, refs, txn
+// and waits.
+package erasure
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// erasure is the state of one erased record or entry during a step.
+type erasure struct {
+	*agentv1.Erasure
+	key crdt.Key // without a field
+	// tombstones are those in the inbox, oldest first. There is none until the hub has one.
+	tombstones []crdt.Register
+}
+
+func keyParts(key crdt.Key) []string {
+	return []string{string(key.Pact), string(key.Type), table.ID(key.Record)}
+}
+
+// keyOf is the inverse of keyParts.
+func keyOf(k table.Key) crdt.Key {
+	return crdt.Key{Pact: crdt.Pact(k.Text(0)), Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
+}
+
+func isEntry(key crdt.Key) bool { return strings.Contains(string(key.Type), ".") }
+
+func load(tx store.Tx, key crdt.Key) (*erasure, error) {
+	row, err := table.Erasures.At(keyParts(key)...).Load(tx)
+	if err != nil {
+		return nil, err
+	}
+	all, err := inbox.OfRecord(tx, key)
+	all = slices.DeleteFunc(all, func(r crdt.Register) bool { return !r.Op.Key.Field.IsTombstone() })
+	slices.SortFunc(all, func(a, b crdt.Register) int { return a.Compare(&b) })
+	return &erasure{row, key.Sibling(""), all}, err
+}
+
+// first returns the oldest tombstone.
+func (e *erasure) first() *crdt.Register { return &e.tombstones[0] }
+
+// saveChange stores e and has Advance continue with it at once.
+func (e *erasure) saveChange(t *txn.Txn) error {
+	const longAgo = 1
+	e.ChangedMillis = t.Now
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return e.save(t.Tx, longAgo)
+}
+
+// save stores e, and makes it due at the given time, or never if that is 0.
+func (e *erasure) save(tx store.Tx, dueMillis int64) error {
+	dueRow := func() table.Row[*agentv1.Marker] {
+		return table.DueErasures.At(string(e.key.Pact), table.Number(uint64(e.DueMillis)), string(e.key.Type), table.ID(e.key.Record))
+	}
+	if _, err := dueRow().Remove(tx); err != nil {
+		return err
+	}
+	if e.DueMillis = dueMillis; dueMillis != 0 {
+		if err := dueRow().Put(tx, nil); err != nil {
+			return err
+		}
+	}
+	return table.Erasures.At(keyParts(e.key)...).Put(tx, e.Erasure)
+}
+
+// requirePurge records that the store has gained data of the record. Advance decides when to purge it.
+func (e *erasure) requirePurge(tx store.Tx) error {
+	e.Purged = false
+	_, err := table.DuePurges.At(keyParts(e.key)...).Remove(tx)
+	return err
+}
+
+// HandleCommand emits the tombstones of a record and its entries.
+func HandleCommand(t *txn.Txn, c event.EraseCommand) error {
+	if p := t.Config.Pacts[c.Record.Pact]; p == nil || !p.MayErase(t.Config.Site, c.Record.Type) || c.Record.Record == crdt.LeaseRecord() {
+		t.AddEffect(effect.Refuse(effect.RefusedEraseDenied, "the pact does not let this site erase the record"))
+		return nil
+	}
+	emitted, err := emitTombstones(t, c.Record, value.Bool(c.DeleteLocal))
+	t.AddEffect(effect.CommandResult{AlreadyDone: !emitted})
+	return err
+}
+
+// emitTombstones erases a record with the tombstone v, unless it has one.
+func emitTombstones(t *txn.Txn, key crdt.Key, v value.Value) (emitted bool, err error) {
+	if done, err := HasTombstone(t, key); err != nil || done {
+		return false, err
+	}
+	if _, err := eraseEntries(t, key); err != nil { // first, or every receiver would erase them too
+		return false, err
+	}
+	if err := setRegister(t, ownTombstone(t, key), v); err != nil {
+		return false, err
+	}
+	return true, table.Erasures.At(keyParts(key)...).Put(t.Tx, nil)
+}
+
+// HasTombstone reports whether a record is erased, or this agent has emitted its tombstone.
+func HasTombstone(t *txn.Txn, key crdt.Key) (bool, error) {
+	if erased, err := txn.IsErased(t, key); err != nil || erased {
+		return erased, err
+	}
+	own, err := txn.DesiredID(t, ownTombstone(t, key))
+	return !own.IsZero(), err
+}
+
+func ownTombstone(t *txn.Txn, key crdt.Key) crdt.Key {
+	return key.Sibling(crdt.TombstoneField(t.Config.Site, t.Config.Agent))
+}
+
+// maxEntriesPerStep limits the tombstones that one call of eraseEntries emits.
+const maxEntriesPerStep = 2000
+
+// eraseEntries emits tombstones for the entries of a record that the inbox still has, if this site may,
+// and reports whether there are any. The hub cannot find them, because their parent is encrypted.
+func eraseEntries(t *txn.Txn, parent crdt.Key) (left bool, err error) {
+	children, err := inbox.Children(t.Tx, parent.Pact, parent.Record)
+	if err != nil {
+		return false, err
+	}
+	p, found := t.Config.Pacts[parent.Pact], 0
+	for _, typ := range entryTypes(p, parent.Type) {
+		for _, child := range children {
+			key := crdt.Key{Pact: parent.Pact, Type: typ, Record: child, Field: pact.FieldEntry}
+			content, err := txn.ReceivedRegister(t, key)
+			if err != nil {
+				return false, err
+			}
+			if content.IsZero() {
+				continue
+			}
+			if found++; found > maxEntriesPerStep || !p.MayErase(t.Config.Site, parent.Type) {
+				return true, nil
+			}
+			if err := setRegister(t, ownTombstone(t, key), value.Bool(false)); err != nil {
+				return false, err
+			}
+		}
+	}
+	return found > 0, nil
+}
+
+// entryTypes returns the types of the entries that records of a type have had in any version of p.
+func entryTypes(p *pact.Pact, typ crdt.Type) (types []crdt.Type) {
+	for ; p != nil; p = p.Previous {
+		view, ok := p.View(typ)
+		for i := 0; ok && i < len(view.Fields); i++ {
+			if f := &view.Fields[i]; f.Type.IsCollection() && !slices.Contains(types, view.EntriesType(f.Name)) {
+				types = append(types, view.EntriesType(f.Name))
+			}
+		}
+	}
+	return types
+}
+
+// setRegister emits an op for a register of this agent, unless that has the value already or is the link
+// of another agent of the site.
+func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
+	r, err := t.DesiredRegister(key)
+	if err != nil || !r.IsZero() && !t.IsOwnAuthor(r.Op.Author) {
+		return err
+	}
+	open := t.Open
+	if key.Field.IsPrivate() {
+		open = t.LinkKey().Open
+	}
+	if old, err := open(&r.Op); err == nil && old.Equal(v) {
+		return nil
+	}
+	t.SpendRow()
+	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: v, Private: key.Field.IsPrivate(), When: plan.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// Receive must be called after the inbox has stored a new version r in an erased record. first means
+// that r has erased it.
+func Receive(t *txn.Txn, r *crdt.Register, first bool) error {
+	if first {
+		_, err := Resume(t, r.Op.Key)
+		return err
+	}
+	if !t.IsOwnAuthor(r.Op.Author) || isEntry(r.Op.Key) {
+		return nil
+	}
+	e, err := load(t.Tx, r.Op.Key)
+	if err != nil {
+		return err
+	}
+	if _, system, ok := r.Op.Key.Field.LinkOf(); ok && r.Op.Author != t.Author() {
+		if err := e.restoreCopies(t, system); err != nil {
+			return err
+		}
+	}
+	return e.saveChange(t)
+}
+
+// Resume reports whether key's record is erased. If so, it removes what the record has gained since: a
+// link from a create that was in flight, or an entry from a site that had not seen the tombstone.
+func Resume(t *txn.Txn, key crdt.Key) (bool, error) {
+	if erased, err := txn.IsErased(t, key); err != nil || !erased {
+		return false, err
+	}
+	e, err := load(t.Tx, key)
+	if err != nil {
+		return true, err
+	}
+	if _, err := e.unlinkAll(t); err != nil {
+		return true, err
+	}
+	if err := e.requirePurge(t.Tx); err != nil {
+		return true, err
+	}
+	return true, e.saveChange(t)
+}

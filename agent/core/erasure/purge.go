@@ -1,0 +1,227 @@
+package erasure
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// purgeBatch limits the records or holds that one transaction of a purge changes.
+const purgeBatch = 64
+
+// IsPurgeDue reports whether Purge has work.
+func IsPurgeDue(tx store.Tx) (due bool, err error) {
+	err = table.DuePurges.Range().Keys(tx, func(table.Key) error {
+		due = true
+		return store.ErrStop
+	})
+	return due, err
+}
+
+// Progress returns a number for each pact that the store has a feed of. It counts the purged records and entries
+// and their closed copies, so a store with a lower number than another of the same agent may have erased data.
+func Progress(tx store.Tx) (map[crdt.Pact]int, error) {
+	names, err := inbox.Pacts(tx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[crdt.Pact]int{}
+	for _, name := range names {
+		n := 0
+		err := table.Erasures.Range(string(name)).Scan(tx, func(_ table.Key, e *agentv1.Erasure) error {
+			if !e.Purged {
+				return nil
+			}
+			n++
+			for _, c := range e.Copies {
+				if !stateOf(c).IsOpen() {
+					n++
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+		all[name] = n
+	}
+	return all, nil
+}
+
+// Purge deletes the remaining rows of all erased records that are ready for it, and calls rewrite, which
+// must remove their files and the bytes of deleted rows. The next run of the agent reports that. No step may
+// run meanwhile. After an error or a crash, the next Purge repeats the work.
+func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(erased []crdt.Key) error) error {
+	var due []*erasure
+	scopes := map[crdt.Pact]*scope{}
+	err := db.View(func(tx store.Tx) error {
+		t := txn.New(tx, cfg, nowMillis)
+		if _, err := t.LoadIdentity(); err != nil {
+			return err
+		}
+		return table.DuePurges.Range().Keys(tx, func(k table.Key) error {
+			e, err := load(tx, keyOf(k))
+			if err != nil {
+				return err
+			}
+			if due = append(due, e); scopes[e.key.Pact] == nil {
+				if scopes[e.key.Pact], err = newScope(t, e.key.Pact); err != nil {
+					return err
+				}
+			}
+			return scopes[e.key.Pact].add(t, e)
+		})
+	})
+	if err != nil || len(due) == 0 {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(scopes)) {
+		if err := scopes[name].deleteRows(db, name); err != nil {
+			return err
+		}
+	}
+	if err := updateEach(db, due, forgetClosedKeys); err != nil {
+		return err
+	}
+	if err := rewrite(table.Map(due, func(e *erasure) crdt.Key { return e.key })); err != nil {
+		return err
+	}
+	return updateEach(db, due, func(tx store.Tx, e *erasure) error {
+		if err := table.DuePurges.At(keyParts(e.key)...).Delete(tx); err != nil {
+			return err
+		}
+		e.Purged = true
+		return e.saveChange(txn.New(tx, cfg, nowMillis))
+	})
+}
+
+func forgetClosedKeys(tx store.Tx, e *erasure) error {
+	for _, c := range e.Copies {
+		if !stateOf(c).IsOpen() {
+			c.Key, c.Number = "", ""
+		}
+	}
+	return e.save(tx, e.DueMillis)
+}
+
+// updateEach calls update for each item, in as few transactions as fit.
+func updateEach[T any](db store.Store, items []T, update func(store.Tx, T) error) error {
+	for size := purgeBatch; len(items) > 0; {
+		batch := items[:min(size, len(items))]
+		err := db.Update(func(tx store.Tx) (err error) {
+			for i := 0; err == nil && i < len(batch); i++ {
+				err = update(tx, batch[i])
+			}
+			return err
+		})
+		switch {
+		case err == nil:
+			items = items[len(batch):]
+		case errors.Is(err, store.ErrTooBig) && size > 1:
+			size /= 2
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+// scope selects the rows of one pact that a purge deletes.
+type scope struct {
+	// records has the erased records and their entries. entries has all erased entries. If the record of
+	// one is not erased, its entry link stays, or it would be shared again.
+	records, entries map[crdt.RecordID]bool
+	keys             map[string]map[string]bool // local and correlation keys, by system
+	tasks            map[crdt.RecordID]bool     // the IDs of the holds of open copies
+}
+
+func newScope(t *txn.Txn, name crdt.Pact) (*scope, error) {
+	s := &scope{map[crdt.RecordID]bool{}, map[crdt.RecordID]bool{}, map[string]map[string]bool{}, map[crdt.RecordID]bool{}}
+	systems, err := pactrows.SystemsOf(t.Tx, name)
+	for _, system := range append(systems, t.SystemsOf(name)...) {
+		s.keys[system] = map[string]bool{}
+	}
+	return s, err
+}
+
+func (s *scope) add(t *txn.Txn, e *erasure) error {
+	if isEntry(e.key) {
+		s.entries[e.key.Record] = true
+		return nil
+	}
+	for _, c := range e.Copies {
+		if s.tasks[hashOf(c)] = stateOf(c).IsOpen(); !stateOf(c).IsOpen() {
+			s.records[hashOf(c)] = true
+		}
+		if _, linked, err := t.RecordByKey(c.System, connectors.Key(c.Key)); err != nil {
+			return err
+		} else if !linked && c.Key != "" && s.keys[c.System] != nil {
+			s.keys[c.System][c.Key] = true
+		}
+	}
+	if p := t.Config.Pacts[e.key.Pact]; p != nil {
+		for _, view := range p.Views() { // most rows have no type, and a member may reuse the ID of another type's record
+			if life, err := txn.ReceivedRegister(t, record.Key(view, e.key.Record, crdt.FieldLifecycle)); err != nil || !life.IsZero() {
+				return err
+			}
+		}
+		for _, keys := range s.keys { // order does not matter
+			keys[t.Correlation(p.ViewFor(e.key.Type), e.key.Record)] = true
+		}
+	}
+	children, err := inbox.Children(t.Tx, e.key.Pact, e.key.Record)
+	for _, id := range append(children, e.key.Record) {
+		s.records[id] = true
+	}
+	return err
+}
+
+func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
+	if err := s.closeHolds(db); err != nil {
+		return err
+	}
+	ids := slices.AppendSeq(slices.Collect(maps.Keys(s.records)), maps.Keys(s.entries))
+	slices.SortFunc(ids, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
+	err := updateEach(db, slices.Compact(ids), func(tx store.Tx, id crdt.RecordID) error { return journal.Erase(tx, name, id) })
+	if err != nil {
+		return err
+	}
+	if err := db.Update(func(tx store.Tx) error { return journal.EraseFromUndos(tx, name, s.records) }); err != nil {
+		return err
+	}
+	return pactrows.EraseRecords(db, name, s.records, s.keys)
+}
+
+// closeHolds reads all holds, because that of an entry names its record only by the local key.
+func (s *scope) closeHolds(db store.Store) error {
+	var all []waits.Hold
+	err := db.View(func(tx store.Tx) error {
+		return waits.EachHold(tx, "", nil, func(h waits.Hold) error {
+			keys := s.keys[h.System]
+			ofCopy := keys[string(h.Key)] && h.Code != waits.CodeKeyOutOfScope // that one holds another record
+			if keys != nil && !s.tasks[h.Record] && (s.records[h.Record] || s.entries[h.Record] || ofCopy) {
+				all = append(all, h)
+			}
+			return nil
+		})
+	})
+	if err != nil {
+		return err
+	}
+	return updateEach(db, all, func(tx store.Tx, h waits.Hold) error {
+		return waits.CloseHold(txn.New(tx, &model.Config{}, 0), h.System, h.Record, h.Field)
+	})
+}

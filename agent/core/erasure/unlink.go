@@ -1,0 +1,191 @@
+package erasure
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// systemsOf returns the systems that may have rows of a record. Those without a binding count too, since
+// their rows stay in the store.
+func systemsOf(t *txn.Txn, key crdt.Key) ([]string, error) {
+	if isEntry(key) {
+		return nil, nil
+	}
+	known, err := pactrows.SystemsOf(t.Tx, key.Pact)
+	known = slices.DeleteFunc(known, func(system string) bool { return t.PactOf(system) != nil })
+	return append(known, t.SystemsFor(key.Pact, key.Type)...), err
+}
+
+// unlinkAll removes the record's shadows, intents and holds, and adds a copy for each link. creating
+// reports that a create has an unknown result. Its intent stays, because it may add another copy.
+func (e *erasure) unlinkAll(t *txn.Txn) (creating bool, err error) {
+	systems, err := systemsOf(t, e.key)
+	if err != nil {
+		return false, err
+	}
+	for _, system := range systems {
+		in, err := intents.Load(t, system, e.key.Record)
+		if err != nil {
+			return false, err
+		}
+		if in != nil && in.Kind == connectors.WriteCreate && in.Key == "" && t.PactOf(system) != nil {
+			creating = true
+		} else if err := dropIntent(t, system, in); err != nil {
+			return false, err
+		}
+		if err := e.unlink(t, system); err != nil {
+			return false, err
+		}
+	}
+	return creating, nil
+}
+
+// dropIntent deletes in, which may be nil. The result of a write in flight is then ignored.
+func dropIntent(t *txn.Txn, system string, in *plan.Intent) error {
+	if in == nil {
+		return nil
+	}
+	if in.State == plan.IntentInFlight && t.PactOf(system) != nil {
+		if err := waits.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
+			return err
+		}
+	}
+	return intents.Delete(t, system, in)
+}
+
+func (e *erasure) unlink(t *txn.Txn, system string) error {
+	id := e.key.Record
+	held, err := waits.HoldsOfRecord(t.Tx, system, id)
+	if err != nil {
+		return err
+	}
+	for _, h := range held {
+		if err := waits.CloseHold(t, system, id, h.Field); err != nil {
+			return err
+		}
+	}
+	sh, err := t.LoadShadow(system, id)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		if len(e.copiesIn(system)) > 0 {
+			return nil
+		}
+		return e.restoreCopies(t, system)
+	}
+	c, err := e.copyOf(t, system, sh, held)
+	if err != nil {
+		return err
+	}
+	t.ForgetShadow(system, id)
+	if err := shadow.Unlink(t.Tx, system, sh); err != nil {
+		return err
+	}
+	if t.PactOf(system) != nil {
+		if err := links.StopSyncing(t, system, id); err != nil {
+			return err
+		}
+	}
+	if isExpiry(t, e.tombstones) {
+		if err := settleExpired(t, c, sh.State()); err != nil {
+			return err
+		}
+	}
+	return e.putCopy(t, c)
+}
+
+// copyOf describes a linked record, which has the given holds.
+func (e *erasure) copyOf(t *txn.Txn, system string, sh *shadow.Record, held []waits.Hold) (*localCopy, error) {
+	c := newCopy(t, system, sh.Key)
+	c.Number, c.CreatedMillis, c.KeySpace, c.Exempt = sh.Number, sh.Created, sh.KeySpace, sh.Exempt
+	c.Linked = !sh.State().IsDetached() &&
+		!slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code == waits.CodeKeyReused || h.Code == waits.CodeReplaced })
+	pending, err := t.PendingEntriesOf(e.key)
+	c.Synced = c.Linked && sh.State() == shadow.Synced && !slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Outgoing }) &&
+		!slices.ContainsFunc(pending, func(p *outbox.Entry) bool { return !p.Op.Key.Field.Reserved() })
+	for _, f := range sh.Fields.All() {
+		c.WroteMillis = max(c.WroteMillis, f.WroteMillis)
+	}
+	return c, err
+}
+
+func (e *erasure) linkKey(t *txn.Txn, system string) crdt.Key {
+	return e.key.Sibling(crdt.LinkField(t.Config.Site, system))
+}
+
+// publishCopies overwrites the link of a system, and with it the checkpoint, by a list from which a rebuilt
+// store learns its copies. Each is [hash of the key, key, creation time, state, time of closing, released].
+// The key is empty unless the copy is open.
+func (e *erasure) publishCopies(t *txn.Txn, system string) error {
+	var all []value.Value
+	for _, c := range e.copiesIn(system) {
+		key, state := "", stateOf(c)
+		if state.IsOpen() {
+			key, state = c.Key, Pending
+		}
+		all = append(all, value.List(
+			value.Bytes(c.KeyHash), value.Text(key), value.Int(c.CreatedMillis), value.Int(int64(state)), value.Int(c.ClosedMillis), value.Bool(c.Released)))
+	}
+	if id, err := txn.DesiredID(t, e.linkKey(t, system)); err != nil || id.IsZero() && len(all) == 0 {
+		return err
+	}
+	return setRegister(t, e.linkKey(t, system), value.Map(map[string]value.Value{"copies": value.List(all...)}))
+}
+
+// restoreCopies adds the copies that the link register of a system names. That covers a lost or stale
+// store, and a local record that an operator or a merge has unlinked.
+func (e *erasure) restoreCopies(t *txn.Txn, system string) error {
+	r, err := t.DesiredRegister(e.linkKey(t, system))
+	if err != nil {
+		return err
+	}
+	v, _ := t.LinkKey().Open(&r.Op) // null unless this agent has sealed it
+	if key := model.ParseLink(v).Key; key != "" {
+		if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
+			return err
+		}
+		return e.restoreCopy(t, newCopy(t, system, key))
+	}
+	all, _ := v.Get("copies")
+	for i := range all.Len() {
+		c := all.At(i)
+		err := e.restoreCopy(t, &localCopy{
+			System: system, KeyHash: c.At(0).AsBytes(), Key: c.At(1).AsText(), CreatedMillis: c.At(2).AsInt(),
+			State: uint32(c.At(3).AsInt()), ClosedMillis: c.At(4).AsInt(), Released: c.At(5).AsBool(),
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restoreCopy adds c, unless the store knows as much about it.
+func (e *erasure) restoreCopy(t *txn.Txn, c *localCopy) error {
+	known := e.find(c.System, hashOf(c))
+	if known == nil {
+		return e.putCopy(t, c)
+	}
+	if c.ClosedMillis <= known.ClosedMillis {
+		return nil
+	}
+	c.Key = cmp.Or(c.Key, known.Key) // for the purge
+	if err := waits.CloseHold(t, c.System, hashOf(c), ""); err != nil {
+		return err
+	}
+	return e.putCopy(t, c)
+}

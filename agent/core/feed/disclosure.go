@@ -1,0 +1,348 @@
+package feed
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+const (
+	// maxRecordsPerStep and maxScannedPerStep, which counts registers, limit the work of one step.
+	maxRecordsPerStep = 128
+	maxScannedPerStep = 1024
+	// maxOutboxLen is the length of the outbox at which disclosures wait, so that they do not delay live edits.
+	maxOutboxLen = 1024
+	// retryMillis is how long disclosures wait for a read before they check again.
+	retryMillis = 250
+	// pageBytes limits the value of one register.
+	pageBytes = 1024 * keyring.DisclosureBytes
+)
+
+func dueRow(key crdt.Key) table.Row[*agentv1.Marker] {
+	return table.DueDisclosures.At(string(key.Pact), string(key.Type), table.ID(key.Record))
+}
+
+// noteForDisclosure schedules a visit of the record that a received register belongs to, if a later member cannot
+// open r, or if r may mean that the record is shared again. p is the view for its type.
+func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
+	key := r.Op.Key
+	own, last := t.Config.Keyring.Joins(p.Name)
+	if last <= own {
+		return nil
+	}
+	switch {
+	case key.Field.IsUnshared(), key.Field == crdt.FieldMergedInto, t.Config.Keyring.PredatesMember(&r.Op):
+	case key.Field == crdt.FieldLifecycle && (r.Op.PactVersion < last || r.Op.Base != crdt.Base{} || key.Type != p.Record):
+	default:
+		return nil
+	}
+	if key.Type != p.Record {
+		content, err := txn.ReceivedRegister(t, key.Sibling(pact.FieldEntry))
+		if err != nil {
+			return err
+		}
+		if !t.Config.Keyring.PredatesMember(&content.Op) {
+			return nil
+		}
+		parent, ok := entries.EntryParent(t, p, &content)
+		if !ok {
+			return nil
+		}
+		key = record.Key(p, parent, "")
+	}
+	return dueRow(key).Put(t.Tx, nil)
+}
+
+// AdvanceDisclosure publishes some of the value keys that are due, and requests another step if more may be. It waits
+// until the feed f was read to its head under the active version, because a stale inbox has values that are no
+// longer current.
+func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+	p := t.Config.Pacts[name]
+	if own, last := t.Config.Keyring.Joins(name); p == nil || last <= own || last > p.Version || len(t.SystemsOf(name)) == 0 {
+		return nil
+	}
+	scan, err := awaitSweeps(t, p)
+	if err != nil {
+		return err
+	}
+	if len(scan.Sweeping) > 0 || t.Config.Draining || !f.Complete() || f.Keys.CaughtUpVersion != p.Version || !t.Config.Keyring.HasCurrentKeys(name) {
+		return nil
+	}
+	st, err := outbox.GetState(t.Tx, name)
+	if err != nil {
+		return err
+	}
+	if st.Len >= maxOutboxLen {
+		return nil // the feed's echo of those ops leads to another call
+	}
+	var due []crdt.Key
+	err = table.DueDisclosures.Range(string(name)).Keys(t.Tx, func(k table.Key) error {
+		if due = append(due, crdt.Key{Pact: name, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}); len(due) == maxRecordsPerStep {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if len(due) == 0 {
+		return continueScan(t, p, scan)
+	}
+	return discloseDue(t, due)
+}
+
+func discloseDue(t *txn.Txn, due []crdt.Key) error {
+	for _, key := range due {
+		if waits, err := awaitsSweepRead(t, key); err != nil {
+			return err
+		} else if waits {
+			t.AddEffect(effect.Wake{AtMillis: t.Now + retryMillis})
+			return nil
+		}
+		done, err := discloseRecord(t, key)
+		if err != nil {
+			return err
+		}
+		if !done {
+			break
+		}
+		if err := dueRow(key).Delete(t.Tx); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return nil
+}
+
+// awaitSweeps returns the scan of the active version. It starts the sweeps of a new one, and notes their end.
+func awaitSweeps(t *txn.Txn, p *pact.Pact) (*agentv1.DisclosureScan, error) {
+	row, systems := table.DisclosureScans.At(string(p.Name)), t.SystemsOf(p.Name)
+	old, err := row.Load(t.Tx)
+	if err != nil {
+		return nil, err
+	}
+	listing := &agentv1.DisclosureScan{Version: p.Version}
+	for _, system := range systems {
+		over := true
+		if old.Version != p.Version {
+			over, err = false, scan.StartLinked(t, system)
+		} else if slices.Contains(old.Sweeping, system) {
+			over, err = scan.IsLinkedOver(t, system)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !over {
+			listing.Sweeping = append(listing.Sweeping, system)
+		}
+	}
+	if old.Version == p.Version && len(old.Sweeping) == len(listing.Sweeping) {
+		return old, nil
+	}
+	return listing, row.Put(t.Tx, listing)
+}
+
+func awaitsSweepRead(t *txn.Txn, key crdt.Key) (bool, error) {
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return false, err
+		}
+		if sh == nil {
+			continue
+		}
+		if waits, err := scan.AwaitsRead(t, system, sh.Key); err != nil || waits {
+			return waits, err
+		}
+	}
+	return false, nil
+}
+
+// continueScan makes the next records due that were not visited under the active version.
+func continueScan(t *txn.Txn, p *pact.Pact, old *agentv1.DisclosureScan) error {
+	if old.Done {
+		return nil
+	}
+	scan, scanned := &agentv1.DisclosureScan{Version: p.Version, Done: true}, 0
+	var found []crdt.Key
+	err := inbox.Scan(t.Tx, p.Name, old.Next, func(position []byte, r crdt.Register) error {
+		if scanned++; scanned > maxScannedPerStep {
+			scan.Next, scan.Done = position, false
+			return store.ErrStop
+		}
+		if _, isRecord := p.RecordType(r.Op.Key.Type); isRecord && r.Op.Key.Field == crdt.FieldLifecycle {
+			found = append(found, r.Op.Key)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	for _, key := range found {
+		if err := dueRow(key).Put(t.Tx, nil); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return table.DisclosureScans.At(string(p.Name)).Put(t.Tx, scan)
+}
+
+// SharingOp returns the op that has marked key's record or entry as live, or nil if that is incomplete,
+// erased, deleted, unshared or merged into another. p is the view for its type.
+func SharingOp(t *txn.Txn, p *pact.Pact, key crdt.Key) (*crdt.Op, error) {
+	life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return nil, err
+	}
+	erased, err := txn.IsErased(t, key)
+	if err != nil {
+		return nil, err
+	}
+	if erased || life.IsZero() || p.CheckFeedOp(&life.Op) != "" {
+		return nil, nil
+	}
+	end, err := txn.SharingEnd(t, key, "")
+	if err != nil {
+		return nil, err
+	}
+	target, _, err := t.MergeTargetOf(p, key.Record)
+	if end != nil || !target.IsZero() {
+		return nil, err
+	}
+	return &life.Op, err
+}
+
+// discloseRecord publishes the value keys of a record's entries, and then its own, so that no copy is
+// created before all are there. done is false if the step's budget did not suffice.
+func discloseRecord(t *txn.Txn, key crdt.Key) (done bool, err error) {
+	p := t.Config.View(key.Pact, key.Type)
+	if p == nil || p.Record != key.Type {
+		return true, nil // the type was removed
+	}
+	if t.BudgetExhausted() {
+		return false, nil
+	}
+	sharing, err := SharingOp(t, p, key)
+	if err != nil {
+		return false, err
+	}
+	if sharing == nil {
+		return true, discloseMerge(t, p, key)
+	}
+	entries, err := inbox.Children(t.Tx, p.Name, key.Record)
+	if err != nil {
+		return false, err
+	}
+	for i := range p.Fields {
+		if !p.Fields[i].Type.IsCollection() {
+			continue
+		}
+		for _, id := range entries {
+			if t.BudgetExhausted() {
+				return false, nil
+			}
+			entry := crdt.Key{Pact: p.Name, Type: p.EntriesType(p.Fields[i].Name), Record: id}
+			if by, err := SharingOp(t, p, entry); err != nil {
+				return false, err
+			} else if by == nil {
+				continue
+			}
+			if err := discloseValues(t, p, entry, sharing); err != nil {
+				return false, err
+			}
+		}
+	}
+	return true, discloseValues(t, p, key, sharing)
+}
+
+// discloseMerge discloses the ID of the record that key's record was merged into, if any. References need it.
+func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
+	target, _, err := t.MergeTargetOf(p, key.Record)
+	if err != nil {
+		return err
+	}
+	if target.IsZero() {
+		return nil
+	}
+	r, err := t.DesiredRegister(key.Sibling(crdt.FieldMergedInto))
+	if err != nil {
+		return err
+	}
+	return publish(t, key, "", txn.Keys(t).Disclose(&r.Op, &r.Op, t.Config.Agent))
+}
+
+// discloseValues publishes the keys of the current values of one record or entry.
+func discloseValues(t *txn.Txn, p *pact.Pact, key crdt.Key, sharing *crdt.Op) error {
+	registers, err := inbox.OfRecord(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	byLimit := map[crdt.Field][]byte{}
+	for i := range registers {
+		op := &registers[i].Op
+		current, err := txn.DesiredID(t, op.Key)
+		if err != nil {
+			return err
+		}
+		if current != op.ID() {
+			continue // an op in the outbox replaces it
+		}
+		var limited crdt.Field // all registers of an entry have the readers of its collection
+		if f, ok := p.FieldForKey(op.Key); ok && len(f.Readers) > 0 && key.Type == p.Record {
+			limited = f.Name
+		}
+		byLimit[limited] = append(byLimit[limited], txn.Keys(t).Disclose(op, sharing, t.Config.Agent)...)
+	}
+	for _, limited := range slices.Sorted(maps.Keys(byLimit)) {
+		if err := publish(t, key, limited, byLimit[limited]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// publish writes disclosures to this agent's registers in key's record, unless all members can read them there.
+func publish(t *txn.Txn, key crdt.Key, limited crdt.Field, disclosures []byte) error {
+	for i, page := range slices.Collect(slices.Chunk(disclosures, pageBytes)) {
+		key.Field = crdt.ValueKeysField(t.Config.Site, t.Config.Agent, i, limited)
+		r, err := t.DesiredRegister(key)
+		if err != nil {
+			return err
+		}
+		if old, _ := t.Open(&r.Op); !t.Config.Keyring.PredatesMember(&r.Op) && containsAll(old.AsBytes(), page) {
+			continue
+		}
+		t.SpendRow()
+		t.SpendBytes(len(page))
+		spec := record.OpSpec{Key: key, Value: value.Bytes(page), When: plan.EditTime{Class: crdt.EvidencePoll}}
+		if _, err := record.Overwrite(t, &r, spec); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func containsAll(published, disclosures []byte) bool {
+	for d := range slices.Chunk(disclosures, keyring.DisclosureBytes) {
+		if !bytes.Contains(published, d) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,24 @@
+// Package feed handles the agent's side of the protocol with the hub: the handshake
+// ([HandleHandshake]), the feed ([HandleFeedBatch]), the results of published ops ([HandleAcked]),
+// the lease that lets only one copy of an agent run, and the reseed of a hub that was restored from
+// backup ([NextReseedPart]).
+//
+// That state is in the inbox, the outbox and the agent's identity.
+//
+// Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, lifecycle,
+// links, model, plan, record, reports, scan, txn and waits.
+//
+// # Sites that join later
+//
+// The package gives the sites that joined a pact later the current values of the records that are
+// still shared, and nothing else.
+//
+// Such a site gets no earlier key of the pact. The agent that shared a record instead publishes the keys
+// of single values, in a [crdt.ValueKeysField] of their record. The values' own ops do not change, so
+// they keep their authors and signatures, and cause no conflict and no write.
+//
+// For each version of the pact, [AdvanceDisclosure] sweeps the systems, because many report no deletions, and then visits
+// every record. It visits a record again after [noteForDisclosure] has seen a change.
+//
+// The package owns the tables DisclosureScans and DueDisclosures.
+package feed

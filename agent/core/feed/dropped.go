@@ -1,0 +1,70 @@
+package feed
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/sign"
+)
+
+// DropReceivedOp reports an op from a pact's feed that is not stored. It opens a hold, which blocks
+// nothing. There is one for each code and claimed site, and it describes the newest such op. An
+// acknowledged hold alerts again at the next op. reason completes the sentence "the change was
+// dropped, because ...". op need not be valid.
+func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string) error {
+	if err := reports.RecordDropped(t, name, op.Key); err != nil {
+		return err
+	}
+	if inner, err := sign.Authored(op); err == nil {
+		op = inner
+	}
+	var site crdt.Site // stays empty for invented names, which would open any number of holds
+	if p := t.Config.Pacts[name]; p != nil && p.WasMember(op.Author.Site) {
+		site = op.Author.Site
+	}
+	h := waits.Hold{
+		Record: waits.DropReportID(name, site, code), Code: code,
+		Message: fmt.Sprintf("a change of field %q of record %s in the name of %q was dropped, because %s",
+			op.Key.Field, op.Key.Record, string(op.Author.Site)+"/"+string(op.Author.Agent), reason),
+	}
+	if op.Author.Validate() == nil {
+		h.Version = op.ID()
+	}
+	if systems := t.SystemsOf(name); len(systems) > 0 {
+		h.System = systems[0]
+	}
+	old, open, err := waits.LoadHold(t, h.System, h.Record, "")
+	if err != nil {
+		return err
+	}
+	_, acknowledged, err := waits.ResolutionOf(t.Tx, &old)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(effect.Notice{
+		Kind: effect.NoticeDropped, Pact: name, Record: op.Key.Record, Field: op.Key.Field, Code: code,
+		Author: op.Author, Repeated: open && !acknowledged,
+	})
+	return waits.OpenHold(t, h)
+}
+
+// dropUnverified reports the ops of a batch that failed verification.
+func dropUnverified(t *txn.Txn, e *event.FeedBatch) error {
+	for i := range e.Unverified {
+		u, code := &e.Unverified[i], waits.CodeOpForged
+		if errors.Is(u.Err, keyring.ErrForeignEntry) {
+			code = waits.CodeOpForeignEntry
+		}
+		if err := DropReceivedOp(t, e.Pact, &u.Op, code, u.Err.Error()); err != nil {
+			return err
+		}
+	}
+	return nil
+}

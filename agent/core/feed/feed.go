@@ -1,0 +1,578 @@
+package feed
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// HandleFeedBatch stores a batch's registers in the inbox, enqueues the affected records, and
+// advances the feed cursor.
+func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch != e.Cursor.Epoch || f.Reseed.Active {
+		return err // another epoch, or a batch during a reseed
+	}
+	if err := reports.NoteBatch(t, &e, &f); err != nil {
+		return err
+	}
+	if e.Cursor.Offset < f.Offset {
+		return nil // a duplicate
+	}
+	if err := dropUnverified(t, &e); err != nil {
+		return err
+	}
+	if e.Entries, err = dropRetired(t, &e, &f); err != nil {
+		return err
+	}
+	if cloned, err := hasClonedOps(t, &e); err != nil {
+		return err
+	} else if cloned {
+		return markSuperseded(t, t.Self.Incarnation)
+	}
+	if err := detectForgottenOps(t, &e, &f); err != nil {
+		return err
+	}
+	if err := receiveWithinLimit(t, &e, &f); err != nil {
+		return err
+	}
+	f.Offset, f.Head = e.Cursor.Offset, max(e.Head, e.Cursor.Offset)
+	f.MaxHead = max(f.MaxHead, f.Head)
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head
+	if f.Offset >= f.Head {
+		f.CompleteThrough = f.Offset
+		advanceKeyCutoff(t, e.Pact, &f)
+	}
+	if e.Lineage != nil {
+		f.Lineage = e.Lineage
+	}
+	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+		return err
+	}
+	if err := trimOutbox(t, &f, e.Pact); err != nil {
+		return err
+	}
+	if err := acquireLease(t, e.Pact, &f); err != nil {
+		return err
+	}
+	if err := erasure.Advance(t, e.Pact, &f); err != nil {
+		return err
+	}
+	if err := AdvanceDisclosure(t, e.Pact, &f); err != nil {
+		return err
+	}
+	return reports.AdvanceHeads(t, e.Pact, &f)
+}
+
+// receiveRegister stores one register from the feed and enqueues the work that it may cause.
+// caughtUp means that the feed had been read to its head before.
+func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp bool) error {
+	key := &r.Op.Key
+	received, err := txn.ReceivedRecord(t, key)
+	if err != nil {
+		return err
+	}
+	if key.Field.IsErasure() || received.Erased() {
+		return receiveErased(t, received, r, usage)
+	}
+	var old crdt.OpID // includes pending ops, because this agent's own merge was applied when it was emitted
+	if key.Field == crdt.FieldMergedInto {
+		if old, err = txn.DesiredID(t, *key); err != nil {
+			return err
+		}
+	}
+	if err := endReplacedKeyWait(t, r); err != nil {
+		return err
+	}
+	var stored crdt.Register
+	changed, err := received.Put(r, &stored, usage)
+	if err != nil {
+		return err
+	}
+	applied, err := isAppliedEcho(t, r)
+	if err != nil {
+		return err
+	}
+	if changed && !applied && !stored.IsZero() {
+		if err := saveReplacedOrigin(t, &stored); err != nil {
+			return err
+		}
+	}
+	if changed && caughtUp && !key.IsHead() {
+		journalReceived(t, r)
+	}
+	p := t.Config.View(key.Pact, key.Type)
+	if key.Field.IsConflict() && changed {
+		return fields.ReceiveConflict(t, r)
+	}
+	if p == nil || key.Field.IsConflict() {
+		return nil
+	}
+	if key.Record == crdt.LeaseRecord() && key.Type == p.Whole().Record {
+		return receiveLease(t, r)
+	}
+	if _, _, load := key.Field.LoadOf(); load { // the scheduler reads it
+		return nil
+	}
+	if err := processForLaterMembers(t, p, r, caughtUp); err != nil {
+		return err
+	}
+	if !applied && t.LacksKey(r) {
+		return awaitKey(t, p, r, caughtUp)
+	}
+	return processRegister(t, p, r, arrival{
+		changed: changed, caughtUp: caughtUp, undeleted: isUndelete(&stored, r), unseen: changed && old != r.Op.ID(), applied: applied,
+	})
+}
+
+// receiveErased is receiveRegister for a tombstone, its reports, and any register of an erased record.
+func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, usage *inbox.Usage) error {
+	key, before := r.Op.Key, received.Erased()
+	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
+		return DropReceivedOp(t, key.Pact, &r.Op, waits.CodeOpWithdrawnRight, "the pact does not allow it")
+	}
+	if err := endReplacedKeyWait(t, r); err != nil {
+		return err
+	}
+	changed, err := received.Put(r, new(crdt.Register), usage)
+	if err != nil || !received.Erased() {
+		return err
+	}
+	if _, _, amends := key.Field.AmendmentsOf(); amends { // it carries the checkpoints of other records
+		return processOwnedRegister(t, r, arrival{})
+	}
+	if !changed {
+		return nil
+	}
+	if err := links.EnqueueFollowers(t, key); err != nil {
+		return err
+	}
+	return erasure.Receive(t, r, !before)
+}
+
+// isAppliedEcho reports whether r is this agent's op and all systems had its version when it was emitted.
+// Any step that has changed a shadow since then has also queued the necessary work.
+func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
+	if f := r.Op.Key.Field; r.Op.Author != t.Author() || f.Reserved() && f != crdt.FieldLifecycle {
+		return false, nil
+	}
+	o, err := t.Outbox(r.Op.Key.Pact)
+	if err != nil {
+		return false, err
+	}
+	return o.IsApplied(&r.Op)
+}
+
+// saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to
+// the shadows that still have that version; see [txn.Txn.FillVersionOrigin].
+func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
+	key := old.Op.Key
+	if old.Origin.IsZero() || key.Field.Reserved() || !t.IsOwnAuthor(old.Op.Author) {
+		return nil
+	}
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		if sh != nil {
+			saveOrigin(t, system, sh, old)
+		}
+	}
+	return nil
+}
+
+// saveOrigin stores the origin of r in a shadow that has r's version, and reports whether that changed it.
+func saveOrigin(t *txn.Txn, system string, sh *shadow.Record, r *crdt.Register) bool {
+	f := sh.Fields.Get(r.Op.Key.Field)
+	if f.Version.ID != r.Op.ID() || f.Version.Origin == r.Origin {
+		return false
+	}
+	f.Version.Origin = r.Origin
+	sh.Fields.Set(r.Op.Key.Field, f)
+	t.MarkShadowDirty(system, sh)
+	return true
+}
+
+// arrival describes how a register came to be processed.
+type arrival struct {
+	changed   bool // it replaced the version in the inbox
+	unseen    bool // it is not a pending op of this agent either
+	undeleted bool // see isUndelete
+	applied   bool // see isAppliedEcho
+	caughtUp  bool // the feed had been read to its head before
+}
+
+// processRegister indexes a stored register and enqueues the work that it may cause. p is the view
+// for its type.
+func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
+	key := r.Op.Key
+	if key.Type != p.Record {
+		return receiveChild(t, p, r, a)
+	}
+	if a.changed || !a.caughtUp {
+		if err := links.IndexNaturalKey(t, p, r); err != nil {
+			return err
+		}
+		if err := links.IndexIdentifiers(t, p, key.Record, key.Field); err != nil {
+			return err
+		}
+	}
+	if a.changed && key.Field.Reserved() {
+		if err := erasure.NoteDeletion(t, r); err != nil {
+			return err
+		}
+	}
+	if _, _, held := key.Field.HeldOf(); held {
+		return reports.ReceiveKept(t, p, r)
+	}
+	if _, owned := key.Field.Owner(); owned {
+		return processOwnedRegister(t, r, a)
+	}
+	if key.Field == crdt.FieldMergedInto {
+		return links.SyncMergeState(t, p, key.Record, a.unseen)
+	}
+	if target, _, err := t.MergeTargetOf(p, key.Record); err != nil {
+		return err
+	} else if !target.IsZero() { // the author had not seen the merge
+		return links.CopyToMergeTarget(t, p, key.Record, target, false)
+	}
+	if a.changed && record.IsFollowed(p, key.Field) {
+		if err := links.EnqueueFollowers(t, key); err != nil {
+			return err
+		}
+	}
+	if a.applied && !a.undeleted {
+		if open, err := inbox.ConflictsOf(t.Tx, key); err != nil || len(open) == 0 {
+			return err // only the policies of conflicts wait for the origin
+		}
+	}
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		if a.undeleted && a.changed {
+			if err := links.UnlinkIfDetached(t, system, key.Record); err != nil {
+				return err
+			}
+		}
+		if err := enqueueIfOutdated(t, system, r, a); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// processOwnedRegister is processRegister for a register that only one site writes.
+func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
+	key := r.Op.Key
+	if site, system, ok := key.Field.LinkOf(); ok {
+		if model.IsNullLink(t.Config.Keyring, r) {
+			if err := links.RecheckOutOfScope(t, key); err != nil {
+				return err
+			}
+		}
+		if site != t.Config.Site {
+			return links.WakeByLink(t, key)
+		}
+		if !isOfEarlierRun(t, r, site, system) {
+			return nil
+		}
+		return links.RestoreLink(t, system, key)
+	}
+	if key.Field.IsUnshared() {
+		return offerIfUnlinked(t, r, a)
+	}
+	if links.IsAbsence(key.Field) {
+		return links.ReceiveAbsence(t, key)
+	}
+	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
+		return record.ReceiveAmendments(t, system, key.Record)
+	}
+	if _, _, numbers := key.Field.NumberOf(); numbers && a.changed {
+		if err := links.RetryUnmatched(t, key); err != nil {
+			return err
+		}
+	}
+	if a.changed || !a.caughtUp {
+		return reports.IndexNumber(t, r)
+	}
+	return nil // cutoffs change nothing in a system
+}
+
+// offerIfUnlinked makes each system that lacks the record of r decide again whether to create it.
+func offerIfUnlinked(t *txn.Txn, r *crdt.Register, a arrival) error {
+	key := r.Op.Key
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err == nil && sh == nil {
+			err = enqueueIfOutdated(t, system, r, a)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isOfEarlierRun reports whether r, a register of the given site and system, belongs to one of this
+// agent's systems and was not written by this incarnation.
+func isOfEarlierRun(t *txn.Txn, r *crdt.Register, site crdt.Site, system string) bool {
+	return site == t.Config.Site && r.Op.Author != t.Author() && slices.Contains(t.SystemsFor(r.Op.Key.Pact, r.Op.Key.Type), system)
+}
+
+// isUndelete reports whether r marks a record as live that its version old in the inbox has as deleted.
+func isUndelete(old, r *crdt.Register) bool {
+	if r.Op.Key.Field != crdt.FieldLifecycle || old.IsZero() {
+		return false
+	}
+	before, err := crdt.DecodeLifecycle(old.Op.Value)
+	if err != nil || !before.Deleted {
+		return false
+	}
+	now, err := crdt.DecodeLifecycle(r.Op.Value)
+	return err == nil && !now.Deleted
+}
+
+// receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
+// each system whose copy is missing or outdated.
+func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
+	content, err := inbox.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
+	if err != nil {
+		return err
+	}
+	if r.Op.Key.Field == pact.FieldEntry {
+		if err := entries.HoldIfUnreadable(t, p, &content); err != nil {
+			return err
+		}
+	}
+	parent, ok := entries.EntryParent(t, p, &content)
+	if !ok {
+		return nil
+	}
+	key := r.Op.Key
+	if err := inbox.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
+		return err
+	}
+	if erased, err := erasure.Resume(t, crdt.Key{Pact: p.Name, Type: p.Record, Record: parent}); err != nil || erased {
+		return err
+	}
+	life, err := inbox.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
+	if err != nil || life.IsZero() {
+		return err
+	}
+	if a.changed {
+		if err := links.EnqueueFollowers(t, record.Key(p, parent, "")); err != nil {
+			return err
+		}
+	}
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		parent, err := links.SurvivorOf(t, system, parent)
+		if err != nil {
+			return err
+		}
+		sh, err := t.LoadShadow(system, parent)
+		if err != nil {
+			return err
+		}
+		if sh == nil {
+			continue // the entry is written after its parent is created
+		}
+		if entries.IsCopyReport(key.Field) {
+			if err := entries.ReceiveCopyReport(t, system, sh, key); err != nil {
+				return err
+			}
+			continue
+		}
+		if changed, err := entries.NeedsSync(t, system, parent, &content, &life); err != nil {
+			return err
+		} else if !changed {
+			continue
+		}
+		if err := noticeQueued(t, system, r, parent, a); err != nil {
+			return err
+		}
+		if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enqueueIfOutdated enqueues a record in a system unless its shadow already has the version in r. A
+// changed register also retries a refused create.
+func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) error {
+	key := r.Op.Key
+	sh, err := t.LoadShadow(system, key.Record)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		if life, err := txn.DesiredID(t, key.Sibling(crdt.FieldLifecycle)); err != nil || life.IsZero() {
+			return err // the record is incomplete
+		}
+		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+		if err != nil {
+			return err
+		}
+		if h, ok, err := waits.LoadHold(t, system, key.Record, ""); err != nil {
+			return err
+		} else if ok && a.changed && h.IsRefusedCreate() {
+			if _, err := waits.Release(t, h); err != nil {
+				return err
+			}
+		}
+		fresh := waits.IsFresh(t, life.Op.Stamp)
+		if fresh && key.Field == crdt.FieldLifecycle {
+			if err := noticeQueued(t, system, r, crdt.RecordID{}, a); err != nil {
+				return err
+			}
+		}
+		t.Offer(txn.Offer{System: system, Record: key.Record, Fresh: fresh})
+		return nil
+	}
+	if f, observed := sh.Fields.Lookup(key.Field); observed && f.Version.ID == r.Op.ID() {
+		if !saveOrigin(t, system, sh, r) {
+			return nil
+		}
+		return fields.EnqueueIfConflicted(t, system, sh, key)
+	}
+	if !a.changed && sh.State().IsDetached() { // the feed is repeated, as in a new epoch
+		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+		if err != nil {
+			return err
+		}
+		if !life.IsZero() && lifecycle.IsDeleted(&life) {
+			return nil // deleted here and in the pact; a listing reports the record if a user restores it
+		}
+	}
+	if key.Field == crdt.FieldLifecycle && !sh.State().IsPaused() {
+		if needed, err := lifecycleNeedsRead(t, system, r); err != nil || !needed {
+			return err
+		}
+		if err := wakeForLifecycle(t, system, sh.Key, r); err != nil {
+			return err
+		}
+	}
+	if key.Field != crdt.FieldLifecycle && sh.State().IsPaused() {
+		if a.changed && !sh.State().IsDetached() && reports.IsWithdrawable(t.PactOf(system), key.Field) { // it may be a redaction
+			return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+		}
+		return nil
+	}
+	if err := noticeQueued(t, system, r, crdt.RecordID{}, a); err != nil {
+		return err
+	}
+	if key.Field.Reserved() || key.Field.IsPart() {
+		return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+	}
+	t.Offer(txn.Offer{System: system, Record: key.Record, Key: sh.Key})
+	return nil
+}
+
+// noticeQueued reports that a system has to apply r, if r is news. parent is zero unless r belongs
+// to an entry.
+func noticeQueued(t *txn.Txn, system string, r *crdt.Register, parent crdt.RecordID, a arrival) error {
+	if !a.changed || !a.caughtUp {
+		return nil
+	}
+	key := r.Op.Key
+	f, err := inbox.GetFeed(t.Tx, key.Pact)
+	if err != nil || r.Origin.Epoch != f.Epoch {
+		return err
+	}
+	edited := r.Op.Stamp.Millis() + t.Self.AheadMillis
+	if txn.RankOf(t, r) == plan.RankYields {
+		edited = t.Now // its stamp is not the time of the edit; see plan.Op.SetStamp
+	}
+	t.AddEffect(effect.Notice{
+		Kind: effect.NoticeQueued, System: system, Pact: key.Pact, Record: key.Record, Parent: parent, Field: key.Field,
+		EditedMillis: edited, FirstVersion: r.Op.Base.Pred == crdt.OpID{},
+	})
+	return nil
+}
+
+// lifecycleNeedsRead reports whether a lifecycle register requires action on a linked record: it is
+// a delete, or it may end the record's hold.
+func lifecycleNeedsRead(t *txn.Txn, system string, r *crdt.Register) (bool, error) {
+	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
+		return true, nil
+	}
+	_, held, err := waits.LoadHold(t, system, r.Op.Key.Record, "")
+	return held, err
+}
+
+// wakeForLifecycle ends the backoff of a local record that the lifecycle in r makes pointless: that of a missing
+// record, or of a blocked delete that r replaces.
+func wakeForLifecycle(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) error {
+	h, _, err := waits.LoadHold(t, system, r.Op.Key.Record, "")
+	if err != nil {
+		return err
+	}
+	if h.Code == waits.CodeReferenced && h.Version != r.Op.ID() {
+		return waits.ResetBackoff(t, system, waits.KeyItem(key))
+	}
+	return waits.WakeMissing(t, system, key)
+}
+
+// journalReceived adds a journal line for a new version in the feed, and a notice for a new
+// conflict. It is not called before the feed has first caught up; the hub's history covers those versions.
+func journalReceived(t *txn.Txn, r *crdt.Register) {
+	key := &r.Op.Key
+	if of, ok := key.Field.ConflictOf(); ok {
+		l, err := crdt.DecodeConflict(&r.Op)
+		if err != nil {
+			return
+		}
+		line := journal.Line{Kind: journal.Conflicted, Field: of, Op: l.Loser.ID(), Base: l.Winner.ID, Stamp: l.Loser.Stamp, Evidence: l.Loser.Evidence}
+		if l.State == crdt.ConflictResolved {
+			line.Kind, line.Base = journal.Resolved, l.Resolver.ID
+		} else {
+			t.AddEffect(effect.Notice{Kind: effect.NoticeConflict, Pact: key.Pact, Record: key.Record, Field: of})
+		}
+		t.AddJournalLine(key.Pact, key.Record, line)
+		return
+	}
+	if t.IsOwnAuthor(r.Op.Author) {
+		return // journaled when it was emitted
+	}
+	site, system, link := key.Field.LinkOf()
+	if link && model.IsNullLink(t.Config.Keyring, r) {
+		t.AddJournalLine(key.Pact, key.Record, journal.Line{
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at site " + string(site) + ", in system " + system + ": edits no longer sync to or from that system",
+		})
+		return
+	}
+	if model.IsBookkeeping(&r.Op) {
+		return
+	}
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{
+		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
+		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
+	})
+}
+
+// HandleRereadFeed resets the feed cursor of a pact to the start.
+func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch == 0 || f.Reseed.Active {
+		return err // the cursor is at the start already
+	}
+	f.Offset, f.CaughtUp = 0, false
+	return inbox.PutFeed(t.Tx, e.Pact, f)
+}

@@ -1,0 +1,266 @@
+package feed
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// A store may have been restored from a backup. Only the hub can reveal that, through ops of this
+// agent that the store does not know. So after a start, no record is read or written before the
+// first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
+// hub, are detected in the feed.
+
+// ErrObsolete is core.ErrObsolete.
+var ErrObsolete = errors.New("the store has unsent ops from before another copy was active")
+
+// HandleHandshake starts a session for one pact. It detects a stale store, another copy of the
+// agent and a new epoch, and requests that the outbox be sent from its first op.
+func HandleHandshake(t *txn.Txn, e event.Handshake) error {
+	if err := calibrateClock(t, e.HubMillis); err != nil {
+		return err
+	}
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	var known uint64 // the newest incarnation that the hub has seen
+	for _, a := range e.Authors {
+		known = max(known, a.Author.Incarnation)
+	}
+	stale, err := hubHasUnknownOps(t, e, f.HandledIncarnation)
+	if err != nil {
+		return err
+	}
+	if stale && isSupersededBy(t, known, &f) {
+		return markSuperseded(t, known)
+	}
+	if stale && t.Config.Failover && f.Epoch == e.Epoch { // a restored hub needs the store for its reseed
+		if obsolete, err := hasOvertakenOps(t, e, known); err != nil {
+			return err
+		} else if obsolete {
+			return ErrObsolete
+		}
+	}
+	if stale && f.Epoch == 0 { // the store replaces a lost one, whatever the credentials say
+		if err := intents.ForgetFirstLoad(t, e.Pact); err != nil {
+			return err
+		}
+	}
+	if err := reports.NoteHandshake(t, &e, &f); err != nil {
+		return err
+	}
+	first := !f.HeadKnown()
+	newEpoch := f.Epoch != e.Epoch
+	hubRestored := newEpoch && f.Epoch != 0 // otherwise this is the first epoch that the store sees
+	switch {
+	case newEpoch:
+		if hubRestored {
+			t.AddEffect(effect.Notice{Kind: effect.NoticeNewEpoch, Pact: e.Pact})
+		}
+		if gaps, err := reports.HasGaps(t.Tx, e.Pact); err != nil {
+			return err
+		} else if gaps {
+			f.CompleteThrough = 0 // other members must still reseed the ops that this agent dropped
+		}
+		if f = feedForNewEpoch(&f, &e); !hubRestored && t.Self.IsRecovered() {
+			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
+		}
+	case stale:
+		// Read the feed from the start. Nothing may be captured while the store is older than the
+		// ops that this agent has published.
+		f.Offset, f.CaughtUp = 0, false
+	}
+	if stale {
+		t.Self.Leased = 0 // the lease was based on stale state; acquire it again
+		f.HandledIncarnation = known
+		if err := markStoreStale(t, e.Pact, &f, e.Head); err != nil {
+			return err
+		}
+	}
+	if hubRestored || stale {
+		if err := t.RenewIncarnation(known); err != nil {
+			return err
+		}
+	}
+	if newEpoch {
+		if err := reopenOutbox(t, e); err != nil {
+			return err
+		}
+	}
+	if first {
+		f.FirstHead = e.Head
+	}
+	f.Head, f.MaxHead, f.Lineage = e.Head, max(f.MaxHead, e.Head), e.Lineage
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
+	t.RequestPublish(e.Pact, true)
+	if err := erasure.WakeIfDue(t, e.Pact); err != nil {
+		return err
+	}
+	if err := wakeIfKeysAwaited(t, e.Pact); err != nil {
+		return err
+	}
+	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+		return err
+	}
+	return acquireLease(t, e.Pact, &f)
+}
+
+// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
+// unchanged, continuing from the sequence numbers at the end of the reseed. The exception is a gap
+// left by a refused op that this hub never saw. Nothing can fill it, so all ops after it are
+// reissued under the new incarnation.
+func reopenOutbox(t *txn.Txn, e event.Handshake) error {
+	all, err := outbox.List(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	seen := map[crdt.Author]crdt.Seq{}
+	for _, a := range e.Authors {
+		seen[a.Author] = a.Seen
+	}
+	gap := len(all)
+	for i := 1; i < len(all); i++ {
+		before := all[i].After
+		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
+			gap = i
+			break
+		}
+	}
+	renamed := map[crdt.OpID]crdt.OpID{}
+	for _, entry := range all[gap:] {
+		op, base := entry.Op, entry.Base()
+		if to, ok := renamed[base.Pred]; ok {
+			base.Pred = to
+		}
+		if err := dropFromOutbox(t, entry); err != nil {
+			return err
+		}
+		if counter, _, share := op.Key.Field.ShareOf(); share {
+			// Another member may reseed this delta, so reissuing it could count it twice.
+			if err := fields.ResetCounter(t, op.Key, counter); err != nil {
+				return err
+			}
+			continue
+		}
+		reissued, ok, err := reissueOp(t, op, base, op.Stamp)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
+			if err := holdDroppedOp(t, &op, onBase, txn.CodeKeyMissing, "the change cannot be sent to the restored hub, because this agent lacks its encryption key; edit the field again"); err != nil {
+				return err
+			}
+			continue
+		}
+		renamed[op.ID()] = reissued.ID
+		if err := fields.ReplaceVersion(t, op.Key, op.ID(), reissued); err != nil {
+			return err
+		}
+	}
+	o, err := t.Outbox(e.Pact)
+	if err != nil {
+		return err
+	}
+	return o.ResetAcks()
+}
+
+// hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It
+// ignores incarnations up to handled.
+func hubHasUnknownOps(t *txn.Txn, e event.Handshake, handled uint64) (bool, error) {
+	st, err := outbox.GetState(t.Tx, e.Pact)
+	if err != nil {
+		return false, err
+	}
+	for _, a := range e.Authors {
+		known := max(a.Seen, a.Reseeded)
+		if !t.IsOwnAuthor(a.Author) || known == 0 || a.Author.Incarnation <= handled {
+			continue
+		}
+		newer := a.Author.Incarnation > st.Author.Incarnation
+		if newer || a.Author.Incarnation == st.Author.Incarnation && known > st.Seq {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// hasOvertakenOps reports whether the outbox has changes that the hub never applied, from before the
+// incarnation known.
+func hasOvertakenOps(t *txn.Txn, e event.Handshake, known uint64) (bool, error) {
+	applied := map[crdt.Author]crdt.Seq{}
+	for _, a := range e.Authors {
+		applied[a.Author] = a.Applied
+	}
+	all, err := outbox.List(t.Tx, e.Pact)
+	return slices.ContainsFunc(all, func(entry outbox.Entry) bool {
+		op := &entry.Op
+		return !entry.Acked && op.Seq > applied[op.Author] && op.Author.Incarnation < known && !op.Key.IsHead() && op.Key.Record != crdt.LeaseRecord()
+	}), err
+}
+
+// markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to
+// head may already have been created locally. The caller stores f.
+func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
+	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
+	t.Self.Generation++
+	f.RestoreHead = head
+	if err := fields.DropCountersFromCreates(t, name); err != nil {
+		return err
+	}
+	return t.SaveIdentity()
+}
+
+// detectForgottenOps checks a batch, before it is applied, for ops of this agent that the store
+// lacks and the handshake did not reveal. This incarnation may have emitted their counter deltas a
+// second time.
+func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
+	found := false
+	for i := range e.Entries {
+		r := &e.Entries[i]
+		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
+			continue // the handshake covered that incarnation, and nothing was captured since
+		}
+		forgotten, err := isForgottenOp(t, e.Pact, r)
+		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
+			err = fields.ResetCounter(t, r.Op.Key, counter)
+		}
+		if err != nil {
+			return err
+		}
+		found = found || forgotten
+	}
+	if !found {
+		return nil
+	}
+	return markStoreStale(t, e.Pact, f, max(e.Head, e.Cursor.Offset))
+}
+
+// isForgottenOp reports whether an earlier incarnation emitted r and this store has no record of
+// it. A known op stays in the outbox until it has appeared in the feed.
+func isForgottenOp(t *txn.Txn, name crdt.Pact, r *crdt.Register) (bool, error) {
+	key, by := r.Op.Key, r.Op.Author
+	if !t.IsOwnAuthor(by) || by.Incarnation >= t.Self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
+		return false, nil
+	}
+	if _, waits, err := outbox.Find(t.Tx, name, r.Op.ID()); err != nil || waits {
+		return false, err
+	}
+	if void, err := txn.IsVoid(t, key); err != nil || void {
+		return false, err
+	}
+	stored, err := inbox.Register(t.Tx, key)
+	return r.Compare(&stored) > 0, err
+}

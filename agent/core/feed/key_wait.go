@@ -1,0 +1,228 @@
+package feed
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Keys reach an agent separately from the feed, so an op may arrive before its key. Such a register
+// is stored like any other, and the feed continues. It is indexed by its key ID (inbox.KeyWait) and
+// processed when the keyring has that key. Until then, only the work that needs its value waits.
+
+// KeyGrace is how long a key may normally take to arrive. A longer wait is reported.
+const KeyGrace = 30 * time.Second
+
+// maxKeyWaitsPerStep limits the registers that one step processes after a key has arrived.
+const maxKeyWaitsPerStep = 128
+
+// awaitKey indexes a stored register whose key is missing.
+func awaitKey(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
+	if t.Config.Keyring.IsWithheld(&r.Op) {
+		return nil // see updateDisclosureWait
+	}
+	key := r.Op.Key
+	stored, err := inbox.Register(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	if stored.Compare(r) != 0 {
+		return nil // the inbox has a newer version
+	}
+	w := inbox.KeyWait{Register: key, KeyID: keyring.KeyID(&r.Op), Kind: inbox.WaitOther, SinceMillis: t.Now}
+	switch {
+	case caughtUp:
+		w.Kind = inbox.WaitLive
+	case key.Type == p.Record && slices.Contains(p.Key, key.Field):
+		w.Kind = inbox.WaitNaturalKey
+	case key.Type != p.Record && (key.Field == pact.FieldEntry || key.Field.IsValueKeys()):
+		w.Kind = inbox.WaitEntry
+	}
+	return inbox.AddKeyWait(t.Tx, w)
+}
+
+// endReplacedKeyWait deletes the wait of the stored version that r is about to replace. Work that
+// waited for that version may proceed, so the record is enqueued.
+func endReplacedKeyWait(t *txn.Txn, r *crdt.Register) error {
+	key := r.Op.Key
+	waits, err := inbox.CountKeyWaits(t.Tx, key.Pact)
+	if err != nil {
+		return err
+	}
+	if waits.All == 0 {
+		return nil
+	}
+	old, err := inbox.Register(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	if old.IsZero() || r.Compare(&old) <= 0 {
+		return nil
+	}
+	if err := inbox.DeleteKeyWait(t.Tx, key, keyring.KeyID(&old.Op)); err != nil {
+		return err
+	}
+	if !t.LacksKey(&old) {
+		return nil
+	}
+	return enqueueAfterKeyWait(t, key)
+}
+
+// enqueueAfterKeyWait enqueues the record of a register in every system.
+func enqueueAfterKeyWait(t *txn.Txn, key crdt.Key) error {
+	if p := t.Config.View(key.Pact, key.Type); p == nil || key.Type != p.Record {
+		return nil
+	}
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		item := waits.RecordItem(key.Record)
+		if sh != nil {
+			item = waits.KeyItem(sh.Key)
+		}
+		if err := waits.EnqueueNow(t, system, item); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// wakeIfKeysAwaited requests a call of ProcessArrivedKeys, if any register waits. The keys may have
+// arrived while the agent was stopped or disconnected.
+func wakeIfKeysAwaited(t *txn.Txn, name crdt.Pact) error {
+	waits, err := inbox.CountKeyWaits(t.Tx, name)
+	if waits.All > 0 {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+	}
+	return err
+}
+
+// ProcessArrivedKeys processes the waiting registers whose keys the keyring now has. If they do not
+// fit in one step, it requests another.
+func ProcessArrivedKeys(t *txn.Txn) error {
+	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
+		f, err := inbox.GetFeed(t.Tx, name)
+		if err != nil {
+			return err
+		}
+		if !f.HeadKnown() || f.Reseed.Active {
+			continue // processing may emit ops
+		}
+		arrived, err := listArrived(t, name)
+		if err != nil {
+			return err
+		}
+		for _, w := range arrived {
+			if err := processKeyWait(t, t.Config.View(name, w.Register.Type), w); err != nil {
+				return err
+			}
+		}
+		if len(arrived) == maxKeyWaitsPerStep {
+			t.AddEffect(effect.Wake{AtMillis: t.Now})
+		}
+		if err := acquireLease(t, name, &f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// listArrived returns at most maxKeyWaitsPerStep waits for keys that the keyring has or will never get.
+// It looks up the keyring's keys, so made-up key IDs cost nothing.
+func listArrived(t *txn.Txn, name crdt.Pact) (arrived []inbox.KeyWait, err error) {
+	waits, err := inbox.CountKeyWaits(t.Tx, name)
+	if err != nil {
+		return nil, err
+	}
+	if waits.All == 0 {
+		return nil, nil
+	}
+	for _, id := range append(t.Config.Keyring.KeyIDs(name), t.Config.Keyring.WithheldKeyIDs(name)...) {
+		more, err := inbox.ListKeyWaits(t.Tx, name, id, maxKeyWaitsPerStep-len(arrived))
+		if err != nil {
+			return nil, err
+		}
+		arrived = append(arrived, more...)
+	}
+	return arrived, nil
+}
+
+func processKeyWait(t *txn.Txn, p *pact.Pact, w inbox.KeyWait) error {
+	key := w.Register
+	if err := inbox.DeleteKeyWait(t.Tx, key, w.KeyID); err != nil {
+		return err
+	}
+	r, err := inbox.Register(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	if err := processForLaterMembers(t, p, &r, w.Kind == inbox.WaitLive); err != nil {
+		return err
+	}
+	if t.LacksKey(&r) {
+		return nil // the key is withheld
+	}
+	if err := processOpened(t, p, &r, arrival{changed: true, unseen: true}); err != nil {
+		return err
+	}
+	if !txn.AffectsSync(t, key.Field) {
+		return nil
+	}
+	return enqueueAfterKeyWait(t, key)
+}
+
+// processOpened processes a stored register whose key has arrived.
+func processOpened(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
+	if err := processRegister(t, p, r, a); err != nil {
+		return err
+	}
+	for _, system := range t.SystemsFor(p.Name, p.Record) {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeKeyArrived, System: system, Pact: p.Name, Record: r.Op.Key.Record, Field: r.Op.Key.Field})
+	}
+	return nil
+}
+
+// AwaitsKeys reports whether the records of a pact must not be synced yet: the agent cannot seal
+// its edits, or it has just caught up with a feed that it cannot fully read. The second wait ends
+// after KeyGrace, and a member cannot cause it in an agent that has caught up.
+func AwaitsKeys(t *txn.Txn, name crdt.Pact) (bool, error) {
+	if !t.Config.Keyring.HasCurrentKeys(name) {
+		return true, nil
+	}
+	waits, err := inbox.CountKeyWaits(t.Tx, name)
+	if err != nil {
+		return false, err
+	}
+	deadline := waits.CatchUpMillis + KeyGrace.Milliseconds()
+	if waits.CatchUp == 0 || t.Now >= deadline || t.Now < waits.CatchUpMillis {
+		return false, nil
+	}
+	t.AddEffect(effect.Wake{AtMillis: deadline})
+	return true, nil
+}
+
+// RereadIfReaderAdded restarts a pact's feed if this site has become a reader of a field, whose
+// registers it has stored without processing them. The caller stores f.
+func RereadIfReaderAdded(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
+	var hidden []string
+	for _, s := range p.Scopes() {
+		if !s.Field.MayRead(t.Config.Site) {
+			hidden = append(hidden, string(s.Name))
+		}
+	}
+	revealed, err := inbox.SetHiddenScopes(t.Tx, p.Name, hidden)
+	if revealed {
+		f.Offset, f.CaughtUp = 0, false
+	}
+	return err
+}

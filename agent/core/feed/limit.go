@@ -1,0 +1,115 @@
+package feed
+
+import (
+	"fmt"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
+)
+
+// The agent limits what it stores for each other site, because the hub may not. Once it has dropped
+// an op of a site, it also drops smaller ones, so that no record is created without its larger
+// fields. That lasts until the feed is read from the start again.
+
+// receiveWithinLimit stores the registers of a batch, except those beyond their site's limit.
+func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
+	if len(e.Entries) == 0 {
+		return nil
+	}
+	usage, err := inbox.GetUsage(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	if f.Offset == 0 {
+		if err := stopDropping(t, e.Pact, &usage); err != nil {
+			return err
+		}
+	}
+	txn.PrefetchReceived(t, e.Entries)
+	limit := memberLimit(t, e.Pact)
+	for i := range e.Entries {
+		r := &e.Entries[i]
+		if r.Op.Key.Pact != e.Pact {
+			continue // a correct hub never sends this
+		}
+		site := usage.Of(r.Op.Author.Site)
+		fits, err := fitsLimit(t, r, site, limit)
+		if err != nil {
+			return err
+		}
+		if fits {
+			err = receiveRegister(t, r, &usage, f.CaughtUp)
+		} else {
+			site.DroppingAt = limit
+			err = DropReceivedOp(t, e.Pact, &r.Op, waits.CodeOpOverLimit, fmt.Sprintf("that site has reached this agent's limit of %d bytes", limit))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return inbox.PutUsage(t.Tx, e.Pact, usage)
+}
+
+func memberLimit(t *txn.Txn, name crdt.Pact) int64 {
+	if p := t.Config.Pacts[name]; p != nil {
+		return t.Config.MemberLimit(p)
+	}
+	return 1 << 62
+}
+
+// fitsLimit reports whether r may be stored. site is the usage of its author's site.
+func fitsLimit(t *txn.Txn, r *crdt.Register, site *inbox.SiteUsage, limit int64) (bool, error) {
+	key, size := r.Op.Key, quota.Size(&r.Op)
+	if site.Site == t.Config.Site || site.DroppingAt == 0 && site.Bytes+size <= limit {
+		return true, nil
+	}
+	old, err := inbox.Register(t.Tx, key)
+	if err != nil {
+		return false, err
+	}
+	privileged := key.Record == crdt.LeaseRecord() || key.Field.IsErasure()
+	if !old.IsZero() {
+		if r.Compare(&old) <= 0 {
+			return true, nil // it changes nothing
+		}
+		privileged = privileged || key.Field == crdt.FieldLifecycle || size < quota.Size(&old.Op)
+		if old.Op.Author.Site == site.Site {
+			size -= quota.Size(&old.Op)
+		}
+	}
+	after := site.Bytes + size
+	return size <= 0 || site.DroppingAt == 0 && after <= limit || privileged && after <= quota.WithHeadroom(limit), nil
+}
+
+// stopDropping lets the ops of all sites be stored again, and closes the holds about dropped ones.
+func stopDropping(t *txn.Txn, name crdt.Pact, usage *inbox.Usage) error {
+	for i := range usage.Sites {
+		site := &usage.Sites[i]
+		if site.DroppingAt == 0 {
+			continue
+		}
+		site.DroppingAt = 0
+		for _, system := range append([]string{""}, t.SystemsOf(name)...) {
+			if err := waits.CloseHold(t, system, waits.DropReportID(name, site.Site, waits.CodeOpOverLimit), ""); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// RereadIfLimitRaised moves f to the start of the feed if the agent has dropped ops under a lower
+// limit than the current one.
+func RereadIfLimitRaised(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
+	usage, err := inbox.GetUsage(t.Tx, name)
+	for _, site := range usage.Sites {
+		if site.DroppingAt != 0 && site.DroppingAt < memberLimit(t, name) {
+			f.Offset, f.CaughtUp = 0, false
+		}
+	}
+	return err
+}

@@ -1,0 +1,337 @@
+package feed
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/hlc"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/quota"
+)
+
+// calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
+// hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
+// if unknown.
+func calibrateClock(t *txn.Txn, hubMillis int64) error {
+	if ahead := max(t.Now-hubMillis, 0); hubMillis > 0 && ahead < t.Self.AheadMillis {
+		t.Self.AheadMillis = ahead
+		return t.SaveIdentity()
+	}
+	return nil
+}
+
+// HandleAcked applies the hub's results for published ops.
+func HandleAcked(t *txn.Txn, e event.Acked) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch != e.Epoch {
+		return err
+	}
+	if err := calibrateClock(t, e.HubMillis); err != nil {
+		return err
+	}
+	o, err := t.Outbox(e.Pact)
+	if err != nil {
+		return err
+	}
+	for i := range e.Results {
+		result := &e.Results[i]
+		entry, err := o.Peek(result.Op)
+		switch {
+		case err != nil || entry == nil:
+		case result.Outcome == event.OutcomeApplied:
+			err = handleAppliedOp(t, o, entry, result.Offset)
+		case result.Outcome == event.OutcomeRefused:
+			var refused outbox.Entry
+			if refused, _, err = outbox.Find(t.Tx, e.Pact, result.Op); err == nil {
+				err = handleRefusedOp(t, refused, result.Reason, e.HubMillis)
+			}
+		default:
+			t.RequestPublish(e.Pact, true)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := trimOutbox(t, &f, e.Pact); err != nil {
+		return err
+	}
+	return erasure.Expire(t, e.Pact, &f, e.HubMillis)
+}
+
+func handleAppliedOp(t *txn.Txn, o *outbox.Outbox, e *outbox.Entry, offset crdt.Offset) error {
+	if op := &e.Op; !e.Acked && !model.IsBookkeeping(op) {
+		t.AddJournalLine(op.Key.Pact, op.Key.Record, journal.Line{Kind: journal.Accepted, Field: op.Key.Field, Op: op.ID(), Stamp: op.Stamp})
+	}
+	if err := fields.WakeAwaitingRecord(t, e); err != nil {
+		return err
+	}
+	return o.Ack(e.Position, offset)
+}
+
+// trimOutbox removes the acknowledged ops that the feed has covered. Until the feed is caught up, it
+// stops at an op that is not in the inbox: the version that replaced it may still lie ahead, and losing
+// the hub would lose both.
+func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
+	complete := f.Offset >= max(f.Head, f.MaxHead)
+	more, err := txn.TrimOutbox(t, name, f.Offset, func(e *outbox.Entry) (bool, error) {
+		stored, err := txn.ReceivedRecord(t, &e.Op.Key)
+		if err != nil {
+			return false, err
+		}
+		id := e.Op.ID()
+		if current, stamp, err := stored.Version(&e.Op.Key); err != nil {
+			return false, err
+		} else if current == id && stamp == e.Op.Stamp {
+			return true, fields.WakeAwaitingRecord(t, e)
+		}
+		var r crdt.Register
+		if err := stored.Register(&e.Op.Key, &r); err != nil {
+			return false, err
+		}
+		if received := r.Op.ID() == id || r.Op.Author == id.Author && r.Op.Base.Pred == id; !received && !complete {
+			return false, nil
+		}
+		if err := fields.WakeAwaitingRecord(t, e); err != nil {
+			return false, err
+		}
+		return true, reports.CheckCovered(t, &e.Op, &r)
+	})
+	if more {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+	}
+	return err
+}
+
+// HandleWoken continues the trimming of outboxes that did not fit in earlier steps, and emits the
+// value keys and heads that are due.
+func HandleWoken(t *txn.Txn) error {
+	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
+		f, err := inbox.GetFeed(t.Tx, name)
+		if err == nil && f.CaughtUp {
+			err = trimOutbox(t, &f, name)
+		}
+		if err != nil {
+			return err
+		}
+		if err := erasure.Advance(t, name, &f); err != nil {
+			return err
+		}
+		if err := AdvanceDisclosure(t, name, &f); err != nil {
+			return err
+		}
+		if err := reports.HandleWoken(t, name, &f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// handleRefusedOp drops an op that the hub refused permanently. If a later op was made on it, that
+// op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
+func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
+	const superseded = "author.superseded"
+	if reason == superseded && e.Op.Author == t.Author() {
+		return markSuperseded(t, t.Self.Incarnation+1)
+	}
+	if e.Op.Key.IsHead() {
+		return dropRefusedHead(t, e, reason, hubMillis)
+	}
+	if e.Op.Key.Record == crdt.LeaseRecord() {
+		return dropRefusedLease(t, e, reason)
+	}
+	if quota.IsLimit(reason) {
+		return nil // it waits in the outbox, and the uplink sends it again when the site has room
+	}
+	if reason != quota.CodeFreed {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
+	}
+	t.AddJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
+	pending, err := outbox.Pending(t.Tx, e.Op.Key)
+	if err != nil {
+		return err
+	}
+	if err := dropFromOutbox(t, e); err != nil {
+		return err
+	}
+	base := e.Base()
+	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
+	if cur, err := t.DesiredRegister(e.Op.Key); err != nil {
+		return err
+	} else if cur.Op.ID() == base.Pred {
+		onBase.Stamp = cur.Op.Stamp
+	}
+	for _, later := range pending {
+		if later.Base().Pred == e.Op.ID() {
+			o, err := t.Outbox(e.Op.Key.Pact)
+			if err != nil {
+				return err
+			}
+			if err := o.Rebase(later.Position, base); err != nil {
+				return err
+			}
+			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase)
+		}
+	}
+	keyReplaced := reason == pact.ReasonVersion && e.Op.PactVersion < t.Config.Keyring.ListedSince(e.Op.Key.Pact, e.Op.Author)
+	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded || keyReplaced || reason == quota.CodeFreed {
+		reissued, ok, err := restampOp(t, e, reason, hubMillis)
+		if err != nil {
+			return err
+		}
+		if ok {
+			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), reissued)
+		}
+	}
+	return holdDroppedOp(t, &e.Op, onBase, reason, "the hub refused this change")
+}
+
+// holdDroppedOp holds the edit behind an op that will not be published, and resets the shadows to
+// the version that it was made on.
+func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message string) error {
+	for _, system := range t.SystemsFor(op.Key.Pact, op.Key.Type) {
+		sh, err := t.LoadShadow(system, op.Key.Record)
+		if err != nil {
+			return err
+		}
+		merge, err := fields.IsMergeOf(t, system, op)
+		if err != nil {
+			return err
+		}
+		if sh != nil && sh.Fields.Get(op.Key.Field).Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
+			continue // another system made the edit
+		}
+		if err := waits.OpenHold(t, waits.Hold{
+			System: system, Record: op.Key.Record, Field: model.VisibleField(op.Key.Field), Code: code,
+			Message: message, Outgoing: true, Version: op.ID(),
+		}); err != nil {
+			return err
+		}
+	}
+	return fields.ReplaceVersion(t, op.Key, op.ID(), onBase)
+}
+
+// dropRefusedHead drops a head that the hub refused. If only its stamp or ID was at fault, another
+// head follows. Otherwise the next one waits for a change of the pact's state.
+func dropRefusedHead(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
+	if err := dropFromOutbox(t, e); err != nil {
+		return err
+	}
+	if !slices.Contains([]string{"stamp.future", "stamp.base", "seq.reused", "author.superseded"}, reason) {
+		return nil
+	}
+	if err := correctFastClock(t, hubMillis); err != nil {
+		return err
+	}
+	return reports.Resend(t, e.Op.Key.Pact)
+}
+
+// correctFastClock raises the stored clock correction to how far the agent's clock is ahead of the
+// hub's. hubMillis is the hub's clock, or 0 if unknown.
+func correctFastClock(t *txn.Txn, hubMillis int64) error {
+	if ahead := t.Now - hubMillis; hubMillis > 0 && ahead > t.Self.AheadMillis {
+		t.Self.AheadMillis = ahead
+		return t.SaveIdentity()
+	}
+	return nil
+}
+
+// restampOp reissues a refused op with a stamp that is above its base and not later than the hub's
+// clock. It returns false if a retry is pointless.
+func restampOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
+	if err := correctFastClock(t, hubMillis); err != nil {
+		return shadow.Version{}, false, err
+	}
+	above, err := baseStampBound(t, &e)
+	if err != nil {
+		return shadow.Version{}, false, err
+	}
+	now := t.Now - t.Self.AheadMillis
+	stamp, err := hlc.Next(e.Op.Stamp.Millis(), now, above)
+	if err != nil {
+		return shadow.Version{}, false, nil
+	}
+	if stamp == e.Op.Stamp && (reason == "stamp.future" || reason == "stamp.base") {
+		// The same stamp is worth retrying only if the base is a pending op whose own refusal is
+		// still to come. That op will have been restamped by the next refusal.
+		if pending, err := outbox.Pending(t.Tx, e.Op.Key); err != nil || len(pending) == 0 {
+			return shadow.Version{}, false, err
+		}
+	}
+	return reissueOp(t, e.Op, e.Base(), stamp)
+}
+
+// baseStampBound returns an upper bound for the stamps of the versions that the author of an op had
+// seen.
+func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
+	base := e.Base()
+	cur, err := t.DesiredRegister(e.Op.Key)
+	if err != nil {
+		return 0, err
+	}
+	if saw, err := t.BaseCovers(base, &cur); err != nil || saw {
+		return cur.Op.Stamp, err
+	}
+	if base.Pred.IsZero() {
+		return 0, nil
+	}
+	if own, ok, err := outbox.Find(t.Tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
+		return own.Op.Stamp, err
+	}
+	// The base's stamp is not stored. It is below the op's, and not above its successor's.
+	received, err := inbox.Register(t.Tx, e.Op.Key)
+	return min(received.Op.Stamp, e.Op.Stamp-1), err
+}
+
+// reissueOp appends a copy of a dropped op to the outbox, under the current incarnation. A sealed
+// value is bound to its op, so it is opened and sealed again. ok is false if that is impossible, as
+// when the site is no longer a reader of the field.
+func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (version shadow.Version, ok bool, err error) {
+	private, open := keyring.HasLinkKey(&old), t.Open
+	if private {
+		open = t.LinkKey().Open
+	}
+	v, unreadable := open(&old)
+	if unreadable != nil {
+		return version, false, nil
+	}
+	op := old
+	op.Stamp, op.Base = stamp, base
+	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.Author() {
+		if op, v, ok, err = fields.MoveToOwnShare(t, old, counter, stamp); err != nil || !ok {
+			return version, false, err
+		}
+	}
+	if code, _ := record.CheckSeal(t, op.Key, v, private); code != "" {
+		return version, false, nil
+	}
+	op.Author, op.Seq = t.Author(), 0
+	op.PactVersion = max(op.PactVersion, t.Config.Keyring.ListedSince(op.Key.Pact, op.Author)) // this agent may have a new key
+	if err := record.AppendOp(t, &op, v, private); err != nil {
+		return version, false, err
+	}
+	t.RequestPublish(op.Key.Pact, false)
+	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: op.Base.Origin}, true, nil
+}
+
+// dropFromOutbox removes an op that will never appear in the feed.
+func dropFromOutbox(t *txn.Txn, e outbox.Entry) error {
+	if err := txn.DropOp(t, &e); err != nil {
+		return err
+	}
+	return fields.WakeAwaitingRecord(t, &e)
+}

@@ -1,0 +1,124 @@
+package feed
+
+import (
+	"bytes"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ReseedPart is one part of the state that an agent uploads to a hub in a new epoch, that is, a hub
+// that was restored from backup or lost its data. Together, the members have everything that the
+// hub had.
+type ReseedPart struct {
+	Registers []crdt.Register // as received, from any author
+	// OldLineage is the lineage of the epochs in which the registers were received. Only the first
+	// part has it.
+	OldLineage crdt.Lineage
+	// Next is the position after this part. event.ReseedAcked returns it.
+	Next []byte
+	// End marks the last part. It also sets After, the op that precedes the first one in the
+	// outbox, and Covered, the positions up to which older epochs were read.
+	End     bool
+	After   crdt.OpID
+	Covered []crdt.Position
+}
+
+// ReseedOpen reports whether a pact is being reseeded. Meanwhile the agent neither publishes nor
+// reads the feed.
+func ReseedOpen(tx store.Tx, name crdt.Pact) (bool, error) {
+	f, err := inbox.GetFeed(tx, name)
+	return f.Reseed.Active, err
+}
+
+// ReseedStatus is the progress of a reseed.
+type ReseedStatus struct {
+	Open              bool
+	Accepted, Refused uint64 // registers that the hub acknowledged in this epoch
+	Remaining         uint64 // upper bound of the registers left to send; 0 unless Open
+}
+
+// ReseedStatusOf returns the progress of a pact's reseed. While the reseed is open, it scans all
+// remaining registers.
+func ReseedStatusOf(tx store.Tx, name crdt.Pact) (out ReseedStatus, err error) {
+	f, err := inbox.GetFeed(tx, name)
+	if err != nil {
+		return out, err
+	}
+	out = ReseedStatus{Open: f.Reseed.Active, Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
+	if out.Open {
+		out.Remaining, err = inbox.Count(tx, name, f.Reseed.Next)
+	}
+	return out, err
+}
+
+// NextReseedPart returns the next part of an open reseed: at most maxRegisters registers and
+// maxBytes as measured by size, but at least one register if any is left. Registers that the hub is
+// known to have are skipped. The new epoch's feed is not read during a reseed, so the inbox is as
+// it was at the handshake.
+func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, size func(*crdt.Op) int) (part ReseedPart, open bool, err error) {
+	f, err := inbox.GetFeed(tx, name)
+	if err != nil || !f.Reseed.Active {
+		return part, false, err
+	}
+	if len(f.Reseed.Next) == 0 {
+		part.OldLineage = f.Reseed.PrevLineage
+	}
+	part.Next, part.End = f.Reseed.Next, true
+	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Reseed.Head}, 0
+	err = inbox.Scan(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
+		if r.Origin.IsZero() || f.Lineage.Covers(at, r.Origin) {
+			return nil
+		}
+		total += size(&r.Op)
+		if n := len(part.Registers); n > 0 && (n >= maxRegisters || total > maxBytes) {
+			part.Next, part.End = key, false
+			return store.ErrStop
+		}
+		part.Registers = append(part.Registers, r)
+		return nil
+	})
+	if err != nil || !part.End {
+		return part, true, err
+	}
+	if f.Reseed.Refused == 0 { // otherwise the hub lacks some registers
+		part.Covered = f.PastEpochs
+	}
+	part.After, err = outbox.Predecessor(tx, name)
+	return part, true, err
+}
+
+// feedForNewEpoch returns the feed state for a new epoch. It opens a reseed if an older epoch was
+// read.
+func feedForNewEpoch(f *inbox.Feed, e *event.Handshake) inbox.Feed {
+	covered := f.PastEpochs
+	if f.CompleteThrough > 0 {
+		covered = append(covered, crdt.Position{Epoch: f.Epoch, Offset: f.CompleteThrough})
+	}
+	return inbox.Feed{
+		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: covered[max(0, len(covered)-inbox.PastEpochsMax):],
+		RestoreHead: min(f.RestoreHead, 1), // still applies to records of older epochs
+		Reseed:      inbox.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
+		Keys:        inbox.KeyCutoff{ClosedVersion: f.Keys.ClosedVersion},
+	}
+}
+
+// HandleReseedAcked records the hub's acknowledgment of a reseed part.
+func HandleReseedAcked(t *txn.Txn, e event.ReseedAcked) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch != e.Epoch || !f.Reseed.Active || bytes.Compare(e.Next, f.Reseed.Next) < 0 {
+		return err // from another epoch, or a duplicate
+	}
+	f.Reseed.Accepted += uint64(max(e.Accepted, 0))
+	f.Reseed.Refused += uint64(max(e.Refused, 0))
+	f.Reseed.Next = e.Next
+	if e.Done {
+		f.Reseed = inbox.Reseed{Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
+		t.RequestPublish(e.Pact, true)
+	}
+	return inbox.PutFeed(t.Tx, e.Pact, f)
+}

@@ -1,0 +1,96 @@
+package feed
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// A key that was removed from a pact can still sign ops that name an earlier version of it, and a
+// hostile hub could deliver them. A hub accepts none after the removal, and a pact runs only with a
+// hub that has the agent's version. So once the agent has read the feed to its head under a version,
+// it has all genuine ops of the keys that this version no longer lists, and drops any others. The same
+// goes for ops that an earlier version allowed and this one does not, such as those of a former writer.
+//
+// The exception is a restored hub, to which members may still reseed such ops. An agent that did not
+// see the removal happen within one epoch may lack them. It accepts them for reseedGrace if their
+// origin is in an earlier epoch.
+
+const reseedGrace = 7 * 24 * time.Hour
+
+// advanceKeyCutoff records that the feed has been read to its head. The caller stores f.
+func advanceKeyCutoff(t *txn.Txn, name crdt.Pact, f *inbox.Feed) {
+	p, c := t.Config.Pacts[name], &f.Keys
+	if p == nil {
+		return
+	}
+	if c.CaughtUpVersion == 0 {
+		c.CaughtUpMillis = t.Now
+	} else if c.CaughtUpVersion < p.Version || t.Now-c.CaughtUpMillis >= reseedGrace.Milliseconds() {
+		c.ClosedVersion = p.Version
+	}
+	c.CaughtUpVersion = p.Version
+}
+
+// dropRetired reports the new ops in a batch that rely on a removed key or a withdrawn right, and returns
+// the other entries.
+func dropRetired(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) ([]crdt.Register, error) {
+	kept, copied := e.Entries, false
+	for i := range e.Entries {
+		r := &e.Entries[i]
+		code, reason, err := checkLateOp(t, r, f)
+		if err != nil {
+			return nil, err
+		}
+		if code == "" {
+			if copied {
+				kept = append(kept, *r)
+			}
+			continue
+		}
+		if !copied {
+			kept, copied = e.Entries[:i:i], true // the next append copies, so the event is not modified
+		}
+		if err := DropReceivedOp(t, e.Pact, &r.Op, code, reason); err != nil {
+			return nil, err
+		}
+	}
+	return kept, nil
+}
+
+// checkLateOp returns the code and the reason of a report if r would change the inbox although such
+// ops can no longer be added. Conflict records pass, because an earlier op can lose at any later time.
+func checkLateOp(t *txn.Txn, r *crdt.Register, f *inbox.Feed) (code, reason string, err error) {
+	cutoff := f.Keys.ClosedVersion
+	if r.Origin.Epoch == f.Epoch || r.Origin.IsZero() {
+		cutoff = max(cutoff, f.Keys.CaughtUpVersion)
+	}
+	if r.Op.PactVersion >= cutoff || r.Op.Key.Field.IsConflict() {
+		return "", "", nil
+	}
+	var withdrawn uint32
+	if p := t.Config.Pacts[r.Op.Key.Pact]; p != nil {
+		withdrawn = p.WithdrawnIn(&r.Op)
+	}
+	switch retired := t.Config.Keyring.RetiredIn(&r.Op); {
+	case retired != 0 && retired <= cutoff:
+		code, reason = waits.CodeOpRetiredKey, fmt.Sprintf("it arrived after version %d of the pact had removed that agent's key", retired)
+	case withdrawn != 0 && withdrawn <= cutoff:
+		code, reason = waits.CodeOpWithdrawnRight, fmt.Sprintf("it arrived after version %d of the pact had stopped allowing it", withdrawn)
+	default:
+		return "", "", nil
+	}
+	stored, err := inbox.Register(t.Tx, r.Op.Key)
+	if err != nil {
+		return "", "", err
+	}
+	if r.Compare(&stored) <= 0 {
+		return "", "", nil
+	}
+	return code, reason, nil
+}

@@ -1,0 +1,106 @@
+package feed
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// A site that has joined later stores all registers, so its heads agree with those of the others, but it
+// can open the earlier ones only with the value keys that package feed sends. Those come for the
+// records that are still shared, so only such a record has a wait.
+
+// processForLaterMembers does the work that a stored register causes if a site has joined the pact later,
+// be it this one or another. p is the view for its type.
+func processForLaterMembers(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
+	joined, last := t.Config.Keyring.Joins(p.Name)
+	if last <= 1 {
+		return nil
+	}
+	key := r.Op.Key
+	if err := noteForDisclosure(t, p, r); err != nil {
+		return err
+	}
+	if joined <= 1 {
+		return nil
+	}
+	if key.Field.IsValueKeys() {
+		if err := processDisclosed(t, p, key); err != nil {
+			return err
+		}
+	}
+	if key.Type != p.Record || key.Field.IsPrivate() {
+		return nil
+	}
+	return updateDisclosureWait(t, p, r, caughtUp)
+}
+
+// processDisclosed processes the registers of key's record that only its value keys open.
+func processDisclosed(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
+	txn.ForgetValueKeys(t)
+	registers, err := inbox.OfRecord(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	for i := range registers {
+		r := &registers[i]
+		if !t.Config.Keyring.IsWithheld(&r.Op) {
+			continue
+		}
+		if _, unreadable := t.Open(&r.Op); unreadable != nil {
+			continue
+		}
+		if err := noteForDisclosure(t, p, r); err != nil {
+			return err
+		}
+		if err := processOpened(t, p, r, arrival{changed: true}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// updateDisclosureWait begins or ends the wait of the record whose register r has arrived.
+func updateDisclosureWait(t *txn.Txn, p *pact.Pact, r *crdt.Register, caughtUp bool) error {
+	key := r.Op.Key.Sibling(crdt.FieldLifecycle)
+	waits, err := inbox.AwaitsDisclosure(t.Tx, key)
+	if err != nil {
+		return err
+	}
+	if !r.Op.Key.Field.Reserved() && waits == t.LacksKey(r) {
+		return nil // r cannot change the result
+	}
+	lacks, err := lacksValueKeys(t, p, key)
+	if err != nil {
+		return err
+	}
+	if !lacks {
+		return inbox.DeleteKeyWait(t.Tx, key, inbox.DisclosureKeyID)
+	}
+	w := inbox.KeyWait{Register: key, KeyID: inbox.DisclosureKeyID, Kind: inbox.WaitOther, SinceMillis: t.Now}
+	switch {
+	case caughtUp:
+		w.Kind = inbox.WaitLive
+	case len(p.Key) > 0:
+		w.Kind = inbox.WaitNaturalKey
+	}
+	return inbox.AddKeyWait(t.Tx, w)
+}
+
+// lacksValueKeys reports whether key's record is still shared, and has a value whose key is not disclosed yet.
+func lacksValueKeys(t *txn.Txn, p *pact.Pact, key crdt.Key) (bool, error) {
+	sharing, err := SharingOp(t, p, key)
+	if err != nil {
+		return false, err
+	}
+	if sharing == nil {
+		return false, nil
+	}
+	registers, err := inbox.OfRecord(t.Tx, key)
+	return slices.ContainsFunc(registers, func(r crdt.Register) bool {
+		return txn.AffectsSync(t, r.Op.Key.Field) && t.Config.Keyring.IsWithheld(&r.Op) && t.LacksKey(&r)
+	}), err
+}

@@ -1,0 +1,75 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Conflict is an edit that lost, together with the current version of its register.
+type Conflict struct {
+	crdt.Conflict
+	// Current is the register's version, including this agent's pending ops. It is the winner until
+	// the field is edited again, and zero if the register is unwritten.
+	Current crdt.Register
+	// Restoring means that an op that restores the losing value is in the outbox.
+	Restoring bool
+}
+
+// ConflictsOf returns the open and resolved conflicts of one field, or of the whole record if key
+// has no field.
+func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
+	all, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var out []Conflict
+	for i := range all {
+		if field, ok := all[i].Op.Key.Field.ConflictOf(); !ok || key.Field != "" && field != key.Field {
+			continue
+		}
+		c, ok, err := DecodeConflict(tx, &all[i])
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			out = append(out, c)
+		}
+	}
+	return out, nil
+}
+
+// DecodeConflict decodes a conflict record and adds the current version. ok is false for a malformed
+// record and for a conflict on a lease.
+func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
+	if c.Conflict, err = crdt.DecodeConflict(&r.Op); err != nil {
+		return c, false, nil
+	}
+	key := c.Loser.Key
+	if key.Record == crdt.LeaseRecord() { // between two copies of an agent
+		return c, false, nil
+	}
+	if c.Current, err = inbox.Register(tx, key); err != nil {
+		return c, false, err
+	}
+	pending, err := outbox.Pending(tx, key)
+	for i := range pending {
+		own := crdt.NewRegister(pending[i].Op, crdt.Position{})
+		c.Current = *crdt.Join(&c.Current, &own)
+		c.Restoring = c.Restoring || pending[i].Op.Base.Pred == c.Loser.ID()
+	}
+	return c, err == nil, err
+}
+
+// FindByLoser returns the conflict that op lost.
+func FindByLoser(t *txn.Txn, key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
+	all, err := ConflictsOf(t.Tx, key)
+	for i := range all {
+		if all[i].Loser.ID() == op {
+			return all[i], err == nil, err
+		}
+	}
+	return Conflict{}, false, err
+}

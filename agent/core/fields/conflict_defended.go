@@ -1,0 +1,96 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+var defendedEdits = table.Convert(table.DefendedEdits, encodeDefendedEdit, decodeDefendedEdit)
+
+func encodeDefendedEdit(c plan.DefendedEdit) *agentv1.DefendedEdit {
+	m := &agentv1.DefendedEdit{Op: table.EncodeOpID(c.Op), Merges: c.Merges, Restates: table.EncodeBase(c.Restates)}
+	for _, a := range c.Ancestors {
+		m.Ancestors = append(m.Ancestors, &agentv1.Ancestor{Op: table.EncodeOpID(a.ID), Origin: table.EncodePosition(a.Origin), Value: table.EncodeValue(a.Value)})
+	}
+	return m
+}
+
+func decodeDefendedEdit(d *table.Decoder, m *agentv1.DefendedEdit) plan.DefendedEdit {
+	c := plan.DefendedEdit{Op: d.OpID(m.Op), Merges: m.Merges, Restates: d.Base(m.Restates)}
+	for _, a := range m.Ancestors {
+		c.Ancestors = append(c.Ancestors, plan.Ancestor{ID: d.OpID(a.Op), Origin: d.Position(a.Origin), Value: d.Value(a.Value)})
+	}
+	return c
+}
+
+// LoadDefended returns the defended edit of a field, or a zero one.
+func LoadDefended(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) (*plan.DefendedEdit, error) {
+	c, err := defendedEdits.At(system, table.ID(record), string(f)).Load(t.Tx)
+	return &c, err
+}
+
+// SetDefended stores the defended edit of a field, or deletes it if c is nil.
+func SetDefended(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, c *plan.DefendedEdit) error {
+	row := defendedEdits.At(system, table.ID(record), string(f))
+	if c == nil {
+		return row.Delete(t.Tx)
+	}
+	return row.Put(t.Tx, *c)
+}
+
+// ReplaceDefendedOp updates a defended edit after an op was reissued under another ID.
+func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.OpID) error {
+	c, err := LoadDefended(t, system, key.Record, key.Field)
+	if err != nil || from.IsZero() {
+		return err
+	}
+	changed := c.Op == from
+	if changed {
+		c.Op = to
+	}
+	for i := range c.Ancestors {
+		if c.Ancestors[i].ID == from {
+			c.Ancestors[i].ID, changed = to, true
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return SetDefended(t, system, key.Record, key.Field, c)
+}
+
+// FindDefendedOp returns the op of a defended edit if that is current, pending, or the loser of an open
+// conflict. Otherwise it returns a zero register.
+func FindDefendedOp(t *txn.Txn, system string, key crdt.Key) (crdt.Register, error) {
+	defended, err := LoadDefended(t, system, key.Record, key.Field)
+	if err != nil {
+		return crdt.Register{}, err
+	}
+	id := defended.Op
+	if r, err := inbox.Register(t.Tx, key); err != nil || r.Op.ID() == id {
+		return r, err
+	}
+	e, pending, err := outbox.Find(t.Tx, key.Pact, id)
+	if err != nil {
+		return crdt.Register{}, err
+	}
+	if pending {
+		return crdt.NewRegister(e.Op, crdt.Position{}), nil
+	}
+	c, found, err := FindByLoser(t, key, id)
+	if !found || c.State != crdt.ConflictOpen {
+		return crdt.Register{}, err
+	}
+	return crdt.NewRegister(c.Loser, crdt.Position{}), nil
+}
+
+// IsMergeOf reports whether op is the newest merge of an edit that was made in system.
+func IsMergeOf(t *txn.Txn, system string, op *crdt.Op) (bool, error) {
+	defended, err := LoadDefended(t, system, op.Key.Record, op.Key.Field)
+	return defended.Op == op.ID() && defended.Merges > 0, err
+}

@@ -1,0 +1,230 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// A conflict record at the hub keeps only a value that was shared. One that was not must not reach the
+// partners, so the agent keeps it in its own store.
+
+const (
+	// maxOverwritten is how many overwritten values of one field are kept. Routine ones are dropped first.
+	maxOverwritten = 5
+	// overwrittenIncarnation marks the IDs of overwritten values. No agent has that incarnation.
+	overwrittenIncarnation = 1
+)
+
+// Overwritten is a local value that the agent replaced without having shared it.
+type Overwritten struct {
+	System   string
+	Record   crdt.RecordID
+	Field    crdt.Field
+	Number   uint64 // unique in the store
+	Reason   shadow.Unshared
+	AtMillis int64  // when it was replaced, on the agent's clock
+	User     string // who had set it; "" if unknown
+	// Locals holds the values of the local fields. If Converted is set, Value is their value in the pact.
+	Locals    model.Tuple
+	Value     value.Value
+	Converted bool
+}
+
+// ID returns the name of o in an [event.RestoreCommand]. No op has that ID.
+func (o *Overwritten) ID(c *model.Config) crdt.OpID {
+	return crdt.OpID{Author: crdt.Author{Site: c.Site, Agent: c.Agent, Incarnation: overwrittenIncarnation}, Seq: crdt.Seq(o.Number)}
+}
+
+// IsOverwrittenID reports whether id may be a result of [Overwritten.ID].
+func IsOverwrittenID(t *txn.Txn, id crdt.OpID) bool {
+	return id.Author.Incarnation == overwrittenIncarnation && t.IsOwnAuthor(id.Author)
+}
+
+func (o *Overwritten) row() table.Row[Overwritten] {
+	return overwrittenValues.At(o.System, table.ID(o.Record), string(o.Field), table.Number(o.Number))
+}
+
+var overwrittenValues = table.Convert(table.OverwrittenValues, encodeOverwritten, decodeOverwritten)
+
+func encodeOverwritten(o Overwritten) *agentv1.OverwrittenValue {
+	m := &agentv1.OverwrittenValue{Reason: string(o.Reason), AtMillis: o.AtMillis, User: o.User, Locals: table.EncodeValues(o.Locals)}
+	if o.Converted {
+		m.Value = table.EncodeValue(o.Value)
+	}
+	return m
+}
+
+func decodeOverwritten(d *table.Decoder, m *agentv1.OverwrittenValue) Overwritten {
+	o := Overwritten{Reason: shadow.Unshared(m.Reason), AtMillis: m.AtMillis, User: m.User, Locals: d.Values(m.Locals), Converted: len(m.Value) > 0}
+	if o.Converted {
+		o.Value = d.Value(m.Value)
+	}
+	return o
+}
+
+// ScanOverwritten calls fn for the overwritten values of a record, or of all records if id is zero,
+// until fn returns store.ErrStop. They are ordered by record, field and time.
+func ScanOverwritten(tx store.Tx, system string, id crdt.RecordID, fn func(Overwritten) error) error {
+	rows := overwrittenValues.Range(system)
+	if !id.IsZero() {
+		rows = overwrittenValues.Range(system, table.ID(id))
+	}
+	return rows.Scan(tx, func(k table.Key, o Overwritten) error {
+		o.System, o.Record, o.Field, o.Number = system, k.ID(1), crdt.Field(k.Text(2)), k.Number(3)
+		return fn(o)
+	})
+}
+
+func listOverwritten(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) (all []Overwritten, err error) {
+	err = ScanOverwritten(t.Tx, system, id, func(o Overwritten) error {
+		if o.Field == f {
+			all = append(all, o)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// KeepOverwritten stores a value of the record in rc, unless it is stored already, as for a write that
+// is retried. It sets the System, Record, Number and AtMillis of o.
+func KeepOverwritten(t *txn.Txn, rc *record.Context, o *Overwritten) error {
+	all, err := listOverwritten(t, rc.System, rc.Shadow.ID, o.Field)
+	if err != nil {
+		return err
+	}
+	drop := slices.IndexFunc(all, func(old Overwritten) bool { return model.EqualTuple(old.Locals, o.Locals) })
+	if drop >= 0 && (o.Reason.IsRoutine() || !all[drop].Reason.IsRoutine()) {
+		return nil
+	}
+	if drop < 0 && len(all) >= maxOverwritten {
+		drop = max(0, slices.IndexFunc(all, func(old Overwritten) bool { return old.Reason.IsRoutine() }))
+	}
+	if drop >= 0 {
+		if err := all[drop].row().Delete(t.Tx); err != nil {
+			return err
+		}
+	}
+	t.Self.NextIntent++
+	if err := t.SaveIdentity(); err != nil {
+		return err
+	}
+	o.System, o.Record, o.Number, o.AtMillis = rc.System, rc.Shadow.ID, uint64(t.Self.NextIntent), t.Now
+	for _, v := range o.Locals {
+		t.SpendBytes(2 * v.Size())
+	}
+	rc.JournalField(t, o.Field, journal.Overwritten, crdt.OpID{}, string(o.Reason))
+	t.AddEffect(effect.Notice{
+		Kind: effect.NoticeOverwritten, System: rc.System, Pact: rc.Pact.Name, Record: o.Record, Field: o.Field, Code: string(o.Reason),
+		Repeated: o.Reason.IsRoutine() || o.Reason == shadow.UnsharedInitial,
+	})
+	return o.row().Put(t.Tx, *o)
+}
+
+// ResolveOverwritten restores or drops the overwritten value that e names.
+func ResolveOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, e event.RestoreCommand) (result effect.CommandResult, err error) {
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		all, err := listOverwritten(t, system, key.Record, key.Field)
+		if err != nil {
+			return result, err
+		}
+		i := slices.IndexFunc(all, func(o Overwritten) bool { return o.ID(t.Config) == e.Op })
+		if i < 0 {
+			continue
+		}
+		if !e.Keep {
+			if result, err = restoreOverwritten(t, p, key, &all[i], e.Current); err != nil || result.Refusal.Code != "" {
+				return result, err
+			}
+			t.AddEffect(effect.Notice{Kind: effect.NoticeRestored, Pact: key.Pact, Record: key.Record, Field: key.Field})
+		}
+		return result, all[i].row().Delete(t.Tx)
+	}
+	return effect.Refuse(effect.RefusedNoConflict, "this field has no such overwritten value; it may have been restored already"), nil
+}
+
+// restoreOverwritten emits o as a new edit, if the field is sent. Otherwise it restores o only in its
+// system. seen is as event.RestoreCommand.Current.
+func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, seen crdt.OpID) (effect.CommandResult, error) {
+	current, err := t.DesiredRegister(key)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !seen.IsZero() && seen != current.Op.ID() {
+		return effect.Refuse(effect.RefusedChanged, "the field has been edited since its values were shown"), nil
+	}
+	field, known := p.FieldForRegister(key.Field)
+	if !known || !o.Converted || !field.MayWrite(t.Config.Site) || !t.Config.Systems[o.System].Binding.Sends(field.Name) {
+		return restoreLocally(t, o, &current)
+	}
+	val := o.Value
+	if opened := txn.OpenRegister(t, p, &current); opened != nil {
+		val = plan.WithUnmappedParts(t.Config.Systems[o.System].Binding, p, key.Field, val, opened)
+	}
+	if refusal, err := CheckRestoredValue(t, p, key, val); err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	version, err := t.ShadowVersionOf(&current)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	op, ok, err := record.EmitOp(t, record.OpSpec{
+		Key: key, Value: val, System: o.System, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+		Base: version.Base(), Above: current.Op.Stamp,
+	})
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !ok {
+		return effect.Refuse("stamp.exhausted", "the field's current version has the highest possible stamp"), nil
+	}
+	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, key.Record)
+}
+
+// restoreLocally puts o into the shadow as a revert, which the next read writes to the system. The
+// value then stays until the pact has a newer version than current.
+func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.CommandResult, error) {
+	sh, err := t.LoadShadow(o.System, o.Record)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if sh == nil || sh.State() != shadow.Synced {
+		return effect.Refuse(effect.RefusedNotLinked, "the record is not synced with this site's system; enter the value there"), nil
+	}
+	writing, err := intents.WriteOpen(t.Tx, o.System, o.Record)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	f := sh.Fields.Get(o.Field)
+	switch {
+	case txn.Prevails(t, current):
+		return effect.Refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again"), nil
+	case writing || f.Reverting != "" || f.Version.ID != current.Op.ID():
+		return effect.RefuseForNow(effect.RefusedBusy, "the field's current version has not been written yet; try again shortly"), nil
+	}
+	local := f.Observed.Tuple()
+	next := shadow.Field{Version: f.Version, Reverting: model.Digest(local), Unshared: o.Reason}
+	maps.Copy(local, o.Locals)
+	if next.Observed = shadow.ValuesOf(local); o.Reason == shadow.UnsharedWith {
+		next.Unshared = f.Unshared
+	}
+	sh.Fields.Set(o.Field, next)
+	t.MarkShadowDirty(o.System, sh)
+	return effect.CommandResult{}, waits.EnqueueNow(t, o.System, waits.KeyItem(sh.Key))
+}

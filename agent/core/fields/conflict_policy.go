@@ -1,0 +1,117 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// ReceiveConflict handles a conflict record from the feed. If the losing edit is this agent's, it enqueues
+// the affected record. It hides the conflicts of fields that this site may not read.
+func ReceiveConflict(t *txn.Txn, r *crdt.Register) error {
+	c, err := crdt.DecodeConflict(&r.Op)
+	p := t.Config.View(r.Op.Key.Pact, r.Op.Key.Type)
+	if err != nil || p == nil {
+		return nil
+	}
+	if field, ok := p.FieldForKey(c.Loser.Key); ok && !field.MayRead(t.Config.Site) {
+		return inbox.HideConflict(t.Tx, r.Op.Key)
+	}
+	if joined, _ := t.Config.Keyring.Joins(p.Name); t.Config.Keyring.IsWithheld(&c.Loser) || c.Loser.PactVersion < joined {
+		return inbox.HideConflict(t.Tx, r.Op.Key) // it concerns the earlier members
+	}
+	if r.Op.Key.Type != p.Record || !t.IsOwnAuthor(c.Loser.Author) {
+		return nil
+	}
+	if field, ok := p.Field(c.Loser.Key.Field); ok && plan.NewestWins(field) && c.State != crdt.ConflictOpen { // plan.ResolveConflicts closes the holds of other policies
+		if err := closeConflictHolds(t, &c.Loser); err != nil {
+			return err
+		}
+	}
+	return waits.EnqueueInAllSystems(t, r.Op.Key)
+}
+
+// EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
+// origin becomes known, because plan.ResolveConflicts waits for that.
+func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.Key) error {
+	open, err := inbox.ConflictsOf(t.Tx, key)
+	if err != nil || len(open) == 0 {
+		return err
+	}
+	return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+}
+
+// closeConflictHolds closes the holds of a losing edit whose conflict has been resolved.
+func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
+	for _, system := range t.SystemsFor(loser.Key.Pact, loser.Key.Type) {
+		h, _, err := waits.LoadHold(t, system, loser.Key.Record, loser.Key.Field)
+		if err == nil && waits.IsConflict(&h) && h.Version == loser.ID() {
+			err = waits.CloseHold(t, system, h.Record, h.Field)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// AwaitHub marks the undecided edit at a position of the outbox, so that its record is read when the hub acknowledges
+// it, or, if that has happened, when the feed has covered it. The feed need not contain the record again: the
+// acknowledgment of a repeated op has the hub's current offset.
+func AwaitHub(t *txn.Txn, name crdt.Pact, position uint64) error {
+	o, err := t.Outbox(name)
+	if err != nil {
+		return err
+	}
+	return o.MarkAwaited(position)
+}
+
+// WakeAwaitingRecord enqueues the record that waited for an op to be acknowledged, covered or dropped.
+func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
+	if !e.Awaited {
+		return nil
+	}
+	return waits.EnqueueInAllSystems(t, e.Op.Key)
+}
+
+// LoadLost returns [plan.State.Lost] for key's record.
+func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err error) {
+	open, err := inbox.ConflictsOf(t.Tx, key)
+	if err != nil {
+		return nil, err
+	}
+	for i := range open {
+		c, malformed := crdt.DecodeConflict(&open[i].Op)
+		if malformed != nil || !t.IsOwnAuthor(c.Loser.Author) {
+			continue
+		}
+		val, refusal, err := OpenLoser(t, p, &c.Loser)
+		if err != nil {
+			return nil, err
+		}
+		lost = append(lost, plan.Conflict{Conflict: c, Restorable: refusal.Code == "", Value: val})
+	}
+	return lost, nil
+}
+
+// LoadConflicts returns [plan.FieldState.Conflicts] for a register.
+func LoadConflicts(t *txn.Txn, key crdt.Key) (out []plan.Conflict, err error) {
+	all, err := inbox.OfRecord(t.Tx, key)
+	if err != nil {
+		return nil, err
+	}
+	for i := range all {
+		if field, ok := all[i].Op.Key.Field.ConflictOf(); !ok || field != key.Field {
+			continue
+		}
+		if c, malformed := crdt.DecodeConflict(&all[i].Op); malformed == nil {
+			out = append(out, plan.Conflict{Conflict: c, Origin: all[i].Origin})
+		}
+	}
+	return out, nil
+}

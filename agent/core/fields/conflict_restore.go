@@ -1,0 +1,81 @@
+package fields
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// DecidingSite returns the site that must decide a conflict which losingSite lost in a field of p,
+// or "" if the field's policy needs no decision.
+func DecidingSite(p *pact.Pact, f crdt.Field, losingSite crdt.Site) crdt.Site {
+	if field, ok := p.Field(f); ok && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge) {
+		return losingSite
+	}
+	return ""
+}
+
+// OpenLoser returns the value of an op that lost a conflict, or the Refusal to put it back.
+func OpenLoser(t *txn.Txn, p *pact.Pact, loser *crdt.Op) (value.Value, effect.Refusal, error) {
+	v, unreadable := t.Open(loser)
+	if unreadable != nil {
+		return v, effect.Refusal{
+			Code: effect.RefusedUnreadable, Message: "this agent cannot read the value: " + unreadable.Error(),
+			Temporary: errors.Is(unreadable, keyring.ErrKeyMissing),
+		}, nil
+	}
+	refusal, err := CheckRestoredValue(t, p, loser.Key, v)
+	return v, refusal, err
+}
+
+// CheckWritable returns a Refusal unless key is a field of a live record that this site may write.
+func CheckWritable(t *txn.Txn, p *pact.Pact, key crdt.Key) (effect.Refusal, error) {
+	refuse := func(code, message string) (effect.Refusal, error) {
+		return effect.Refusal{Code: code, Message: message}, nil
+	}
+	field, ok := p.FieldForRegister(key.Field)
+	if !ok || key.Type != p.Record {
+		return refuse(effect.RefusedNotRestorable, "this is not the value of a field; compare the record at both sites")
+	}
+	if !field.MayWrite(t.Config.Site) {
+		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
+	}
+	lifecycle, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return effect.Refusal{}, err
+	}
+	if l, err := crdt.DecodeLifecycle(lifecycle.Op.Value); err != nil || l.Deleted {
+		return refuse(effect.RefusedDeleted, "the record is deleted in the pact")
+	}
+	return effect.Refusal{}, nil
+}
+
+// CheckRestoredValue returns a Refusal unless this site may write the earlier value v to the field
+// now.
+func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (effect.Refusal, error) {
+	refuse := func(code, message string) (effect.Refusal, error) {
+		return effect.Refusal{Code: code, Message: message}, nil
+	}
+	if refusal, err := CheckWritable(t, p, key); err != nil || refusal.Code != "" {
+		return refusal, err
+	}
+	field, _ := p.FieldForRegister(key.Field)
+	current, err := t.DesiredRegister(key)
+	if err != nil {
+		return effect.Refusal{}, err
+	}
+	if txn.Prevails(t, &current) && plan.RankOf(p, key, v) == plan.RankYields {
+		return refuse(effect.RefusedUnsubscribed, "the person has unsubscribed; only a new opt-in in one of the systems subscribes again")
+	}
+	if err := pact.CheckRegister(field, key, v); err != nil {
+		return refuse(pact.ReasonValue, "the pact no longer allows the value")
+	}
+	return refuse(record.CheckSeal(t, key, v, false))
+}

@@ -1,0 +1,212 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// A set is one local field, but one register per element. After [ExpandSets], each element is a field
+// named after its register, so the rules for scalars (echoes, ambiguous writes, holds, brakes,
+// undo) apply to it. [CollapseSets] combines the element writes again.
+//
+// Systems normalize elements, so one local item may represent several registers, and several items
+// one register. An element's field is null if the element is absent, and otherwise its shared text.
+// If the local items differ from that text, the field is a list of the text followed by the items.
+
+// ExpandSets gives rc a field for each set element of the record id, if the binding has sets. It may
+// be called again after the shadow has changed.
+func ExpandSets(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
+	if b, expanded := rc.Sys.Binding.(*expandedBinding); expanded {
+		rc.Sys, rc.Rec = b.sys, b.rec
+	}
+	refs.WrapBinding(t, rc, id)
+	if !hasSets(rc.Pact) {
+		return nil
+	}
+	b := &expandedBinding{Binding: rc.Sys.Binding, sys: rc.Sys, rec: rc.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	for _, f := range rc.Sys.Binding.Fields() {
+		field, ok := rc.Pact.Field(f)
+		if !ok || !field.Type.IsSet() {
+			b.fields = append(b.fields, f)
+			continue
+		}
+		local := b.Binding.Locals(f)[0]
+		observed, complete := rc.Rec.Fields[local]
+		b.sets[f] = &boundSet{
+			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
+			writable: rc.Sys.Capabilities.Conditional || slices.Contains(rc.Sys.Capabilities.Deltas, local),
+			synced:   syncedBefore(rc),
+		}
+	}
+	if len(b.sets) == 0 {
+		return nil
+	}
+	if err := addSharedElements(t, b, rc, id); err != nil {
+		return err
+	}
+	if err := addIntentElements(t, b, rc, id); err != nil {
+		return err
+	}
+	if err := recoverRespellings(t, b, rc); err != nil {
+		return err
+	}
+	b.addShadowElements(rc)
+	b.addObservedElements(t, rc)
+	b.fields = append(b.fields, slices.Sorted(maps.Keys(b.elements))...)
+	b.matchItems(rc.Sys.Capabilities.Normalizes)
+	slices.Sort(b.fields)
+	rc.Rec, rc.Sys = b.expandRecord(rc.Sys.Capabilities)
+	return nil
+}
+
+func hasSets(p *pact.Pact) bool {
+	for i := range p.Fields {
+		if p.Fields[i].Type.IsSet() {
+			return true
+		}
+	}
+	return false
+}
+
+// syncedBefore reports whether the record was synced under this binding before. It is always false
+// in a system without update times and revisions.
+func syncedBefore(rc *record.Context) bool {
+	return rc.Shadow != nil && rc.Shadow.Binding == rc.Sys.Binding.Revision() && (rc.Shadow.Updated != 0 || rc.Shadow.Revision != "")
+}
+
+// addSharedElements adds the elements that have a register, including removed ones.
+func addSharedElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+	parts, err := t.PartRegisters(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id})
+	for i := range parts {
+		e := b.ensureElement(parts[i].Op.Key.Field)
+		if e == nil {
+			continue
+		}
+		if val, ok := txn.ReadableValue(t, rc.Pact, &parts[i]); ok && !val.IsNull() {
+			e.text, e.present, e.set.present = val.AsText(), true, true
+			e.localForm, _ = b.localFormOf(e.set, e.text)
+		}
+	}
+	return err
+}
+
+// addIntentElements adds the elements of the open intent.
+func addIntentElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+	in, err := intents.Load(t, rc.System, id)
+	if err != nil || in == nil {
+		return err
+	}
+	for f, w := range in.Fields.All() {
+		if e := b.ensureElement(f); e != nil {
+			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
+			e.written = in.State == plan.IntentDone || in.Kind == connectors.WriteCreate
+			if text, forms := DecodeElementValue(w.Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
+				e.text, e.localForm = text, forms[0]
+			} else if e.set.refs { // its target may have another key by now
+				e.oldItems = forms
+			}
+		}
+	}
+	return nil
+}
+
+// CollapseSets combines the elements of a write into a delta if the system supports that, and
+// otherwise into the whole set. replaces reports that a whole set is written, so the write must be
+// conditional on the revision.
+func CollapseSets(rc *record.Context, w *connectors.Write) (replaces bool) {
+	b, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok {
+		return false
+	}
+	changed := map[string]*connectors.Delta{}
+	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		e := b.elements[crdt.Field(name)]
+		if e == nil {
+			continue
+		}
+		d := changed[e.set.local]
+		if d == nil {
+			d = &connectors.Delta{}
+			changed[e.set.local] = d
+		}
+		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
+			d.Add = append(d.Add, forms...)
+			for _, observed := range outdatedItems(b, crdt.Field(name)) {
+				if !b.isItemNeeded(e.set, observed) {
+					d.Remove = append(d.Remove, observed)
+				}
+			}
+		} else {
+			d.Remove = append(d.Remove, e.items...)
+		}
+		delete(w.Fields, name)
+	}
+	for _, local := range slices.Sorted(maps.Keys(changed)) {
+		d := changed[local]
+		if w.Kind == connectors.WriteUpdate && slices.Contains(b.sys.Capabilities.Deltas, local) {
+			if w.Deltas == nil {
+				w.Deltas = map[string]connectors.Delta{}
+			}
+			w.Deltas[local] = *d
+			continue
+		}
+		w.Fields[local], replaces = d.Apply(b.rec.Fields[local]), true
+	}
+	return replaces
+}
+
+// recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
+// shared elements. Otherwise an element that was removed elsewhere would look like a new one.
+func recoverRespellings(t *txn.Txn, b *expandedBinding, rc *record.Context) error {
+	if rc.Shadow == nil || !rc.IsRebuilding() {
+		return nil
+	}
+	saved, err := record.SavedCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		for _, observed := range b.sets[name].items {
+			local := model.ShortHash(string(name) + "/" + observed)
+			for _, r := range saved.Respelled {
+				if r.Local == local {
+					e := b.ensureElement(t.Config.Keyring.IDKey(rc.Pact.Name).ElementField(rc.Pact.Name, rc.Pact.Record, name, r.Text))
+					e.text, e.oldItems = r.Text, append(e.oldItems, observed)
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// describeSets returns the sets of a binding that [ExpandSets] has wrapped.
+func describeSets(binding model.Binding) (sets []plan.Set) {
+	b, ok := binding.(*expandedBinding)
+	if !ok {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		sets = append(sets, plan.Set{Name: name, TooLarge: len(model.TextsOf(b.rec.Fields[b.sets[name].local])) > plan.MaxSetElements})
+	}
+	return sets
+}
+
+// describeElement returns the state of an element that [ExpandSets] has added to a binding.
+func describeElement(binding model.Binding, f crdt.Field) plan.Element {
+	b, ok := binding.(*expandedBinding)
+	if !ok || b.elements[f] == nil {
+		return plan.Element{}
+	}
+	set := b.elements[f].set
+	return plan.Element{BothFilled: set.present && len(set.items) > 0, SetSynced: set.synced, Outdated: len(outdatedItems(b, f)) > 0}
+}

@@ -1,0 +1,41 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ReplaceVersion replaces a version in the shadows, defended edits and intents that refer to it.
+func ReplaceVersion(t *txn.Txn, key crdt.Key, from crdt.OpID, to shadow.Version) error {
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		if sh != nil && sh.Fields.Get(key.Field).Version.ID == from {
+			f := sh.Fields.Get(key.Field)
+			f.Version = to
+			sh.Fields.Set(key.Field, f)
+			t.MarkShadowDirty(system, sh)
+		}
+		if err := ReplaceDefendedOp(t, system, key, from, to.ID); err != nil {
+			return err
+		}
+		in, err := intents.Load(t, system, key.Record)
+		if err != nil {
+			return err
+		}
+		if in == nil || in.Fields.Get(key.Field).Version.ID != from {
+			continue
+		}
+		f := in.Fields.Get(key.Field)
+		f.Version = to
+		in.Fields.Set(key.Field, f)
+		if err := intents.Save(t, system, in); err != nil {
+			return err
+		}
+	}
+	return nil
+}

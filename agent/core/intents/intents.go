@@ -1,0 +1,155 @@
+package intents
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// waitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
+// takes effect twice.
+func waitsBeforeRetry(in *plan.Intent, c *connectors.Capabilities) bool {
+	if !in.Ambiguous() {
+		return false
+	}
+	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
+}
+
+// WorkItem returns the work item that determines the outcome of a write.
+func WorkItem(in *plan.Intent) waits.Item {
+	if in.Key == "" {
+		return waits.RecordItem(in.Record)
+	}
+	return waits.KeyItem(in.Key)
+}
+
+// Load returns the open intent of a record, or nil. Callers share it, so one that changes it must
+// Save or Delete it.
+func Load(t *txn.Txn, system string, record crdt.RecordID) (*plan.Intent, error) {
+	return openIntents.At(system, table.ID(record)).Load(t.Tx)
+}
+
+// LoadByRef returns the open intent that ref names, or nil.
+func LoadByRef(t *txn.Txn, system string, ref model.IntentRef) (*plan.Intent, error) {
+	in, err := Load(t, system, ref.Record)
+	if in == nil || in.ID != ref.ID {
+		return nil, err
+	}
+	return in, nil
+}
+
+// StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of
+// the work item, so that the backoff keeps growing if this write fails too.
+func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write) error {
+	return StartUnguardedWrite(t, system, attempts, in, w, nil)
+}
+
+// StartUnguardedWrite is StartWrite for a write that could overwrite a user's edit unnoticed; see
+// [effect.Unguarded]. u may be nil.
+func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write, u *effect.Unguarded) error {
+	if err := Add(t, system, attempts, in); err != nil {
+		return err
+	}
+	var err error
+	if w.Quiet, err = isQuietWrite(t, system, in); err != nil {
+		return err
+	}
+	e := effect.Write{System: system, Intent: in.Ref(), Write: w, Entry: in.Child, Unguarded: u}
+	if err := addLargeValues(t, in, &e); err != nil {
+		return err
+	}
+	t.AddEffect(e)
+	t.SpendBytes(valueBytes(in))
+	JournalWrite(t, system, in, journal.Writing, nil)
+	return waits.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
+}
+
+// Add assigns an ID to a new intent and stores it.
+func Add(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
+	t.Self.NextIntent++
+	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, plan.IntentInFlight, t.Now, attempts
+	if err := t.SaveIdentity(); err != nil {
+		return err
+	}
+	return Save(t, system, in)
+}
+
+// Save stores the changes of an open intent.
+func Save(t *txn.Txn, system string, in *plan.Intent) error {
+	return openIntents.At(system, table.ID(in.Record)).Put(t.Tx, in)
+}
+
+// Delete removes an intent from the store.
+func Delete(t *txn.Txn, system string, in *plan.Intent) error {
+	return openIntents.At(system, table.ID(in.Record)).Delete(t.Tx)
+}
+
+// MarkInDoubt records that a write has an ambiguous result.
+func MarkInDoubt(t *txn.Txn, system string, in *plan.Intent) error {
+	in.State, in.SinceMillis = plan.IntentInDoubt, t.Now
+	t.AddEffect(effect.Notice{Kind: effect.NoticeInDoubt, System: system, Record: in.Record})
+	JournalWrite(t, system, in, journal.InDoubt, nil)
+	return Save(t, system, in)
+}
+
+// ClampTime restarts the wait of an intent that began in the future. The clock went back, so
+// the elapsed time is unknown.
+func ClampTime(t *txn.Txn, system string, in *plan.Intent) error {
+	if in.SinceMillis <= t.Now {
+		return nil
+	}
+	in.SinceMillis = t.Now
+	return Save(t, system, in)
+}
+
+// List returns all intents of a system, ordered by record.
+func List(tx store.Tx, system string) ([]*plan.Intent, error) {
+	return openIntents.Range(system).List(tx)
+}
+
+// CanStartCreate reports false while a system that allows one create at a time has one in flight.
+// The backlog keeps its order meanwhile, and continues when the result arrives.
+func CanStartCreate(t *txn.Txn, system string) (bool, error) {
+	if t.Config.Systems[system].Capabilities.Correlation {
+		return true, nil
+	}
+	open, err := List(t.Tx, system)
+	return !slices.ContainsFunc(open, func(in *plan.Intent) bool { return in.Kind == connectors.WriteCreate && in.AwaitsDriver() }), err
+}
+
+// WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
+func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
+	return openIntents.At(system, table.ID(record)).Exists(tx)
+}
+
+// WriteInFlight reports whether a write to a local record is in flight.
+func WriteInFlight(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	id, linked, err := t.RecordByKey(system, key)
+	if err != nil || !linked {
+		return false, err
+	}
+	in, err := Load(t, system, id)
+	return in != nil && in.AwaitsDriver(), err
+}
+
+// valueBytes returns the size of the field values in an intent.
+func valueBytes(in *plan.Intent) (n int) {
+	for _, f := range in.Fields.All() {
+		for _, v := range f.Before {
+			n += v.Size()
+		}
+		for _, v := range f.Writes {
+			n += v.Size()
+		}
+	}
+	return n
+}

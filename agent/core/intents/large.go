@@ -1,0 +1,40 @@
+package intents
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// addLargeValues sets the fields Large and Replaced of the effect of an intent.
+func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
+	b := t.Config.Systems[e.System].Binding
+	replace := func(f crdt.Field, before map[string]value.Value) {
+		if locals := b.Locals(f); len(locals) == 1 && before[locals[0]].Abbreviated().Kind() == value.KindLarge {
+			e.Replaced = append(e.Replaced, f)
+		}
+	}
+	for f, written := range in.Fields.All() {
+		for _, name := range b.Locals(f) {
+			if e.Write.Fields[name].Kind() == value.KindLarge {
+				e.Large = append(e.Large, effect.LargeValue{Field: f, Local: name, Author: written.Version.ID.Author.Site})
+			}
+		}
+		replace(f, written.Before)
+	}
+	if in.Kind != connectors.WriteDelete || !in.AppliesDelete() {
+		return nil
+	}
+	sh, linked, err := shadow.Get(t.Tx, e.System, in.Record)
+	if !linked {
+		return err
+	}
+	for _, f := range b.Fields() {
+		replace(f, sh.Fields.Get(f).Observed.Tuple())
+	}
+	return nil
+}

@@ -1,0 +1,63 @@
+package intents
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// A system with Capabilities.IdempotentDeltas applies the deltas of one correlation key once. If the
+// outcome of such an update is unknown, the agent repeats it until the system responds.
+
+// repeatWindow is how long after its first attempt an update may be repeated. Systems remember a
+// correlation key for a day.
+const repeatWindow = 23 * time.Hour
+
+// StartDeltas is StartWrite for an update that only adds to numbers, in a system with
+// Capabilities.IdempotentDeltas. Each field of in has one local value.
+func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
+	// The generation and the time distinguish the intents of a store from those of its backup.
+	sum := sha256.Sum256(fmt.Appendln(nil, t.Author(), t.Self.Generation, t.Self.NextIntent, t.Now, system, in.Record))
+	in.Correlation = hex.EncodeToString(sum[:16])
+	return StartWrite(t, system, attempts, in, deltaWrite(in))
+}
+
+// deltaWrite returns the write of an intent from StartDeltas. It has no IfRevision, because deltas
+// keep concurrent changes anyway.
+func deltaWrite(in *plan.Intent) connectors.Write {
+	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Correlation: in.Correlation, Deltas: map[string]connectors.Delta{}}
+	for _, f := range in.Fields.All() {
+		for local, total := range f.Writes {
+			w.Deltas[local] = connectors.Delta{By: total.AsInt() - f.Before[local].AsInt()}
+		}
+	}
+	return w
+}
+
+// CanRepeat reports whether in is an ambiguous update from StartDeltas that the system still
+// recognizes.
+func CanRepeat(t *txn.Txn, system string, in *plan.Intent) bool {
+	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
+		t.Config.Systems[system].Capabilities.IdempotentDeltas && t.Now-in.CalledMillis < repeatWindow.Milliseconds()
+}
+
+// Repeat sends an update for which CanRepeat holds again.
+func Repeat(t *txn.Txn, system string, in *plan.Intent) error {
+	in.State = plan.IntentInFlight
+	in.Attempts++
+	if err := Save(t, system, in); err != nil {
+		return err
+	}
+	t.AddEffect(effect.Write{System: system, Intent: in.Ref(), Write: deltaWrite(in)})
+	JournalWrite(t, system, in, journal.Writing, nil)
+	return waits.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
+}

@@ -1,0 +1,43 @@
+package intents
+
+import (
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// A link that a merge or a move ends may be resumed later. Its shadow and open intent are kept as a
+// suspended link, because only they distinguish an edit from an outdated value and give the edit's
+// base.
+
+// Suspend closes an open intent and keeps it for Resume.
+func Suspend(t *txn.Txn, system string, in *plan.Intent) error {
+	if err := suspendedIntents.At(system, table.ID(in.Record)).Put(t.Tx, in); err != nil {
+		return err
+	}
+	return Delete(t, system, in)
+}
+
+// Resume reopens the suspended intent of a record, if any, for the local key in sh.
+func Resume(t *txn.Txn, system string, sh *shadow.Record) error {
+	row := suspendedIntents.At(system, table.ID(sh.ID))
+	in, ok, err := row.Get(t.Tx)
+	if err != nil || !ok {
+		return err
+	}
+	if in.Key != sh.Key { // revisions of different records are not comparable
+		in.Key, in.Revision, in.Receipt, in.Correlation = sh.Key, "", connectors.Receipt{}, ""
+	}
+	if err := row.Delete(t.Tx); err != nil {
+		return err
+	}
+	return Save(t, system, in)
+}
+
+// DropSuspended deletes the suspended intent of a record, if there is one.
+func DropSuspended(t *txn.Txn, system string, id crdt.RecordID) error {
+	return suspendedIntents.At(system, table.ID(id)).Delete(t.Tx)
+}

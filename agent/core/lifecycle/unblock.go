@@ -1,0 +1,162 @@
+package lifecycle
+
+import (
+	"maps"
+	"math"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A deleted row may block the writes that its own delete waits for, by a unique value or by a foreign key. The agent
+// then updates the row first. That update is never sent, and is undone if the row is restored.
+
+// planUnblocking returns the update that must precede the next attempt to delete the row in rc, if any.
+func planUnblocking(t *txn.Txn, rc *record.Context) (model.Tuple, error) {
+	writes := model.Tuple{}
+	if !rc.Sys.Capabilities.Conditional {
+		return writes, nil
+	}
+	claimed, err := refs.OfferUniqueValues(t, rc)
+	if err != nil {
+		return nil, err
+	}
+	for _, constraint := range claimed {
+		maps.Copy(writes, freeUniqueValue(rc, constraint, uint64(t.Self.NextIntent)))
+	}
+	if rc.Attempts%2 == 0 { // a system that rejects the update must still get the delete
+		return writes, nil
+	}
+	for _, k := range refs.ForeignKeys(t, rc.System) {
+		target, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields)
+		if !ok || rc.Pact.Precedes(k.Field.To) || !isNullable(k.Field) || !mayOverwrite(rc, k.Field) {
+			continue
+		}
+		owner, former, err := links.Owner(t, t.PactOf(k.System), target)
+		if err != nil {
+			return nil, err
+		}
+		if !owner.IsZero() || len(former) == 0 {
+			continue
+		}
+		// The target is deleted too, and may refer to this row.
+		if local, problem := rc.Sys.Binding.Put(k.Field.Name, value.Null(), rc.Rec.Fields); problem == nil {
+			maps.Copy(writes, local)
+		}
+	}
+	return writes, nil
+}
+
+func isNullable(f *pact.Field) bool { return !f.Required && (f.Column == nil || !f.Column.NotNull) }
+
+// mayOverwrite reports whether f can be changed without changing other rows, as ON UPDATE CASCADE would.
+func mayOverwrite(rc *record.Context, f *pact.Field) bool {
+	for _, view := range rc.Pact.Whole().Views() {
+		if view.Table != nil && slices.ContainsFunc(view.Table.ForeignKeys, func(k pact.ForeignKey) bool {
+			return k.To == rc.Pact.Record && slices.Contains(k.Targets, f.Name)
+		}) {
+			return false
+		}
+	}
+	return rc.Sys.Binding.Receives(f.Name) && !slices.Contains(rc.Pact.Key, f.Name) && (f.Column == nil || f.Column.Generate != "computed")
+}
+
+// freeUniqueValue returns the local values that change one field of a unique constraint, or nil if none can change.
+// Each seed gives another result, because the system may reject any.
+func freeUniqueValue(rc *record.Context, constraint []crdt.Field, seed uint64) map[string]value.Value {
+	b := rc.Sys.Binding
+	for _, name := range slices.Backward(constraint) { // the first fields tend to name a group, such as a tenant
+		f, ok := rc.Pact.Field(name)
+		if !ok || !mayOverwrite(rc, f) {
+			continue
+		}
+		var candidates []value.Value
+		if isNullable(f) {
+			candidates = append(candidates, value.Null())
+		}
+		if !f.IsForeignKey() && !slices.ContainsFunc(rc.Pact.Table.ForeignKeys, func(k pact.ForeignKey) bool { return slices.Contains(k.Fields, name) }) {
+			observed, _ := model.TupleOf(rc.Rec.Fields, b.Locals(name))
+			current, _ := b.Get(name, observed) // null if there is a problem
+			candidates = append(candidates, temporaryValues(current, seed)...)
+		}
+		for _, v := range candidates {
+			if local, problem := b.Put(name, v, rc.Rec.Fields); problem == nil {
+				return local
+			}
+		}
+	}
+	return nil
+}
+
+// temporaryValues returns values of the shape of current that another row is unlikely to have, the best first.
+func temporaryValues(current value.Value, seed uint64) (all []value.Value) {
+	const goldenRatio = 0x9e3779b97f4a7c15
+	noise := bits.RotateLeft64((seed+1)*goldenRatio, 32)
+	switch current.Kind() {
+	case value.KindInt:
+		limits := []int64{math.MaxInt32, math.MaxInt16, math.MaxInt8}
+		for _, limit := range limits[noise>>32%3:] {
+			all = append(all, value.Int(limit-int64(noise%uint64(limit/2))))
+		}
+	case value.KindText:
+		all = append(all, value.Text(scramble(current.AsText(), noise)))
+	case value.KindBytes:
+		b := slices.Clone(current.AsBytes())
+		for i := range min(len(b), 8) {
+			b[i] ^= byte(noise >> (8 * i))
+		}
+		all = append(all, value.Bytes(b))
+	}
+	return slices.DeleteFunc(all, current.Equal)
+}
+
+// scramble replaces the first letters and digits of text with others of their class. That keeps the length, and the
+// shape of a UUID, a code or an address.
+func scramble(text string, noise uint64) string {
+	classes := []string{"0123456789", "abcdef", "ghijklmnopqrstuvwxyz", "ABCDEF", "GHIJKLMNOPQRSTUVWXYZ"}
+	return strings.Map(func(r rune) rune {
+		class := classes[0]
+		if i := slices.IndexFunc(classes, func(c string) bool { return strings.ContainsRune(c, r) }); i >= 0 {
+			class = classes[i]
+		} else if r <= math.MaxInt8 {
+			return r
+		}
+		if noise == 0 {
+			return r
+		}
+		n := uint64(len(class))
+		r, noise = rune(class[noise%n]), noise/n
+		return r
+	}, text)
+}
+
+// adoptUnblocking keeps the effects of the update in from counting as edits, and reports whether the read shows it.
+// The fields lose their versions, so that a restore writes the pact's values.
+func adoptUnblocking(t *txn.Txn, rc *record.Context, in *plan.Intent) (applied bool) {
+	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
+	untouched := in.State == plan.IntentDone && in.Receipt.Revision == rc.Rec.Revision // any change is an effect of the update
+	for _, f := range rc.Sys.Binding.Fields() {
+		locals := rc.Sys.Binding.Locals(f)
+		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
+		if !complete || rc.Shadow.Fields.Get(f).Observed.Matches(rc.Rec.Fields, locals) {
+			continue
+		}
+		if written, ok := model.TupleOf(writes, locals); untouched || ok && len(model.ChangedValues(written, rc.Rec.Fields)) == 0 {
+			rc.Shadow.Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed), WroteMillis: model.Millis(rc.Rec.Updated)})
+			t.MarkShadowDirty(rc.System, rc.Shadow)
+			applied = true
+		}
+	}
+	return applied || in.State == plan.IntentDone
+}

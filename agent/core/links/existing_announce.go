@@ -1,0 +1,227 @@
+package links
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const (
+	// maxTurnWait limits how long a table waits for another site or table that makes no progress. Rows that two
+	// sites then share at once are still linked, at a higher cost.
+	maxTurnWait = 10 * time.Minute
+	// minLoadProgress is the number of feed entries within maxTurnWait that shows a running load.
+	minLoadProgress = 1000
+)
+
+// An announcement is the content of a crdt.LoadField. The zero value stands for an unwritten register.
+type announcement struct {
+	site    crdt.Site
+	origin  crdt.Position // zero until the feed has delivered it
+	loading bool
+	// choice is the system's OnInitialSync for a primary key, and otherwise its OnExisting.
+	choice string
+	linkBy []string
+}
+
+func loadKey(t *txn.Txn, system string) crdt.Key {
+	return record.Key(t.PactOf(system), crdt.LeaseRecord(), crdt.LoadField(t.Config.Site, system))
+}
+
+func readAnnouncement(t *txn.Txn, key crdt.Key) (a announcement, err error) {
+	r, err := t.DesiredRegister(key)
+	if err != nil || r.IsZero() {
+		return a, err
+	}
+	a.site, a.origin = r.Op.Author.Site, r.Origin
+	if v, unreadable := t.Open(&r.Op); unreadable == nil {
+		loading, _ := v.Get("loading")
+		choice, _ := v.Get("choice")
+		linkBy, _ := v.Get("link_by")
+		a.loading, a.choice, a.linkBy = loading.AsBool(), choice.AsText(), model.TextsOf(linkBy)
+	} else { // one from before this site joined is taken as finished
+		a.loading = t.LacksKey(&r) && !t.Config.Keyring.IsWithheld(&r.Op)
+	}
+	a.loading = a.loading && t.Config.Pacts[key.Pact].IsMember(a.site)
+	return a, nil
+}
+
+func ownAnnouncement(t *txn.Txn, system string) (announcement, error) {
+	return readAnnouncement(t, loadKey(t, system))
+}
+
+// earlier returns the announcements of other systems that go before own, which may be zero.
+func earlier(t *txn.Txn, system string, own *announcement) (all []announcement, err error) {
+	key := loadKey(t, system)
+	names, err := inbox.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
+		site, other, ok := f.LoadOf()
+		isPeer := site == t.Config.Site && slices.Contains(t.Config.Systems[system].Peers, other) // it has no copies of this system's records
+		return ok && f != key.Field && !isPeer
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range names {
+		a, err := readAnnouncement(t, key.Sibling(name))
+		if err != nil {
+			return nil, err
+		}
+		if !a.loading || !own.loading || a.origin.Epoch != own.origin.Epoch || a.origin.Offset < own.origin.Offset {
+			all = append(all, a)
+		}
+	}
+	return all, nil
+}
+
+// announce emits the announcement of a system, unless it has one, and returns it.
+func announce(t *txn.Txn, system string) (announcement, error) {
+	own, err := ownAnnouncement(t, system)
+	if err != nil {
+		return own, err
+	}
+	st, err := loadExisting(t, system)
+	if err != nil {
+		return own, err
+	}
+	if own.site != "" && st.GetAnnouncedMillis() != 0 {
+		return own, nil
+	}
+	if own.site == "" {
+		if last := st.GetAnnouncedMillis(); last <= t.Now && t.Now < last+t.Config.MaxRetryDelay().Milliseconds() {
+			return own, nil // the hub has refused it
+		}
+		if err := emitAnnouncement(t, system, true); err != nil {
+			return own, err
+		}
+	}
+	return own, update(t, system, func(st *state) { st.AnnouncedMillis = t.Now })
+}
+
+func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
+	sys := t.Config.Systems[system]
+	choice := string(sys.OnExisting)
+	if t.PactOf(system).PrimaryKey {
+		choice = string(sys.OnInitialSync)
+	}
+	var linkBy []value.Value
+	for _, f := range sys.LinkBy {
+		linkBy = append(linkBy, value.Text(string(f)))
+	}
+	r, err := t.DesiredRegister(loadKey(t, system))
+	if err != nil {
+		return err
+	}
+	_, err = record.Overwrite(t, &r, record.OpSpec{
+		Key: loadKey(t, system), System: system, When: plan.EditTime{Class: crdt.EvidencePoll},
+		Value: value.Map(model.Tuple{"loading": value.Bool(loading), "choice": value.Text(choice), "link_by": value.List(linkBy...)}),
+	})
+	return err
+}
+
+// finishIfShared ends the load of a system once its first listing is read and its existing records are shared.
+func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
+	if scanned, err := PollInitialScan(t, system); err != nil || !scanned {
+		return false, err
+	}
+	if open, err := has(t, system, waiting, released, indexed); err != nil || open {
+		return false, err
+	}
+	own, err := ownAnnouncement(t, system)
+	if err != nil {
+		return false, err
+	}
+	if own.loading {
+		if err := emitAnnouncement(t, system, false); err != nil {
+			return false, err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now}) // for the tables that refer to this one
+	return true, update(t, system, func(st *state) { st.Finished = true })
+}
+
+// MayRead reports whether a system may process its records. Only a table whose turn has not come may not.
+func MayRead(t *txn.Txn, system string) (bool, error) {
+	if !t.PactOf(system).PrimaryKey {
+		return true, nil
+	}
+	st, err := loadExisting(t, system)
+	return st.GetFinished() || phase(st.GetPhase()) == phaseFirst, err
+}
+
+// advanceTable is Advance for a primary key.
+func advanceTable(t *txn.Txn, system string, st *state) error {
+	if finished, err := finishIfShared(t, system); err != nil || finished || phase(st.GetPhase()) == phaseFirst {
+		return err
+	}
+	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
+	if err != nil {
+		return err
+	}
+	since, offset := st.GetWaitingMillis(), uint64(feed.Offset)
+	if since == 0 || since > t.Now || offset >= st.GetWaitingOffset()+minLoadProgress {
+		since = t.Now
+		if err := update(t, system, func(st *state) { st.WaitingMillis, st.WaitingOffset = since, offset }); err != nil {
+			return err
+		}
+	}
+	if deadline := since + maxTurnWait.Milliseconds(); t.Now < deadline {
+		if waits, err := awaitTurn(t, system); err != nil || waits {
+			t.AddEffect(effect.Wake{AtMillis: deadline})
+			return err
+		}
+	}
+	return update(t, system, func(st *state) { st.Phase = string(phaseFirst) })
+}
+
+// awaitTurn reports whether a table must not read its rows yet. It announces the table once those that precede it
+// are loaded.
+func awaitTurn(t *txn.Txn, system string) (bool, error) {
+	p, targets := t.PactOf(system), t.Config.Systems[system].KeyTargets
+	for i := range p.Fields {
+		if to := p.Fields[i].To; targets[to] != "" && p.Precedes(to) {
+			if st, err := loadExisting(t, targets[to]); err != nil || !st.GetFinished() {
+				return true, err
+			}
+		}
+	}
+	own, err := announce(t, system)
+	if err != nil || own.origin.IsZero() {
+		return true, err
+	}
+	others, err := earlier(t, system, &own)
+	for _, a := range others {
+		if a.loading && own.loading {
+			return true, err
+		}
+	}
+	return false, err
+}
+
+// InitialSyncPolicy returns the policy for the existing rows of a table that differ from the pact's. Without one of
+// its own, the table follows its only partner, so that it does not matter which site goes first.
+func InitialSyncPolicy(t *txn.Txn, system string) (model.InitialSyncPolicy, error) {
+	if own := t.Config.Systems[system].OnInitialSync; own != "" {
+		return own, nil
+	}
+	partner, err := onlyPartner(t, system)
+	return map[model.InitialSyncPolicy]model.InitialSyncPolicy{
+		model.InitialSyncLocal: model.InitialSyncPact, model.InitialSyncPact: model.InitialSyncLocal, model.InitialSyncNewest: model.InitialSyncNewest,
+	}[model.InitialSyncPolicy(partner.choice)], err
+}
+
+// onlyPartner returns the announcement of the other system in a pact of at most two sites, or zero.
+func onlyPartner(t *txn.Txn, system string) (a announcement, err error) {
+	others, err := earlier(t, system, &a)
+	if err != nil || len(others) != 1 || len(t.PactOf(system).Members) > 2 {
+		return a, err
+	}
+	return others[0], nil
+}

@@ -1,0 +1,149 @@
+package links
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// identifiersOf returns an ID for each element of the field f of a shared record, if the field has
+// pact.Field.Identifies.
+func identifiersOf(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (ids []crdt.RecordID, err error) {
+	if field, ok := p.Field(f); !ok || !field.Identifies {
+		return nil, nil
+	}
+	r, err := t.DesiredRegister(record.Key(p, id, f))
+	if err != nil {
+		return nil, err
+	}
+	list, _ := txn.ReadableValue(t, p, &r)
+	for _, element := range model.TextsOf(list) {
+		ids = append(ids, t.NaturalID(p, []value.Value{value.Text(string(f)), value.Text(element)}))
+	}
+	return ids, nil
+}
+
+// IndexIdentifiers indexes a shared record by the elements of its field f, if that identifies it.
+func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) error {
+	identifiers, err := identifiersOf(t, p, id, f)
+	if err != nil {
+		return err
+	}
+	for _, identifier := range identifiers {
+		if err := inbox.IndexNaturalKey(t.Tx, p.Name, identifier, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// MergeWithSameRecord reports whether the shared record id must not be created, because the system has it
+// already under another natural key; see pact.Field.Identifies. The two shared records are then merged. If
+// the site may not merge, or several local records match, it opens a hold. life is the version of the
+// record's lifecycle register.
+func MergeWithSameRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID) (bool, error) {
+	same, field, err := findSameRecords(t, rc, id)
+	if err != nil || len(same) == 0 {
+		return false, err
+	}
+	other, advice := same[0], ""
+	switch {
+	case len(same) > 1:
+		advice = ", and so has " + cmp.Or(same[1].Number, string(same[1].Key)) + "; change one of them and retry this hold"
+	case !slices.Contains(rc.Pact.Merges, t.Config.Site):
+		advice = "; if it is the same record, add this site to merge.grant in the pact and retry this hold"
+	}
+	if advice != "" {
+		return true, waits.OpenHold(t, waits.Hold{
+			System: rc.System, Record: id, Code: waits.CodeDuplicateKey, Version: life, Rival: other.Key,
+			Message: "not created: local record " + cmp.Or(other.Number, string(other.Key)) + " has some of the same " + string(field) + advice,
+		})
+	}
+	for _, system := range t.SystemsFor(rc.Pact.Name, rc.Pact.Record) {
+		for _, one := range []crdt.RecordID{id, other.ID} {
+			if in, err := intents.Load(t, system, one); err != nil {
+				return true, err
+			} else if in != nil {
+				return true, waits.EnqueueSoon(t, rc.System, waits.RecordItem(id))
+			}
+		}
+	}
+	source, target := id, other.ID
+	if bytes.Compare(source[:], target[:]) < 0 {
+		source, target = target, source
+	}
+	return true, SetMerged(t, rc.Pact, source, target, true)
+}
+
+// findSameRecords returns the local records that have an identifier of the shared record id, and the
+// field of those identifiers.
+func findSameRecords(t *txn.Txn, rc *record.Context, id crdt.RecordID) (same []*shadow.Record, field crdt.Field, err error) {
+	for i := range rc.Pact.Fields {
+		f := rc.Pact.Fields[i].Name
+		identifiers, err := identifiersOf(t, rc.Pact, id, f)
+		if err != nil {
+			return nil, "", err
+		}
+		seen := []crdt.RecordID{id}
+		for _, identifier := range identifiers {
+			known, err := inbox.ByNaturalKey(t.Tx, rc.Pact.Name, identifier)
+			if err != nil {
+				return nil, "", err
+			}
+			for _, other := range known {
+				if slices.Contains(seen, other) {
+					continue
+				}
+				seen = append(seen, other)
+				sh, err := localRecordIfSame(t, rc, id, other, f, identifiers)
+				if err != nil {
+					return nil, "", err
+				}
+				if sh != nil {
+					same, field = append(same, sh), f
+				}
+			}
+		}
+	}
+	return same, field, nil
+}
+
+// localRecordIfSame returns the shadow of other if that record syncs here and still has one of the
+// identifiers of id. Two records that one system has side by side are not the same, and neither are two
+// whose merge was undone.
+func localRecordIfSame(t *txn.Txn, rc *record.Context, id, other crdt.RecordID, f crdt.Field, identifiers []crdt.RecordID) (*shadow.Record, error) {
+	sh, err := t.LoadShadow(rc.System, other)
+	if err != nil || sh == nil || sh.State().IsDetached() || sh.State().IsPaused() {
+		return nil, err
+	}
+	current, err := identifiersOf(t, rc.Pact, other, f)
+	if err != nil || !slices.ContainsFunc(current, func(c crdt.RecordID) bool { return slices.Contains(identifiers, c) }) {
+		return nil, err
+	}
+	var systems []crdt.Field
+	for _, one := range []crdt.RecordID{id, other} {
+		if _, merged, err := t.MergeTargetOf(rc.Pact, one); err != nil || merged {
+			return nil, err
+		}
+		linked, err := inbox.FieldsOf(t.Tx, record.Key(rc.Pact, one, ""), func(f crdt.Field) bool {
+			_, _, isLink := f.LinkOf()
+			return isLink
+		})
+		if err != nil || slices.ContainsFunc(linked, func(f crdt.Field) bool { return slices.Contains(systems, f) }) {
+			return nil, err
+		}
+		systems = linked
+	}
+	return sh, nil
+}

@@ -1,0 +1,262 @@
+package links
+
+import (
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Link creates a shadow and closes the holds that the two records had while unlinked. generation is
+// the agent's, or 0 if the fields must be recovered as after a lost store.
+//
+// A link grants nothing by itself: the record syncs only while [Admit] admits it. See [Exempt].
+func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
+	b := t.Config.Systems[system].Binding
+	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
+	r.Fields.Grow(len(b.Fields()))
+	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
+	if err == nil && had {
+		err = wakeReferrersOfKey(t, system, natural)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, held := range []crdt.RecordID{id, t.RecordID(system, key)} {
+		if err := waits.CloseHold(t, system, held, ""); err != nil {
+			return nil, err
+		}
+	}
+	if err := waits.SetHoldKey(t, system, id, key); err != nil {
+		return nil, err
+	}
+	if err := t.LinkShadow(system, r); err != nil {
+		return nil, err
+	}
+	return r, OpenAbsenceHolds(t, system, id)
+}
+
+// Exempt lets a newly linked record sync without matching the binding. The caller must have a [Claim] to
+// that effect, and emit the link afterward.
+func Exempt(t *txn.Txn, system string, sh *shadow.Record) {
+	sh.Exempt = true
+	t.MarkShadowDirty(system, sh)
+}
+
+// Register returns a record's link register for a system.
+func Register(t *txn.Txn, system string, id crdt.RecordID) (crdt.Register, error) {
+	return t.DesiredRegister(registerKey(t, system, id))
+}
+
+func registerKey(t *txn.Txn, system string, id crdt.RecordID) crdt.Key {
+	return record.Key(t.PactOf(system), id, crdt.LinkField(t.Config.Site, system))
+}
+
+// Open returns the content of a link register. readable is false if the register is unwritten or null, or
+// was sealed with a key that this store lacks.
+func Open(t *txn.Txn, r *crdt.Register) (l model.Link, readable bool) {
+	v, err := t.LinkKey().Open(&r.Op)
+	return model.ParseLink(v), err == nil
+}
+
+// load returns the content of a record's link register, or zero if that is not readable.
+func load(t *txn.Txn, system string, id crdt.RecordID) (model.Link, error) {
+	r, err := Register(t, system, id)
+	l, _ := Open(t, &r)
+	return l, err
+}
+
+// Emit publishes a record's local key in its sealed link register.
+func Emit(t *txn.Txn, system string, sh *shadow.Record) error {
+	return EmitLinkValue(t, system, sh.ID, model.LinkOf(sh).Value())
+}
+
+// emitNoKey publishes that a record has no local key. Unlike after EmitUnlink, it may be linked or
+// created again automatically.
+func emitNoKey(t *txn.Txn, system string, id crdt.RecordID) error {
+	return EmitLinkValue(t, system, id, model.Link{}.Value())
+}
+
+// EmitLinkValue sets the link register of a record, unless only the checkpoint would change or
+// another agent has written it. See package model for the values.
+func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
+	key := registerKey(t, system, id)
+	r, err := t.DesiredRegister(key)
+	if err != nil || isOfOtherAgent(t, &r) {
+		return err
+	}
+	if !r.IsZero() {
+		old, readable := Open(t, &r)
+		if readable && old == model.ParseLink(link) {
+			return nil
+		}
+		if err := preserveUnlink(t, system, old); err != nil {
+			return err
+		}
+	}
+	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: link, Private: true, System: system, When: plan.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// EmitNullLink reports to the other members that a record is no longer synced here. It sets the
+// link register to a null that every member can read. The local key stays in the shadow.
+func EmitNullLink(t *txn.Txn, rc *record.Context) error {
+	key := registerKey(t, rc.System, rc.Shadow.ID)
+	r, err := t.DesiredRegister(key)
+	if err != nil || isOfOtherAgent(t, &r) {
+		return err
+	}
+	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: value.Null(), System: rc.System, When: plan.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// Revoke ends a link that should not have been made. The shared record may be linked or created again.
+func Revoke(t *txn.Txn, system string, sh *shadow.Record) error {
+	if err := unlinkRecord(t, system, sh); err != nil {
+		return err
+	}
+	return emitNoKey(t, system, sh.ID)
+}
+
+// UnlinkIfDetached drops the link of an undeleted record whose local copy was deleted, so that the
+// record is created again.
+func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
+	sh, err := t.LoadShadow(system, id)
+	if err != nil || sh == nil || !sh.State().IsDetached() {
+		return err
+	}
+	return unlinkRecord(t, system, sh)
+}
+
+// UnlinkReusedKey ends the link of the record that had key before a create of record id received
+// it. That happens when a system reuses keys, as after it was restored from a backup. The record is
+// enqueued, so that lifecycle.CheckEarlierLink holds it.
+func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
+	other, taken, err := t.RecordByKey(system, key)
+	if err != nil || !taken || other == id {
+		return err
+	}
+	sh, err := t.LoadShadow(system, other)
+	if err != nil || sh == nil {
+		return err
+	}
+	in, err := intents.Load(t, system, other)
+	if err != nil {
+		return err
+	}
+	if in != nil && in.State == plan.IntentInFlight { // its result will find no intent, and is ignored
+		if err := waits.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
+			return err
+		}
+	}
+	if in != nil {
+		if err := intents.Redirect(t, system, in, id); err != nil {
+			return err
+		}
+	}
+	if err := UnlinkKeepingEntries(t, system, sh); err != nil {
+		return err
+	}
+	return waits.EnqueueNow(t, system, waits.RecordItem(other))
+}
+
+// unlinkRecord deletes a record's link and shadow, and closes its holds.
+func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
+	if err := shadow.Unlink(t.Tx, system, sh); err != nil {
+		return err
+	}
+	return cleanUpAfterUnlink(t, system, sh)
+}
+
+// cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
+func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
+	t.ForgetShadow(system, sh.ID)
+	if err := intents.DropSuspended(t, system, sh.ID); err != nil {
+		return err
+	}
+	for _, f := range append(sh.Fields.Keys(), "") {
+		if err := waits.CloseHold(t, system, sh.ID, f); err != nil {
+			return err
+		}
+	}
+	return StopSyncing(t, system, sh.ID)
+}
+
+// UnlinkKeepingEntries is like unlinkRecord but keeps the entry links. If the records are linked
+// again, those reveal which entries were deleted meanwhile.
+func UnlinkKeepingEntries(t *txn.Txn, system string, sh *shadow.Record) error {
+	if err := shadow.UnlinkKeepingEntries(t.Tx, system, sh); err != nil {
+		return err
+	}
+	return cleanUpAfterUnlink(t, system, sh)
+}
+
+// EmitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
+// linking them again automatically.
+func EmitUnlink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
+	return emitUnlink(t, system, id, model.Link{Key: key, Unlinked: true})
+}
+
+func emitUnlink(t *txn.Txn, system string, id crdt.RecordID, l model.Link) error {
+	if err := shadow.MarkUnlinked(t.Tx, system, id, l.Key); err != nil {
+		return err
+	}
+	if err := EmitLinkValue(t, system, id, l.Value()); err != nil {
+		return err
+	}
+	if err := StopSyncing(t, system, id); err != nil {
+		return err
+	}
+	return emitAbsence(t, system, id, value.Null())
+}
+
+// UnlinkMarkerID returns the ID of a placeholder record. Its link register keeps a local key marked
+// as unlinked after the original record's register is overwritten.
+func UnlinkMarkerID(t *txn.Txn, system string, key connectors.Key) crdt.RecordID {
+	return txn.DeriveID(t, "apart", system, key, "")
+}
+
+// preserveUnlink copies the link value old, which is about to be overwritten, to the key's marker
+// record if it still marks a key as unlinked.
+func preserveUnlink(t *txn.Txn, system string, old model.Link) error {
+	key := old.Key
+	if !old.Unlinked {
+		return nil
+	}
+	if still, err := shadow.IsMarkedUnlinked(t.Tx, system, key); err != nil || !still {
+		return err
+	}
+	if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
+		return err
+	}
+	return EmitLinkValue(t, system, UnlinkMarkerID(t, system, key), model.Link{Key: key, Unlinked: true}.Value())
+}
+
+// ClearUnlink removes a local key's unlinked mark from the store and from its marker record.
+func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
+	id := UnlinkMarkerID(t, system, key)
+	if err := shadow.UnmarkUnlinked(t.Tx, system, key); err != nil {
+		return err
+	}
+	if marker, err := load(t, system, id); err != nil || !marker.Unlinked {
+		return err
+	}
+	return emitNoKey(t, system, id)
+}
+
+// HasLiveLink reports whether a record is linked to a local record that is not known to be gone.
+func HasLiveLink(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	sh, err := t.LoadShadow(system, id)
+	if err != nil || sh == nil {
+		return false, err
+	}
+	gone, err := refs.IsLocalRecordGone(t, system, sh)
+	return !gone, err
+}

@@ -1,0 +1,367 @@
+package links
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// SetMerged merges source into target, which has the lower ID, or undoes that merge. The caller has
+// checked that the site may do so, and that both records are live and have no open write.
+func SetMerged(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, merged bool) error {
+	val, line := value.Bytes(target[:]), journal.Line{Kind: journal.Linked, Note: "merged into " + target.String()}
+	if !merged {
+		val, line = value.Null(), journal.Line{Kind: journal.Unlinked, Note: "unmerged from " + target.String()}
+	}
+	at := record.Key(p, source, crdt.FieldMergedInto)
+	was, err := t.DesiredRegister(at)
+	if err != nil {
+		return err
+	}
+	if _, err := record.Overwrite(t, &was, record.OpSpec{
+		Key: at, Value: val, System: t.SystemsFor(p.Name, p.Record)[0], When: plan.EditTime{Class: crdt.EvidenceCommit},
+	}); err != nil {
+		return err
+	}
+	t.AddJournalLine(p.Name, source, line)
+	if merged {
+		if err := CopyToMergeTarget(t, p, source, target, true); err != nil {
+			return err
+		}
+	}
+	return SyncMergeState(t, p, source, true)
+}
+
+// SyncMergeState updates the local links from a record's crdt.FieldMergedInto register, which names
+// its merge target or is null after an unmerge. firstSeen means that the register's version was not
+// processed before. An unmerge is applied only then: the feed may deliver it again, and an operator
+// may have unlinked the record in between.
+func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, firstSeen bool) error {
+	target, everMerged, err := t.MergeTargetOf(p, source)
+	if err != nil || !everMerged || target.IsZero() && !firstSeen {
+		return err
+	}
+	if target.IsZero() {
+		return unmergeRecord(t, p, source)
+	}
+	if err := CopyToMergeTarget(t, p, source, target, false); err != nil {
+		return err
+	}
+	for _, system := range t.SystemsFor(p.Name, p.Record) {
+		if err := relinkToMergeTarget(t, system, source, target); err != nil {
+			return err
+		}
+		more, err := refs.WakeByID(t, system, source)
+		if err == nil && more { // WakeByID reached its limit; a scan wakes the remaining references
+			err = startRefRewrite(t, p, source)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CopyToMergeTarget copies a merge source's newer field values to its target. Only the agent that
+// emitted the merge does so, also for later edits by sites that had not received the merge yet.
+//
+// byOperator is set while the operator's merge command runs. The operator has seen the target's
+// values, so replacing them is no conflict. A later copy keeps the replaced value as a conflict.
+func CopyToMergeTarget(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) error {
+	if ours, err := mergedByThisAgent(t, p, source); err != nil || !ours {
+		return err
+	}
+	if _, err := copyMergedFields(t, p, source, target, byOperator); err != nil {
+		return err
+	}
+	return waits.EnqueueInOtherSystems(t, "", p, target)
+}
+
+// ResumeMergeCopy continues a copy that copyMergedFields left unfinished, if id is a merge source.
+func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	target, _, err := t.MergeTargetOf(p, id)
+	if err != nil || target.IsZero() {
+		return err
+	}
+	if ours, err := mergedByThisAgent(t, p, id); err != nil || !ours {
+		return err
+	}
+	if copied, err := copyMergedFields(t, p, id, target, false); err != nil || !copied {
+		return err
+	}
+	return waits.EnqueueInOtherSystems(t, "", p, target)
+}
+
+func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, error) {
+	merge, err := t.DesiredRegister(record.Key(p, source, crdt.FieldMergedInto))
+	return t.IsOwnAuthor(merge.Op.Author) && len(t.SystemsFor(p.Name, p.Record)) > 0, err
+}
+
+// copyMergedFields emits the source's newer values for the target, and reports whether there were
+// any. If byOperator is set, it emits them all in this step. Otherwise it works in batches, and
+// only after the feed has caught up: earlier copies come after the merge in the feed, and must not
+// be repeated.
+func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, byOperator bool) (copied bool, err error) {
+	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	if err != nil {
+		return false, err
+	}
+	system := t.SystemsFor(p.Name, p.Record)[0] // an op needs a system, and any will do
+	for i := range p.Fields {
+		f := &p.Fields[i]
+		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
+			continue
+		}
+		at := record.Key(p, source, f.Name)
+		from, err := t.DesiredRegister(at)
+		if err != nil {
+			return false, err
+		}
+		at.Record = target
+		to, err := t.DesiredRegister(at)
+		if err != nil {
+			return false, err
+		}
+		val, ok := txn.ReadableValue(t, p, &from)
+		current, known := txn.ReadableValue(t, p, &to)
+		newer := from.Op.Stamp > to.Op.Stamp // copy even an equal value, to beat an older edit that may be in flight
+		if unsubscribes := txn.Prevails(t, &from); unsubscribes != txn.Prevails(t, &to) {
+			newer = unsubscribes && (newer || byOperator) // an opt-in of one record has not seen the other's unsubscribe
+		}
+		if !ok || !newer {
+			continue
+		}
+		if !byOperator && (!feed.CaughtUp || t.BudgetExhausted()) {
+			return copied, waits.EnqueueSoon(t, system, waits.RecordItem(source))
+		}
+		t.SpendRow()
+		t.SpendBytes(len(from.Op.Value))
+		base, err := t.ShadowVersionOf(&to)
+		if err != nil {
+			return false, err
+		}
+		if !byOperator && (!known || !current.Equal(val)) {
+			base = shadow.Version{} // without a base, the hub keeps the replaced value as a conflict
+		}
+		if _, _, err := record.EmitOp(t, record.OpSpec{
+			Key: at, Value: val, System: system, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
+			When: plan.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
+		}); err != nil {
+			return false, err
+		}
+		copied = true
+	}
+	return copied, nil
+}
+
+// relinkToMergeTarget links the local record of a merge source to the target. If the target already
+// has a local record, the source's is unlinked and held.
+func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID) error {
+	sh, err := t.LoadShadow(system, source)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		if h, _, err := waits.LoadHold(t, system, source, ""); err != nil || h.Code == waits.CodeMerged {
+			return err
+		}
+		return waits.CloseHold(t, system, source, "") // a hold on its create is obsolete
+	}
+	in, err := intents.Load(t, system, source)
+	if err != nil {
+		return err
+	}
+	targetShadow, err := t.LoadShadow(system, target)
+	if err != nil {
+		return err
+	}
+	targetIntent, err := intents.Load(t, system, target)
+	if err != nil {
+		return err
+	}
+	writingSource := in != nil && in.AwaitsDriver()
+	creatingTarget := targetShadow == nil && targetIntent != nil
+	if writingSource || creatingTarget {
+		return waits.EnqueueSoon(t, system, waits.RecordItem(source)) // RevisitLinked tries again
+	}
+	rival, err := rivalInMerge(t, system, source, target, targetShadow)
+	if err != nil {
+		return err
+	}
+	key := sh.Key
+	ended := model.Link{Key: key, Unlinked: true, Merged: true, Exempt: sh.Exempt}
+	if rival != "" {
+		if err := suspendLink(t, system, sh); err != nil {
+			return err
+		}
+		if err := emitUnlink(t, system, source, ended); err != nil {
+			return err
+		}
+		return waits.OpenHold(t, waits.Hold{
+			System: system, Record: source, Key: key, Code: waits.CodeMerged, Outgoing: true,
+			Message: "this record was merged with " + rival + " and is no longer synced; close or delete it in its system",
+		})
+	}
+	if in != nil {
+		if err := intents.Delete(t, system, in); err != nil {
+			return err
+		}
+	}
+	if err := unlinkRecord(t, system, sh); err != nil {
+		return err
+	}
+	if err := emitUnlink(t, system, source, ended); err != nil {
+		return err
+	}
+	current, err := Link(t, system, target, key, t.Self.Generation)
+	if err != nil {
+		return err
+	}
+	return completeRelink(t, system, current, sh)
+}
+
+// rivalInMerge names the local record that keeps a merge source's from being linked to the target, or returns
+// "". sh is the target's shadow, or nil. A partner's merge does not override an operator's unlink.
+func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *shadow.Record) (string, error) {
+	if sh != nil {
+		return string(sh.Key), nil
+	}
+	r, err := Register(t, system, target)
+	if err != nil {
+		return "", err
+	}
+	// After the loss of a store, this register is the only evidence that the target's copy was unshared.
+	if model.IsNullLink(t.Config.Keyring, &r) {
+		return "a record outside the binding's match", nil
+	}
+	link, _ := Open(t, &r)
+	merge, err := t.DesiredRegister(record.Key(t.PactOf(system), source, crdt.FieldMergedInto))
+	if !link.Unlinked || link.Merged || merge.Op.Author.Site == t.Config.Site {
+		return "", err
+	}
+	return string(link.Key), err
+}
+
+// EnqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
+// open when the merge arrived.
+func EnqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
+	target, _, err := t.MergeTargetOf(t.PactOf(system), id)
+	if err != nil || target.IsZero() {
+		return err
+	}
+	return waits.EnqueueNow(t, system, waits.RecordItem(id))
+}
+
+// RevisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
+// write.
+func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
+	target, _, err := t.MergeTargetOf(t.PactOf(system), sh.ID)
+	if err != nil {
+		return err
+	}
+	if target.IsZero() {
+		return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+	}
+	return relinkToMergeTarget(t, system, sh.ID, target)
+}
+
+// unmergeRecord gives a former merge source its own local record in every system again.
+func unmergeRecord(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	for _, system := range t.SystemsFor(p.Name, p.Record) {
+		if err := restoreUnmergedLink(t, p, system, id); err != nil {
+			return err
+		}
+	}
+	return startRefRewrite(t, p, id)
+}
+
+// restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its create. Any
+// member can undo a merge, so only a link that a merge has ended is restored.
+func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) error {
+	link, err := load(t, system, id)
+	if err != nil {
+		return err
+	}
+	if !link.Merged {
+		return waits.EnqueueNow(t, system, waits.RecordItem(id))
+	}
+	previous, err := reclaimFromMerge(t, p, system, link.Key)
+	if err != nil || previous == nil {
+		return err
+	}
+	sh, err := resumeLink(t, system, id, link.Key)
+	if err != nil {
+		return err
+	}
+	if err := shadow.UnmarkUnlinked(t.Tx, system, link.Key); err != nil {
+		return err
+	}
+	return completeRelink(t, system, sh, previous)
+}
+
+// reclaimFromMerge unlinks a local record from the merge target that took it over, if any, and enqueues
+// the create of a new one for the target. It returns the state of the record's last link, or nil if an
+// operator has unlinked the record since the merge.
+func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (*shadow.Record, error) {
+	target, taken, err := t.RecordByKey(system, key)
+	if err != nil {
+		return nil, err
+	}
+	if !taken {
+		last, marked, err := shadow.UnlinkedFrom(t.Tx, system, key)
+		if err != nil {
+			return nil, err
+		}
+		link, err := load(t, system, last)
+		if marked && !link.Merged {
+			return nil, err
+		}
+		return &shadow.Record{Exempt: link.Exempt}, err
+	}
+	sh, err := t.LoadShadow(system, target)
+	if err != nil {
+		return nil, err
+	}
+	if err := unlinkRecord(t, system, sh); err != nil {
+		return nil, err
+	}
+	if err := emitNoKey(t, system, target); err != nil {
+		return nil, err
+	}
+	if err := waits.EnqueueNow(t, system, waits.RecordItem(target)); err != nil {
+		return nil, err
+	}
+	return sh, startRefRewrite(t, p, target)
+}
+
+// completeRelink publishes the new link sh of a local record, and enqueues its read. The link has no more
+// rights than the previous one.
+func completeRelink(t *txn.Txn, system string, sh, previous *shadow.Record) error {
+	sh.Exempt = previous.Exempt
+	t.MarkShadowDirty(system, sh)
+	if previous.State().IsOutOfScope() && !sh.State().IsPaused() {
+		if err := record.Transition(t, system, sh, shadow.OnLeftScope); err != nil {
+			return err
+		}
+	}
+	if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+		return err
+	}
+	if sh.State().IsOutOfScope() {
+		return EmitNullLink(t, &record.Context{System: system, Shadow: sh})
+	}
+	return Emit(t, system, sh)
+}

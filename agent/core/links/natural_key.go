@@ -1,0 +1,402 @@
+package links
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
+// has no natural key or the record lacks part of it.
+func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
+	values, ok := localKeyValues(rc)
+	if !ok {
+		return natural, false
+	}
+	return t.NaturalID(rc.Pact, values), true
+}
+
+// localKeyValues is localNaturalKey for the values of the key.
+func localKeyValues(rc *record.Context) (values []value.Value, ok bool) {
+	for _, f := range rc.Pact.Key {
+		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+		if !complete {
+			return nil, false
+		}
+		val, problem := rc.Sys.Binding.Get(f, observed)
+		if problem != nil || val.IsNull() {
+			return nil, false
+		}
+		values = append(values, val)
+	}
+	return values, len(values) > 0
+}
+
+// sharedNaturalKey is like localNaturalKey for the current values of a shared record.
+func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
+	return naturalKeyIn(t, p, id, t.DesiredRegister)
+}
+
+// naturalKeyIn is sharedNaturalKey for the registers that load returns.
+func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (crdt.Register, error)) (natural crdt.RecordID, ok bool, err error) {
+	if len(p.Key) == 0 {
+		return natural, false, nil
+	}
+	values := make([]value.Value, 0, len(p.Key))
+	for _, f := range p.Key {
+		r, err := load(record.Key(p, id, f))
+		if err != nil {
+			return natural, false, err
+		}
+		val, ok := txn.ReadableValue(t, p, &r)
+		if !ok || val.IsNull() {
+			return natural, false, nil
+		}
+		values = append(values, val)
+	}
+	return t.NaturalID(p, values), true, nil
+}
+
+// IndexNaturalKey indexes a record by its natural key if r is part of that key. Most records
+// need no entry, because their ID is derived from that key.
+func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
+	if !slices.Contains(p.Key, r.Op.Key.Field) {
+		return nil
+	}
+	received := func(key crdt.Key) (crdt.Register, error) { return txn.ReceivedRegister(t, key) }
+	natural, ok, err := naturalKeyIn(t, p, r.Op.Key.Record, received) // a pending op is indexed at its echo
+	if err != nil || !ok || natural == r.Op.Key.Record {
+		return err
+	}
+	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, r.Op.Key.Record)
+}
+
+// ReindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of a natural
+// key changed, so that every record is indexed again. The caller stores f.
+func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
+	fields := slices.Clone(p.Key)
+	for _, view := range p.Views() {
+		if view.PrimaryKey { // it has other natural IDs
+			fields = append(fields, "~"+crdt.Field(view.Record))
+		}
+	}
+	for _, related := range p.Related {
+		for _, f := range related.Key {
+			fields = append(fields, crdt.Field(related.Name)+"."+f)
+		}
+	}
+	changed, err := inbox.SetKeyFields(t.Tx, p.Name, fields)
+	if err != nil || !changed {
+		return err
+	}
+	f.Offset, f.CaughtUp = 0, false
+	for _, system := range t.SystemsOf(p.Name) {
+		err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) {
+			st.Cursor, st.ListedMillis, st.InitialScanDone = nil, 0, false
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
+func recordsWithKey(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
+	return otherRecordsWithKey(t, p, natural, crdt.RecordID{})
+}
+
+// otherRecordsWithKey is recordsWithKey without the record except.
+func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID) ([]crdt.RecordID, error) {
+	known, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
+	if err != nil {
+		return nil, err
+	}
+	known = append(known, natural) // the index omits that ID
+	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
+	var out []crdt.RecordID
+	for _, id := range slices.Compact(known) {
+		if id == except {
+			continue
+		}
+		has, ok, err := sharedNaturalKey(t, p, id)
+		if err != nil {
+			return nil, err
+		}
+		if ok && has == natural {
+			out = append(out, id)
+		}
+	}
+	return out, nil
+}
+
+// MatchByKey returns the shared record that has a local record's natural key, and whether there is
+// one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
+// is derived from the key. It is own instead if the record has no natural key, or if the derived ID
+// belongs to a record whose key has since changed.
+func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
+	natural, ok := localNaturalKey(t, rc)
+	if !ok {
+		return own, false, nil
+	}
+	if rc.Pact.PrimaryKey {
+		return matchByPrimaryKey(t, rc, natural)
+	}
+	all, err := recordsWithKey(t, rc.Pact, natural)
+	if err != nil {
+		return own, false, err
+	}
+	if len(all) == 0 {
+		life, err := t.DesiredRegister(record.Key(rc.Pact, natural, crdt.FieldLifecycle))
+		if err != nil || !life.IsZero() {
+			return own, false, err
+		}
+		return natural, false, nil
+	}
+	best, foundGone := all[0], false
+	for _, id := range all {
+		sh, err := t.LoadShadow(rc.System, id)
+		if err != nil || sh == nil {
+			return id, true, err
+		}
+		gone, err := refs.IsLocalRecordGone(t, rc.System, sh)
+		if err != nil {
+			return own, false, err
+		}
+		if gone && !foundGone {
+			best, foundGone = id, true
+		}
+	}
+	return best, true, nil
+}
+
+// MayMatchSealedKey reports whether a local record may have the natural key of a shared record whose
+// key fields wait for their encryption key. That is a record whose ID was derived from this natural
+// key or that had it before, or any record that the agent has not read since it began to catch up.
+func MayMatchSealedKey(t *txn.Txn, rc *record.Context) (bool, error) {
+	waits, err := inbox.CountKeyWaits(t.Tx, rc.Pact.Name)
+	if err != nil || waits.All == 0 {
+		return false, err
+	}
+	natural, ok := localNaturalKey(t, rc)
+	if !ok || waits.NaturalKeys > 0 {
+		return ok, nil
+	}
+	known, err := inbox.ByNaturalKey(t.Tx, rc.Pact.Name, natural)
+	if err != nil {
+		return false, err
+	}
+	for _, id := range append(known, natural) {
+		for _, f := range rc.Pact.Key {
+			r, err := t.DesiredRegister(record.Key(rc.Pact, id, f))
+			if err != nil || t.LacksKey(&r) {
+				return err == nil, err
+			}
+		}
+	}
+	return false, nil
+}
+
+// CreatedAfter reports whether a local record was created after the version r. If the system has no
+// creation times, as in a SQL table, the last change counts.
+func CreatedAfter(t *txn.Txn, rc *record.Context, r *crdt.Register) bool {
+	created := cmp.Or(model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated))
+	return created != 0 && created-rc.ClockAhead.Milliseconds()-t.Self.AheadMillis > r.Op.Stamp.Millis()
+}
+
+// IndexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
+// record was deleted, it enqueues the shared records that have the old key.
+func IndexUnlinked(t *txn.Txn, rc *record.Context, outOfScope bool) error {
+	if len(rc.Pact.Key) == 0 {
+		return nil
+	}
+	was, had, err := shadow.DropUnlinked(t.Tx, rc.System, rc.Rec.Key)
+	if err != nil {
+		return err
+	}
+	natural, ok := localNaturalKey(t, rc)
+	ok = ok && (!rc.Rec.Deleted || rc.Sys.Capabilities.Archives)
+	if ok {
+		if err := shadow.PutUnlinked(t.Tx, rc.System, natural, shadow.Unlinked{Key: rc.Rec.Key, OutOfScope: outOfScope}); err != nil {
+			return err
+		}
+	}
+	if !had || ok && was == natural {
+		return nil
+	}
+	return enqueueUnlinkedWithKey(t, rc.System, rc.Pact, was)
+}
+
+// enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
+func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crdt.RecordID) error {
+	if err := wakeReferrersOfKey(t, system, natural); err != nil {
+		return err
+	}
+	all, err := recordsWithKey(t, p, natural)
+	for i := 0; err == nil && i < len(all); i++ {
+		var sh *shadow.Record
+		if sh, err = t.LoadShadow(system, all[i]); err != nil || sh != nil {
+			continue
+		}
+		if err = waits.ResetBackoff(t, system, waits.RecordItem(all[i])); err == nil { // the key was its reason
+			err = waits.EnqueueNow(t, system, waits.RecordItem(all[i]))
+		}
+	}
+	return err
+}
+
+// FindReplacement returns an unlinked local record in scope that has the natural key of id.
+func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
+	natural, ok, err := sharedNaturalKey(t, p, id)
+	if err != nil || !ok {
+		return "", false, err
+	}
+	all, err := shadow.ListUnlinked(t.Tx, system, natural)
+	for _, local := range all {
+		if !local.OutOfScope {
+			return local.Key, true, err
+		}
+	}
+	return "", false, err
+}
+
+// awaitInitialScan postpones a record until the system's existing records may have been read. The
+// wait is a millisecond per queued item, so that a small first load is not delayed and a large one
+// is not slowed down by retries.
+func awaitInitialScan(t *txn.Txn, system string, id crdt.RecordID) error {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	wait := max(min(st.Items, t.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
+	return waits.EnqueueAt(t, system, waits.RecordItem(id), t.Now+wait)
+}
+
+// DeferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
+// record may have the same natural key. If so, it schedules a retry or opens a hold.
+func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
+	if len(rc.Pact.Key) == 0 {
+		return false, nil
+	}
+	natural, ok, err := sharedNaturalKey(t, rc.Pact, id)
+	if err != nil || !ok {
+		return false, err
+	}
+	scanned, err := PollInitialScan(t, rc.System)
+	if err != nil {
+		return false, err
+	}
+	if !scanned {
+		return true, awaitInitialScan(t, rc.System, id)
+	}
+	if rc.Pact.PrimaryKey {
+		if waits, err := deferCreateOfRow(t, rc, id, natural, attempts); err != nil || waits {
+			return true, err
+		}
+	}
+	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
+	if err != nil {
+		return false, err
+	}
+	if len(unlinked) > 0 {
+		local := unlinked[0]
+		if err := waits.EnqueueNow(t, rc.System, waits.KeyItem(local.Key)); err != nil || local.OutOfScope {
+			return true, err // the read of a record that is out of scope opens the hold
+		}
+		if rc.Pact.PrimaryKey {
+			return true, AwaitUnlinkedRow(t, rc.System, id)
+		}
+		return true, waits.RetryLater(t, rc.System, waits.RecordItem(id), attempts, 0)
+	}
+	if rc.Pact.PrimaryKey {
+		return false, nil
+	}
+	all, err := otherRecordsWithKey(t, rc.Pact, natural, id)
+	for i := 0; err == nil && i < len(all); i++ {
+		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
+			return false, err
+		} else if sh != nil {
+			return true, waits.OpenHold(t, waits.Hold{
+				System: rc.System, Record: id, Code: waits.CodeDuplicateKey, Version: life, Rival: sh.Key,
+				Message: "not created: local record " + cmp.Or(sh.Number, string(sh.Key)) + " has the same natural key, but is linked to another shared record",
+			})
+		}
+	}
+	return false, err
+}
+
+// BlockedByKey returns the shared records without a local record for which [DeferCreateOnKeyMatch]
+// finds the unlinked record rc.Rec.
+func BlockedByKey(t *txn.Txn, rc *record.Context) (blocked []crdt.RecordID, err error) {
+	natural, ok := localNaturalKey(t, rc)
+	if !ok {
+		return nil, nil
+	}
+	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
+	if err != nil || len(unlinked) == 0 || unlinked[0].Key != rc.Rec.Key {
+		return nil, err
+	}
+	all, err := recordsWithKey(t, rc.Pact, natural)
+	for i := 0; err == nil && i < len(all); i++ {
+		var sh *shadow.Record
+		if sh, err = t.LoadShadow(rc.System, all[i]); err == nil && sh == nil {
+			blocked = append(blocked, all[i])
+		}
+	}
+	return blocked, err
+}
+
+// RecheckOutOfScope enqueues a record in the systems that hold it as waits.CodeKeyOutOfScope, after
+// it has left the scope of another system.
+func RecheckOutOfScope(t *txn.Txn, key crdt.Key) error {
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		h, _, err := waits.LoadHold(t, system, key.Record, "")
+		if err == nil && h.Code == waits.CodeKeyOutOfScope {
+			err = waits.EnqueueNow(t, system, waits.RecordItem(key.Record))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// PollInitialScan reports whether every record of the system's first listing has been read, and
+// stores a positive result.
+func PollInitialScan(t *txn.Txn, system string) (bool, error) {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
+		return st.InitialScanDone, err
+	}
+	if unread, err := waits.HasUnreadUnlinked(t, system); err != nil || unread {
+		return false, err
+	}
+	return true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.InitialScanDone = true })
+}
+
+// ForgetUnlinked removes an unlinked local record from the natural key index, because it no longer
+// exists or is about to be shared.
+func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
+	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
+	if err != nil || !had {
+		return err
+	}
+	return enqueueUnlinkedWithKey(t, system, t.PactOf(system), natural)
+}
+
+// FindByKey returns the shared records of type p.Record whose natural key has the given values, in the
+// order of p.Key.
+func FindByKey(t *txn.Txn, p *pact.Pact, values ...value.Value) ([]crdt.RecordID, error) {
+	return recordsWithKey(t, p, t.NaturalID(p, values))
+}

@@ -1,0 +1,120 @@
+package links
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// RestoreLink updates the store's links from one of this agent's link registers, since the store
+// may be new or stale.
+func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
+	r, err := t.DesiredRegister(at)
+	if err != nil || r.Op.Author == t.Author() {
+		return err
+	}
+	sh, err := t.LoadShadow(system, at.Record)
+	if err != nil {
+		return err
+	}
+	if isOfOtherAgent(t, &r) {
+		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.OtherAgent = string(r.Op.Author.Agent) })
+	}
+	link, readable := Open(t, &r)
+	key, unlinked := link.Key, link.Unlinked
+	if sh != nil && sh.Exempt && !link.Exempt && (readable || model.IsNullLink(t.Config.Keyring, &r)) {
+		sh.Exempt = false // the exemption ended during the time that the store has lost
+		t.MarkShadowDirty(system, sh)
+	}
+	if !readable { // out of scope, or sealed with the key of a lost store
+		if known, err := isRecognizableOutOfScope(t, system, &r); err != nil || known || sh != nil {
+			return err
+		}
+		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.LinksUnreadable = true })
+	}
+	switch {
+	case key == "":
+		return nil
+	case sh == nil:
+	case !unlinked && (sh.Key == key || len(t.PactOf(system).Key) > 0): // a moved record inherits the shadow; see InheritLink
+		return nil
+	default:
+		if ended, err := endStaleLink(t, system, sh); err != nil || !ended {
+			return err
+		}
+	}
+	if free, err := vacateKey(t, system, key, &r); err != nil || !free {
+		return err
+	}
+	if unlinked {
+		return shadow.MarkUnlinked(t.Tx, system, at.Record, key)
+	}
+	if sh, err = Link(t, system, at.Record, key, 0); err != nil {
+		return err
+	}
+	if link.Exempt {
+		Exempt(t, system, sh)
+	}
+	if err := Follow(t, system, sh, link.Follows); err != nil {
+		return err
+	}
+	if err := shadow.ReattachEntries(t.Tx, system, sh); err != nil {
+		return err
+	}
+	if err := shadow.UnmarkUnlinked(t.Tx, system, key); err != nil {
+		return err
+	}
+	return waits.EnqueueNow(t, system, waits.KeyItem(key))
+}
+
+// vacateKey unlinks a local key from its record if that link is older than r, and reports whether
+// the key is free. The feed delivers that record's new link later.
+func vacateKey(t *txn.Txn, system string, key connectors.Key, r *crdt.Register) (bool, error) {
+	at := r.Op.Key
+	id, taken, err := t.RecordByKey(system, key)
+	if err != nil || !taken {
+		return true, err
+	}
+	at.Record = id
+	current, err := t.DesiredRegister(at)
+	if err != nil || cmp.Or(cmp.Compare(current.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(current.Op.Seq, r.Op.Seq)) > 0 {
+		return false, err
+	}
+	sh, err := t.LoadShadow(system, id)
+	if err != nil {
+		return false, err
+	}
+	return endStaleLink(t, system, sh)
+}
+
+// endStaleLink deletes a link that was removed during the time that a restored store has lost. It
+// reports false, and does nothing, while a write of the record is in flight.
+func endStaleLink(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
+	in, err := intents.Load(t, system, sh.ID)
+	if err != nil || in != nil && in.AwaitsDriver() { // a stale store writes nothing before it has read the feed
+		return false, err
+	}
+	if in != nil {
+		if err := intents.Delete(t, system, in); err != nil {
+			return false, err
+		}
+	}
+	return true, UnlinkKeepingEntries(t, system, sh)
+}
+
+// isRecognizableOutOfScope reports whether the link register r belongs to an out-of-scope record
+// that a rebuilt store can recognize when it returns: it has a correlation key, or this agent
+// shared it.
+func isRecognizableOutOfScope(t *txn.Txn, system string, r *crdt.Register) (bool, error) {
+	if !model.IsNullLink(t.Config.Keyring, r) {
+		return false, nil
+	}
+	life, err := t.DesiredRegister(r.Op.Key.Sibling(crdt.FieldLifecycle))
+	return t.Config.Systems[system].Capabilities.Correlation || t.IsOwnAuthor(life.Op.Author), err
+}

@@ -1,0 +1,194 @@
+package links
+
+import (
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// When a user merges one local record into another, the survivor, the pact keeps both records. The
+// survivor's collections then contain the entries of both: entries that the merge carried over are
+// not exported again, and new entries of the merged record are written to the survivor. This
+// differs from an event.MergeCommand, which merges two shared records.
+
+// recordMerge stores that a record was merged into the one with the local key into. It
+// returns the survivor, or zero if that is not synced.
+func recordMerge(t *txn.Txn, system string, merged *shadow.Record, into connectors.Key) (crdt.RecordID, error) {
+	var none crdt.RecordID
+	if err := forgetMerge(t, system, merged.ID); err != nil {
+		return none, err
+	}
+	id, _, err := t.RecordByKey(system, into)
+	if err != nil {
+		return none, err
+	}
+	survivor, err := t.LoadShadow(system, id)
+	if err != nil {
+		return none, err
+	}
+	h, _, err := waits.LoadHold(t, system, id, "")
+	if err != nil {
+		return none, err
+	}
+	if !isSynced(survivor) || id == merged.ID || h.Code == waits.CodeNotFound || h.Code == waits.CodeDenied {
+		return none, nil
+	}
+	in, err := intents.Load(t, system, merged.ID)
+	if err != nil {
+		return none, err
+	}
+	// No read can confirm this write. If it added an entry, children.matchOwnEntry finds that in the
+	// survivor.
+	if in != nil && !in.AwaitsDriver() {
+		if err := intents.Delete(t, system, in); err != nil {
+			return none, err
+		}
+	}
+	if err := putMerge(t, system, merged.ID, id); err != nil {
+		return none, err
+	}
+	return id, waits.EnqueueNow(t, system, waits.KeyItem(into))
+}
+
+// putMerge stores the survivor of a merged record.
+func putMerge(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
+	if err := forgetMerge(t, system, merged); err != nil {
+		return err
+	}
+	if err := table.Survivors.At(system, table.ID(merged)).Put(t.Tx, survivor); err != nil {
+		return err
+	}
+	return table.MergedRecords.At(system, table.ID(survivor), table.ID(merged)).Put(t.Tx, nil)
+}
+
+// restoreMerge gives a rebuilt store the merge that its own absence register reports. It
+// must be known before the survivor is read, or the copies there would count as new.
+func restoreMerge(t *txn.Txn, system string, r *crdt.Register) error {
+	a, _ := decodeAbsence(t, r)
+	if r.Op.Author == t.Author() || a.survivor.IsZero() || a.survivor == r.Op.Key.Record {
+		return nil
+	}
+	return putMerge(t, system, r.Op.Key.Record, a.survivor)
+}
+
+// forgetMerge deletes the stored survivor of a record, if it has one.
+func forgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
+	survivor, err := SurvivorOf(t, system, id)
+	if err != nil {
+		return err
+	}
+	if survivor == id {
+		return nil
+	}
+	if err := table.Survivors.At(system, table.ID(id)).Delete(t.Tx); err != nil {
+		return err
+	}
+	return table.MergedRecords.At(system, table.ID(survivor), table.ID(id)).Delete(t.Tx)
+}
+
+// SurvivorOf returns the record that id was merged into, or id itself.
+func SurvivorOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, error) {
+	survivor, ok, err := table.Survivors.At(system, table.ID(id)).Get(t.Tx)
+	if !ok {
+		return id, err
+	}
+	return survivor, nil
+}
+
+// MergedInto returns the records that were merged into a survivor.
+func MergedInto(t *txn.Txn, system string, survivor crdt.RecordID) ([]crdt.RecordID, error) {
+	return table.MergedRecords.Range(system, table.ID(survivor)).IDs(t.Tx)
+}
+
+// rereadMergedInto queues a read of the records that were merged into one that stopped
+// syncing. The reads find their new survivor, or that there is none.
+func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
+	ids, err := MergedInto(t, system, survivor)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		sh, err := t.LoadShadow(system, id)
+		if err != nil {
+			return err
+		}
+		if sh == nil {
+			continue
+		}
+		if err := forgetMerge(t, system, id); err != nil {
+			return err
+		}
+		if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// StopSyncing ends the absence holds and the merges of a record that is deleted, unlinked or out of
+// scope.
+func StopSyncing(t *txn.Txn, system string, id crdt.RecordID) error {
+	if err := closeAbsenceHolds(t, system, id); err != nil {
+		return err
+	}
+	if err := forgetMerge(t, system, id); err != nil {
+		return err
+	}
+	return rereadMergedInto(t, system, id)
+}
+
+// DiscoverMerge queues a read of a record whose entries appear in another, unless the
+// merge is known. A system need not list a merged record as changed.
+func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
+	survivor, err := SurvivorOf(t, system, sh.ID)
+	if err != nil {
+		return err
+	}
+	if survivor != sh.ID || !isSynced(sh) {
+		return nil
+	}
+	if err := waits.WakeMissing(t, system, sh.Key); err != nil {
+		return err
+	}
+	return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+}
+
+// Merges returns the records with which each record of a pact was merged, in either direction, by an
+// operator or in one of this agent's systems. If the pact allows merges, it reads the whole inbox.
+func Merges(t *txn.Txn, p *pact.Pact) (map[crdt.Key][]crdt.RecordID, error) {
+	all := map[crdt.Key][]crdt.RecordID{}
+	add := func(view *pact.Pact, a, b crdt.RecordID) {
+		keyA, keyB := record.Key(view, a, ""), record.Key(view, b, "")
+		all[keyA], all[keyB] = append(all[keyA], b), append(all[keyB], a)
+	}
+	for _, system := range t.SystemsOf(p.Name) {
+		err := table.MergedRecords.Range(system).Keys(t.Tx, func(k table.Key) error {
+			add(t.PactOf(system), k.ID(1), k.ID(2))
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	if !p.EverAllowedMerges() {
+		return all, nil
+	}
+	return all, inbox.Scan(t.Tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+		key := r.Op.Key
+		if key.Field != crdt.FieldMergedInto {
+			return nil
+		}
+		target, _, err := t.MergeTargetOf(p.ViewFor(key.Type), key.Record)
+		if !target.IsZero() {
+			add(p.ViewFor(key.Type), key.Record, target)
+		}
+		return err
+	})
+}

@@ -1,0 +1,147 @@
+package model
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// checkpointVersion is the format of checkpoints and of batches of amendments.
+const checkpointVersion = 1
+
+// Link is the value of a link register without its checkpoint.
+type Link struct {
+	// Key is "" if there is no local record. Unlike Unlinked, that does not prevent a new link.
+	Key connectors.Key
+	// Unlinked means that the link has ended, and is not made again automatically.
+	Unlinked bool
+	// Merged means that a merge has ended it, so that undoing the merge restores it.
+	Merged bool
+	// Exempt is shadow.Record.Exempt.
+	Exempt bool
+	// Follows is shadow.Record.Follows.
+	Follows shadow.Followed
+}
+
+// LinkOf returns the Link of a linked record.
+func LinkOf(sh *shadow.Record) Link { return Link{Key: sh.Key, Exempt: sh.Exempt, Follows: sh.Follows} }
+
+// flags returns the flags in the order of their bits, the lowest first.
+func (l *Link) flags() [3]*bool { return [...]*bool{&l.Unlinked, &l.Merged, &l.Exempt} }
+
+// Value returns the value of a link register that holds l.
+func (l Link) Value() value.Value {
+	var bits int64
+	for i, flag := range l.flags() {
+		if *flag {
+			bits |= 1 << i
+		}
+	}
+	key := value.Text(string(l.Key))
+	if !l.Follows.Record.IsZero() {
+		key = value.List(key, value.Bytes(l.Follows.Record[:]), value.Text(l.Follows.System))
+	}
+	return value.List(key, value.Int(bits))
+}
+
+// ParseLink returns the Link in the decrypted value of a link register, or zero if it has none.
+func ParseLink(v value.Value) Link {
+	if v.Kind() != value.KindList || v.Len() < 2 {
+		return Link{}
+	}
+	var l Link
+	key := v.At(0)
+	if key.Kind() == value.KindList && key.Len() == 3 {
+		copy(l.Follows.Record[:], key.At(1).AsBytes())
+		l.Follows.System, key = key.At(2).AsText(), key.At(0)
+	}
+	l.Key = connectors.Key(key.AsText())
+	for i, flag := range l.flags() {
+		*flag = v.At(1).AsInt()&(1<<i) != 0
+	}
+	return l
+}
+
+// LinkValue returns the value of a link register that holds l and c.
+func (c *Checkpoint) LinkValue(l Link) value.Value {
+	m := &agentv1.Checkpoint{HistoryId: c.HistoryID, Copies: c.Copies, Format: checkpointVersion}
+	m.Hashes, m.Stamps = encodeFields(c.fields)
+	for _, r := range c.Respelled {
+		m.Respelled = append(m.Respelled, &agentv1.Checkpoint_Respelling{Local: r.Local, Text: r.Text})
+	}
+	bare := l.Value()
+	return value.List(bare.At(0), bare.At(1), value.Bytes(marshal(m)))
+}
+
+func marshal(m proto.Message) []byte {
+	b, _ := proto.Marshal(m) // cannot fail without required fields and UTF-8 validation
+	return b
+}
+
+func encodeFields(fields []CheckpointField) (hashes []uint64, stamps []int64) {
+	hashes, stamps = make([]uint64, 0, 3*len(fields)), make([]int64, 0, len(fields))
+	var previous crdt.Stamp
+	for _, f := range fields {
+		hashes = append(hashes, f.name, f.observed, f.version)
+		stamps, previous = append(stamps, int64(f.Stamp-previous)), f.Stamp
+	}
+	return hashes, stamps
+}
+
+// decodeFields reverses encodeFields. It returns nil only if the lengths do not match.
+func decodeFields(hashes []uint64, stamps []int64) []CheckpointField {
+	if len(hashes) != 3*len(stamps) {
+		return nil
+	}
+	fields := make([]CheckpointField, len(stamps))
+	var stamp crdt.Stamp
+	for i := range fields {
+		stamp += crdt.Stamp(stamps[i])
+		fields[i] = CheckpointField{name: hashes[3*i], observed: hashes[3*i+1], version: hashes[3*i+2], Stamp: stamp}
+	}
+	return fields
+}
+
+// DecodeCheckpoint returns the checkpoint in the value of a link register. It is empty if
+// there is none that this program can read.
+func DecodeCheckpoint(link value.Value) *Checkpoint {
+	if link.Kind() != value.KindList || link.Len() != 3 {
+		return &Checkpoint{}
+	}
+	var m agentv1.Checkpoint
+	if proto.Unmarshal(link.At(2).AsBytes(), &m) != nil || m.Format != checkpointVersion {
+		return &Checkpoint{}
+	}
+	c := &Checkpoint{HistoryID: m.HistoryId, fields: decodeFields(m.Hashes, m.Stamps), Copies: m.Copies}
+	if c.IsMissing() {
+		return &Checkpoint{}
+	}
+	for _, r := range m.Respelled {
+		c.Respelled = append(c.Respelled, Respelling{Local: r.Local, Text: r.Text})
+	}
+	return c
+}
+
+// IsNullLink reports whether a link register marks its record as out of scope.
+func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
+	v, err := keys.Open(&r.Op)
+	return !r.IsZero() && err == nil && v.IsNull()
+}
+
+// IsCheckpointOp reports whether an op only replaces or amends checkpoints. Other sites cannot
+// open its value, so it carries a mark.
+func IsCheckpointOp(op *crdt.Op) bool {
+	return op.Evidence.Class == crdt.EvidenceCheckpoint && op.Key.Field.IsPrivate()
+}
+
+// IsBookkeeping reports whether an op stays out of the journal and of plans, because it is no event of
+// its own for a user.
+func IsBookkeeping(op *crdt.Op) bool {
+	f := op.Key.Field
+	return f.Reserved() && (IsCheckpointOp(op) || op.Key.IsHead() || f.IsUnshared() || f.IsValueKeys())
+}

@@ -1,0 +1,70 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+)
+
+// resolveBrakeBatch limits the holds that one event.ResolveBrakeCommand handles, to fit in a store
+// transaction.
+const resolveBrakeBatch = 64
+
+// HandleResolveBrake releases or discards one batch of a brake's holds. After the last batch it
+// resets the brake. An unsubscribe is always released.
+func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
+	var held []waits.Hold
+	err := waits.EachHold(t.Tx, e.System, e.After, func(h waits.Hold) error {
+		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
+			return nil
+		}
+		if held = append(held, h); len(held) == resolveBrakeBatch {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	result := effect.ResolveBrakeResult{}
+	for i := range held {
+		h := &held[i]
+		if discarded, err := waits.IsSkipped(t.Tx, h); err != nil {
+			return err
+		} else if discarded {
+			continue
+		}
+		unsubscribe, err := isIncomingUnsubscribe(t, h)
+		if err != nil {
+			return err
+		}
+		result.Done++
+		if e.Discard && !unsubscribe {
+			err = resolveHold(t, h, event.ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
+		} else {
+			err = HandleReleaseHold(t, event.ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(held) == resolveBrakeBatch {
+		result.Next = held[len(held)-1].Cursor()
+	} else if err := waits.ResetBrake(t, e.System, e.Kind); err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	return nil
+}
+
+func isIncomingUnsubscribe(t *txn.Txn, h *waits.Hold) (bool, error) {
+	key := record.Key(t.PactOf(h.System), h.Record, h.Field)
+	if h.Outgoing {
+		return false, nil
+	}
+	want, err := t.DesiredRegister(key)
+	return txn.Prevails(t, &want), err
+}

@@ -1,0 +1,206 @@
+// Package operator carries out the commands of an operator: resolving holds and brakes, linking and
+// merging records, pausing systems, and undoing edits. Each handler validates its command and then
+// calls the packages that own the state. A refusal is an [effect.CommandResult], not an error. The
+// package itself stores nothing in the agent's database.
+//
+// Within agent, it may import store/..., effect, entries, erasure, event, feed, fields, intents, lifecycle, links,
+// model, pipeline, plan, record, scan, txn and waits.
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+)
+
+const fieldBusyMessage = "the hub has not confirmed the current value of the field yet; try again shortly"
+
+// HandleResolveHold acknowledges or skips a hold.
+func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
+	h, ok, err := waits.LoadHold(t, e.System, e.Record, e.Field)
+	switch {
+	case err != nil:
+		return err
+	case !ok:
+		t.AddEffect(effect.Refuse(effect.RefusedNoHold, "there is no such hold; it may have been closed already"))
+		return nil
+	}
+	if e.Choice != "" {
+		result, err := choose(t, &h, e)
+		t.AddEffect(result)
+		return err
+	}
+	if skipped, err := waits.IsSkipped(t.Tx, &h); err != nil {
+		return err
+	} else if skipped && !e.Skip { // acknowledging does not undo a skip
+		t.AddEffect(effect.CommandResult{AlreadyDone: true})
+		return nil
+	}
+	if e.Skip && !h.IsSkippable() {
+		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "the hold of a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
+		return nil
+	}
+	if e.Skip && waits.IsConflict(&h) {
+		busy, err := fields.Concede(t, &h)
+		result := effect.CommandResult{}
+		if busy {
+			result = effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage)
+		}
+		t.AddEffect(result)
+		return err
+	}
+	t.AddEffect(effect.CommandResult{})
+	return resolveHold(t, &h, e)
+}
+
+// choose answers the question of a hold.
+func choose(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) (r effect.CommandResult, err error) {
+	switch {
+	case t.PactOf(h.System) == nil:
+		return effect.RefuseUnknownSystem(), nil
+	case h.Code != waits.CodeFor(e.Choice):
+		return effect.Refuse(effect.RefusedNoHold, "the hold offers no such choice"), nil
+	case e.Choice.IsSide():
+		if err := waits.GrantPass(t, model.BrakeKind(e.Choice), h); err != nil {
+			return r, err
+		}
+		if err := waits.CloseHold(t, h.System, h.Record, ""); err != nil {
+			return r, err
+		}
+		return r, waits.EnqueueNow(t, h.System, waits.KeyItem(h.Key))
+	}
+	refusal, err := links.ChooseForExisting(t, h.System, e.Choice, e.LinkBy)
+	if refusal != "" {
+		r = effect.Refuse(effect.RefusedNoHold, refusal)
+	}
+	return r, err
+}
+
+// resolveHold skips or acknowledges a hold, depending on e.Skip.
+func resolveHold(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) error {
+	if e.Skip {
+		if kept, err := erasure.Keep(t, h); err != nil || kept {
+			return err
+		}
+	}
+	kind, _ := waits.BrakeKindOf(h)
+	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
+	switch {
+	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == waits.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
+		return lifecycle.SkipLocalDelete(t, h)
+	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
+		return lifecycle.KeepLocalRecord(t, h)
+	}
+	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
+		resolution := waits.Resolution{Skip: e.Skip, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
+		if err := waits.ResolveHold(t, h.System, h.Record, h.Field, resolution); err != nil {
+			return err
+		}
+	} else if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
+		return err
+	}
+	record := h.Record
+	if h.IsRefusal() { // later comments may wait for this one
+		record = h.Refusal.Parent
+	}
+	if !e.Skip || !h.Outgoing && record == h.Record {
+		return nil
+	}
+	sh, err := t.LoadShadow(h.System, record)
+	if err != nil || sh == nil {
+		return err
+	}
+	return waits.EnqueueNow(t, h.System, waits.KeyItem(sh.Key))
+}
+
+// HandleReleaseHold closes a hold and retries the held change.
+func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
+	h, ok, err := waits.LoadHold(t, e.System, e.Record, e.Field)
+	if err != nil || !ok {
+		return err
+	}
+	if h.IsDropReport() { // there is no change to retry
+		return waits.CloseHold(t, e.System, e.Record, e.Field)
+	}
+	if links.IsAbsence(h.Field) { // only the other site can end it
+		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
+	}
+	if h.Code == waits.CodeExisting {
+		return links.RecheckExisting(t, e.System)
+	}
+	if h.Code == waits.CodeEntryKeptElsewhere { // likewise
+		return nil
+	}
+	if h.Code == waits.CodeEntryNotRemoved && h.Field != "" { // only a read that shows no earlier text ends it
+		return waits.EnqueueNow(t, e.System, waits.KeyItem(h.Key))
+	}
+	if err := waits.CloseForRetry(t, &h); err != nil {
+		return err
+	}
+	if err := resetBackoffOfHold(t, &h); err != nil {
+		return err
+	}
+	kind, braked := waits.BrakeKindOf(&h)
+	if (h.Code == waits.CodeLinkUnreadable || h.Code == waits.CodeUnrecognized || h.Code == waits.CodeEntryFromUnshared) && h.Outgoing {
+		kind, braked = waits.PassKindLink, true
+	}
+	if kind == model.BrakeSyncLoop {
+		return fields.ResetLoop(t, e.System, e.Record, e.Field, h.Key)
+	}
+	if braked {
+		if err := waits.GrantPass(t, kind, &h); err != nil {
+			return err
+		}
+	}
+	sh, err := t.LoadShadow(e.System, e.Record)
+	if err != nil {
+		return err
+	}
+	switch {
+	case waits.IsConflict(&h), // the edit was already emitted, and lost
+		sh == nil && h.Key != "":
+		return waits.EnqueueNow(t, e.System, waits.KeyItem(h.Key))
+	case sh == nil:
+		return waits.EnqueueNow(t, e.System, waits.RecordItem(e.Record))
+	}
+	if h.Code == waits.CodeKeyReused {
+		sh.KeySpace = ""
+		t.MarkShadowDirty(e.System, sh)
+	}
+	if f, ok := sh.Fields.Lookup(e.Field); ok && h.Outgoing {
+		f.Observed = "" // capture the current value as an edit again
+		sh.Fields.Set(e.Field, f)
+		t.MarkShadowDirty(e.System, sh)
+	}
+	return waits.EnqueueNow(t, e.System, waits.KeyItem(sh.Key))
+}
+
+// resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
+// the read or the create of its record, and the transfer of its file.
+func resetBackoffOfHold(t *txn.Txn, h *waits.Hold) error {
+	if err := waits.ResetBackoff(t, h.System, waits.RecordItem(h.Record)); err != nil {
+		return err
+	}
+	key := h.Key
+	sh, err := t.LoadShadow(h.System, h.Record)
+	if err != nil {
+		return err
+	}
+	if sh != nil {
+		key = sh.Key
+	}
+	parent, _, err := t.RecordByKey(h.System, key)
+	if err != nil {
+		return err
+	}
+	if err := waits.ResetBackoff(t, h.System, waits.KeyItem(key)); err != nil {
+		return err
+	}
+	return waits.ResetBackoff(t, waits.TransferQueue(h.System), waits.FetchFileItem(parent, h.Record))
+}

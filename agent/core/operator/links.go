@@ -1,0 +1,275 @@
+package operator
+
+import (
+	"fmt"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// HandleLink links or unlinks a shared record and a local one.
+func HandleLink(t *txn.Txn, e event.LinkCommand) error {
+	result, err := applyLink(t, e)
+	t.AddEffect(result)
+	return err
+}
+
+func applyLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err error) {
+	p := t.PactOf(e.System)
+	if p == nil {
+		return effect.RefuseUnknownSystem(), nil
+	}
+	id := e.Record
+	if e.Follow != "" {
+		id = links.FollowerID(t, e.System, e.Key, e.Record)
+	}
+	sh, err := t.LoadShadow(e.System, id)
+	if err != nil {
+		return r, err
+	}
+	in, err := intents.Load(t, e.System, id)
+	if err != nil {
+		return r, err
+	}
+	if in != nil {
+		return effect.RefuseForNow(effect.RefusedWriteOpen, "a write to the record is in progress; try again shortly"), nil
+	}
+	if e.Unlink {
+		return applyUnlink(t, e, sh)
+	}
+	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+		return r, err
+	} else if message != "" {
+		return effect.Refuse(effect.RefusedOtherAgent, message), nil
+	}
+	life, err := t.DesiredRegister(record.Key(p, e.Record, crdt.FieldLifecycle))
+	if err != nil {
+		return r, err
+	}
+	other, taken, err := t.RecordByKey(e.System, e.Key)
+	if err != nil {
+		return r, err
+	}
+	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
+	switch {
+	case life.IsZero() || lifeErr != nil:
+		return effect.Refuse(effect.RefusedNoRecord, "the pact has no such record"), nil
+	case l.Deleted:
+		return effect.Refuse(effect.RefusedRecordDeleted, "the record is deleted in the pact"), nil
+	case sh != nil && sh.Key == e.Key:
+		return effect.CommandResult{AlreadyDone: true}, nil
+	case sh != nil:
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the record is already linked to "+string(sh.Key)+"; unlink it first, or add a follower"), nil
+	case taken:
+		return effect.Refuse(effect.RefusedAlreadyLinked, "the local record is already linked to "+other.String()+"; unlink it first, or merge the two records"), nil
+	}
+	if e.Follow != "" {
+		if r, err = checkFollower(t, e); err != nil || r.Refusal.Code != "" {
+			return r, err
+		}
+	}
+	return r, makeLink(t, e, id)
+}
+
+// maxFollowers limits the followers of a record in one system, because one step enqueues them all.
+const maxFollowers = 500
+
+// checkFollower refuses a follower of a record that will not change any more, or has too many.
+func checkFollower(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err error) {
+	p := t.PactOf(e.System)
+	if target, _, err := t.MergeTargetOf(p, e.Record); err != nil {
+		return r, err
+	} else if !target.IsZero() {
+		return effect.Refuse(effect.RefusedMergeState, "the record was merged into "+target.String()), nil
+	}
+	all, err := shadow.Followers(t.Tx, e.System, e.Record)
+	if err == nil && len(all) >= maxFollowers {
+		r = effect.Refuse(effect.RefusedAlreadyLinked, fmt.Sprintf("the record has %d followers, which is the limit; unlink some that are closed", len(all)))
+	}
+	return r, err
+}
+
+// makeLink links e.Key to id, which is e.Record or the placeholder of a follower.
+func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
+	sh, err := links.Link(t, e.System, id, e.Key, t.Self.Generation)
+	if err != nil {
+		return err
+	}
+	note := "linked to " + string(e.Key)
+	if e.Follow != "" {
+		note = "followed by " + string(e.Key)
+		err = links.Follow(t, e.System, sh, shadow.Followed{Record: e.Record, System: e.Follow})
+	} else {
+		links.Exempt(t, e.System, sh)
+		err = keepOwnTexts(t, e, sh)
+	}
+	if err != nil {
+		return err
+	}
+	if err := links.SettleExisting(t, e.System, id); err != nil {
+		return err
+	}
+	if _, err := links.ForgetExisting(t, e.System, e.Key); err != nil {
+		return err
+	}
+	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: note})
+	if err := shadow.ReattachEntries(t.Tx, e.System, sh); err != nil {
+		return err
+	}
+	if err := erasure.Release(t, e.System, e.Key); err != nil {
+		return err
+	}
+	if err := links.ClearUnlink(t, e.System, e.Key); err != nil {
+		return err
+	}
+	if err := links.Emit(t, e.System, sh); err != nil {
+		return err
+	}
+	return waits.EnqueueNow(t, e.System, waits.KeyItem(e.Key))
+}
+
+// keepOwnTexts replaces the initial sync of a new shadow as event.LinkCommand.Local describes. The newer ticket
+// would otherwise overwrite the title, the description and the status of a bug.
+func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
+	p, b := t.PactOf(e.System), t.Config.Systems[e.System].Binding
+	for _, f := range b.Fields() {
+		field, known := p.Field(f)
+		observed, complete := model.TupleOf(e.Local, b.Locals(f))
+		if !known || !complete || field.Type.IsSet() || field.Type == pact.TypeCounter || b.UsesNumberOrURL(f) {
+			continue
+		}
+		r, err := t.DesiredRegister(record.Key(p, sh.ID, f))
+		if err != nil {
+			return err
+		}
+		if v, ok := txn.ReadableValue(t, p, &r); !ok || v.IsNull() || !b.Receives(f) {
+			continue
+		}
+		kept := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDefault}
+		if field.Type == pact.TypeText || field.Type == pact.TypeRichText {
+			kept.Unshared = shadow.UnsharedInitial
+			if kept.Version, err = t.ShadowVersionOf(&r); err != nil {
+				return err
+			}
+		}
+		sh.Fields.Set(f, kept)
+	}
+	return nil
+}
+
+// applyUnlink unlinks a record from its local record.
+func applyUnlink(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) (r effect.CommandResult, err error) {
+	if sh == nil || e.Key != "" && sh.Key != e.Key {
+		return effect.Refuse(effect.RefusedNotLinked, "the two records are not linked"), nil
+	}
+	if err := record.MarkUnshared(t, e.System, e.Record); err != nil {
+		return r, err
+	}
+	key := sh.Key
+	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "unlinked from " + string(key)})
+	if err := links.UnlinkKeepingEntries(t, e.System, sh); err != nil {
+		return r, err
+	}
+	if err := waits.CloseHoldOfKey(t, e.System, key); err != nil {
+		return r, err
+	}
+	return r, links.EmitUnlink(t, e.System, e.Record, key)
+}
+
+// HandlePair links two records like HandleLink, and sets the cutoff that excludes their existing
+// entries from syncing.
+func HandlePair(t *txn.Txn, e event.PairCommand) error {
+	result, err := applyLink(t, event.LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
+	if err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	if result != (effect.CommandResult{}) {
+		return nil
+	}
+	if _, paused, err := scan.GetPause(t.Tx, e.System); err != nil {
+		return err
+	} else if paused { // the operator links all copies before resuming
+		if err := links.CopyUnlinked(t, e.System); err != nil {
+			return err
+		}
+	}
+	rc := record.NewContext(t, e.System)
+	if rc.Shadow, err = t.LoadShadow(e.System, e.Record); err != nil {
+		return err
+	}
+	cutoff, err := entries.CutoffValue(t, rc, e)
+	if err != nil {
+		return err
+	}
+	return record.SetRegister(t, rc, crdt.CutoffField(t.Config.Site, rc.System), cutoff)
+}
+
+// HandleExclude marks a local record as unlinked, so that it is not shared.
+func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
+	if t.PactOf(e.System) == nil {
+		t.AddEffect(effect.RefuseUnknownSystem())
+		return nil
+	}
+	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+		return err
+	} else if message != "" {
+		t.AddEffect(effect.Refuse(effect.RefusedOtherAgent, message))
+		return nil
+	}
+	_, linked, err := t.RecordByKey(e.System, e.Key)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(effect.CommandResult{AlreadyDone: linked})
+	if linked {
+		return nil
+	}
+	sh, err := t.LoadShadow(e.System, e.Record)
+	if err != nil {
+		return err
+	}
+	in, err := intents.Load(t, e.System, e.Record)
+	if err != nil {
+		return err
+	}
+	if e.Record.IsZero() || sh != nil || in != nil {
+		return links.EmitUnlink(t, e.System, links.UnlinkMarkerID(t, e.System, e.Key), e.Key)
+	}
+	return links.EmitUnlink(t, e.System, e.Record, e.Key)
+}
+
+// HandleSyncRequested selects a local record for sharing and enqueues its read.
+func HandleSyncRequested(t *txn.Txn, e event.SyncRequested) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	if e.ShareUnlinked {
+		if err := links.ClearUnlink(t, e.System, e.Key); err != nil {
+			return err
+		}
+	}
+	if e.ShareErased {
+		if err := erasure.Release(t, e.System, e.Key); err != nil {
+			return err
+		}
+	}
+	if err := pipeline.Select(t, e.System, e.Key); err != nil {
+		return err
+	}
+	return waits.EnqueueNamed(t, e.System, e.Key, "", waits.CauseOther)
+}

@@ -1,0 +1,56 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/txn"
+)
+
+// HandlePause pauses a system and announces the pause's notice to the other sites.
+func HandlePause(t *txn.Txn, e event.PauseCommand) error {
+	p, wasPaused, err := scan.GetPause(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	if expired := p.UntilMillis != 0 && p.UntilMillis <= t.Now; wasPaused && !expired && e.KeepOthers && p.By != e.By {
+		return nil
+	}
+	if !wasPaused {
+		p.SinceMillis = t.Now
+	}
+	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
+	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
+	if err := scan.PutPause(t, e.System, p); err != nil {
+		return err
+	}
+	return feed.AnnouncePauses(t, e.System)
+}
+
+// ApplyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
+func ApplyInitialPauses(t *txn.Txn, all []event.PauseCommand) error {
+	for _, e := range all {
+		p, wasPaused, err := scan.GetPause(t.Tx, e.System)
+		if err == nil && (!wasPaused || p.UntilMillis != 0) {
+			err = HandlePause(t, e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HandleResume ends a system's pause and withdraws its notice.
+func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
+	_, wasPaused, err := scan.GetPause(t.Tx, e.System)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
+	if err := scan.EndPause(t, e.System); err != nil {
+		return err
+	}
+	return feed.AnnouncePauses(t, e.System)
+}

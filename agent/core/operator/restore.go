@@ -1,0 +1,163 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// HandleRestore emits the losing value of a conflict as a new edit, or keeps the current one. It
+// reports the result to the operator.
+func HandleRestore(t *txn.Txn, e event.RestoreCommand) error {
+	result, err := restoreLosingEdit(t, e)
+	if err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	return nil
+}
+
+func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult, error) {
+	refuse := func(code, message string) (effect.CommandResult, error) {
+		return effect.CommandResult{Refusal: effect.Refusal{Code: code, Message: message, Temporary: code == effect.RefusedBusy}}, nil
+	}
+	p := t.Config.View(e.Pact, e.Type)
+	systems := t.SystemsFor(e.Pact, e.Type)
+	if p == nil || len(systems) == 0 {
+		return refuse(effect.RefusedNoConflict, "this agent does not sync this type of record")
+	}
+	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	if fields.IsOverwrittenID(t, e.Op) {
+		return fields.ResolveOverwritten(t, p, key, e)
+	}
+	c, found, err := fields.FindByLoser(t, key, e.Op)
+	switch {
+	case err != nil:
+		return effect.CommandResult{}, err
+	case !found:
+		return refuse(effect.RefusedNoConflict, "this field has no conflict that the given op lost")
+	case c.State == crdt.ConflictResolved && !e.Keep && c.Current.Op.ID() == c.Resolver.ID && haveEqualValues(t, &c.Current.Op, &c.Loser):
+		return effect.CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
+	case c.State == crdt.ConflictResolved:
+		return refuse(effect.RefusedResolved, "the conflict is already resolved by a later edit: "+c.Resolver.ID.String())
+	case !e.Current.IsZero() && e.Current != c.Current.Op.ID() && !c.Restoring:
+		return refuse(effect.RefusedChanged, "the field has been edited since its values were shown")
+	case e.Keep:
+		return keepCurrent(t, p, &c)
+	}
+	val, refusal, err := fields.OpenLoser(t, p, &c.Loser)
+	if err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	if c.Restoring {
+		return pendingRestoreResult(t, &c.Loser)
+	}
+	feed, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	// The op names the loser as its predecessor, so it can cover the current version only by its
+	// origin. A version has an origin only once it has appeared in the feed.
+	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
+		return refuse(effect.RefusedBusy, unsyncedMessage)
+	}
+	op, ok, err := record.EmitOp(t, record.OpSpec{
+		Key: key, Value: val, System: systems[0], When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+	})
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !ok {
+		return refuse("stamp.exhausted", "the field's current version has the highest possible stamp")
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
+	return effect.CommandResult{Op: op.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
+}
+
+const (
+	unsyncedMessage  = "the field's current version has not been synced with the hub yet; try again shortly"
+	resolvingMessage = "the conflict is already being resolved"
+)
+
+// pendingRestoreResult returns the result for a restore if an op that closes the conflict is in the
+// outbox already.
+func pendingRestoreResult(t *txn.Txn, loser *crdt.Op) (effect.CommandResult, error) {
+	pending, err := outbox.Pending(t.Tx, loser.Key)
+	result := effect.Refuse(effect.RefusedResolved, resolvingMessage)
+	for i := range pending {
+		if op := &pending[i].Op; op.Base.Pred == loser.ID() && haveEqualValues(t, op, loser) {
+			result = effect.CommandResult{AlreadyDone: true, Op: op.ID()}
+		}
+	}
+	return result, err
+}
+
+// keepCurrent closes an open conflict at every site without changing the field's value.
+func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandResult, error) {
+	key := c.Loser.Key
+	if refusal, err := fields.CheckWritable(t, p, key); err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	feed, err := inbox.GetFeed(t.Tx, key.Pact)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	_, readable := txn.ReadableValue(t, p, &c.Current)
+	switch site := fields.DecidingSite(p, key.Field, c.Loser.Author.Site); {
+	case site != "" && site != t.Config.Site:
+		return effect.Refuse(effect.RefusedOtherDecides, "the pact leaves this decision to site "+string(site)+", whose edit lost"), nil
+	case c.Restoring:
+		return effect.Refuse(effect.RefusedResolved, resolvingMessage), nil
+	case !feed.CaughtUp || c.Current.Origin.IsZero():
+		return effect.RefuseForNow(effect.RefusedBusy, unsyncedMessage), nil
+	case !readable:
+		return effect.Refuse(effect.RefusedUnreadable, "this agent cannot read the current value"), nil
+	}
+	rc, err := systemForKeep(t, p, c)
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if rc == nil {
+		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy at this site"), nil
+	}
+	return effect.CommandResult{}, fields.KeepWinner(t, rc, c.Conflict)
+}
+
+// systemForKeep returns the linked system that defends one of the conflict's two edits, or else any
+// linked system, or nil.
+func systemForKeep(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (rc *record.Context, err error) {
+	key := c.Loser.Key
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return nil, err
+		}
+		if sh == nil {
+			continue
+		}
+		edit, err := fields.LoadDefended(t, system, key.Record, key.Field)
+		if err != nil {
+			return nil, err
+		}
+		if rc == nil || edit.Op == c.Loser.ID() || edit.Op == c.Current.Op.ID() {
+			rc = &record.Context{System: system, Sys: t.Config.Systems[system], Pact: p, Shadow: sh}
+		}
+	}
+	return rc, nil
+}
+
+// haveEqualValues reports whether both ops can be opened and have the same value.
+func haveEqualValues(t *txn.Txn, a, b *crdt.Op) bool {
+	first, errFirst := t.Open(a)
+	second, errSecond := t.Open(b)
+	return errFirst == nil && errSecond == nil && first.Equal(second)
+}

@@ -1,0 +1,147 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// HandleUndo sets a field back to an earlier value, or reverses a counter delta.
+func HandleUndo(t *txn.Txn, e event.UndoCommand) error {
+	result, err := applyUndo(t, e)
+	t.AddEffect(result)
+	return err
+}
+
+func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
+	p := t.Config.View(e.Pact, e.Type)
+	systems := t.SystemsFor(e.Pact, e.Type)
+	if p == nil || len(systems) == 0 {
+		return effect.Refuse(effect.RefusedNoConflict, "this agent does not sync this type of record"), nil
+	}
+	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	counter, _, share := e.Field.ShareOf()
+	if share {
+		if refusal, err := checkDeltaUndo(t, key, e.Op); err != nil || refusal.Code != "" {
+			return effect.CommandResult{Refusal: refusal}, err
+		}
+		key.Field = crdt.ShareField(counter, t.Author())
+	}
+	r, own, err := txn.Desired(t.Tx, key)
+	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
+	switch {
+	case err != nil:
+		return effect.CommandResult{}, err
+	case share:
+		had, _ := txn.ReadableValue(t, p, &r)
+		c := crdt.Counter{Shares: map[crdt.Author]int64{t.Author(): had.AsInt()}}
+		sum, overflow := c.ShareAfter(t.Author(), -e.Delta)
+		if overflow != nil {
+			return effect.Refuse("counter.overflow", overflow.Error()), nil
+		}
+		on, err := t.ShadowVersionOf(&r)
+		if err != nil {
+			return effect.CommandResult{}, err
+		}
+		base, e.Value = on.Base(), value.Int(sum)
+	case r.Op.ID() != e.Op:
+		return effect.Refuse(effect.RefusedFieldChanged, "the field has changed since that edit"), nil
+	case own || r.Origin.IsZero():
+		return effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage), nil
+	}
+	refusal, err := fields.CheckRestoredValue(t, p, key, e.Value)
+	if err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	version, ok, err := record.EmitOp(t, record.OpSpec{
+		Key: key, Value: e.Value, System: systems[0], When: plan.EditTime{Class: crdt.EvidenceCommit},
+		Base: base, Above: r.Op.Stamp,
+	})
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !ok {
+		return effect.Refuse("stamp.exhausted", "the current version has the highest possible stamp and cannot be replaced"), nil
+	}
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	return effect.CommandResult{Op: version.ID}, waits.EnqueueInOtherSystems(t, "", p, e.Record)
+}
+
+// CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite
+// delta that does not name the delta it cancels. To prevent a double undo, only the agent that
+// emitted a delta may undo it, and only while its journal has all its later deltas of that counter.
+type CounterLedger struct {
+	cfg                        *model.Config
+	emitted, undone, reversals map[crdt.OpID]bool
+	// gap is the newest incarnation whose last delta is missing from the journal, or 0.
+	gap uint64
+}
+
+// LoadCounterLedger reads the ledger of the counter to which the register share belongs. The result
+// is reliable only after the feed has caught up. It returns only store errors.
+func LoadCounterLedger(tx store.Tx, cfg *model.Config, share crdt.Key) (*CounterLedger, error) {
+	l := &CounterLedger{cfg: cfg, emitted: map[crdt.OpID]bool{}, undone: map[crdt.OpID]bool{}, reversals: map[crdt.OpID]bool{}}
+	counter := model.VisibleField(share.Field)
+	if err := journal.Scan(tx, share.Pact, share.Record, 0, func(line journal.Line) error {
+		switch {
+		case model.VisibleField(line.Field) != counter:
+		case line.Kind == journal.Edited:
+			l.emitted[line.Op] = true
+		case line.Kind == journal.Undone:
+			l.undone[line.Base], l.reversals[line.Op] = true, true
+		}
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	registers, err := inbox.OfRecord(tx, share)
+	for i := range registers {
+		op := &registers[i].Op
+		if of, author, ok := op.Key.Field.ShareOf(); ok && of == counter && l.isOwn(author) && !l.emitted[op.ID()] {
+			l.gap = max(l.gap, author.Incarnation)
+		}
+	}
+	return l, err
+}
+
+func (l *CounterLedger) isOwn(a crdt.Author) bool {
+	return a.Site == l.cfg.Site && a.Agent == l.cfg.Agent
+}
+
+// IsReversal reports whether op is a delta that undid another one.
+func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
+
+// CheckUndo returns the reason why the delta op cannot be undone, or the zero Refusal if it can.
+func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
+	switch {
+	case !l.isOwn(op.Author):
+		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the agent that sent a counter change can undo it"}
+	case l.undone[op]:
+		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the counter change was already undone"}
+	case !l.emitted[op] || op.Author.Incarnation <= l.gap:
+		return effect.Refusal{Code: effect.RefusedUndoAmbiguous, Message: "the journal is incomplete, so the counter change may already have been undone"}
+	}
+	return effect.Refusal{}
+}
+
+// checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
+func checkDeltaUndo(t *txn.Txn, share crdt.Key, op crdt.OpID) (effect.Refusal, error) {
+	if feed, err := inbox.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
+		return effect.Refusal{Code: effect.RefusedBusy, Message: "the agent has not caught up with the hub yet; try again shortly", Temporary: true}, err
+	}
+	l, err := LoadCounterLedger(t.Tx, t.Config, share)
+	if err != nil {
+		return effect.Refusal{}, err
+	}
+	return l.CheckUndo(op), nil
+}

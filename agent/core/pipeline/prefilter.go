@@ -1,0 +1,79 @@
+package pipeline
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing: the
+// record does not match the binding, awaits a request, or was last changed before notBefore, and the agent has
+// no other business with it. The result is false whenever that is in doubt. It never admits a record; only
+// links.Admit does, after a read.
+func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time.Time) (bool, error) {
+	sys, s := t.Config.Systems[system], item.Summary
+	if s == nil || item.Deleted != nil {
+		return false, nil
+	}
+	if p := t.PactOf(system); p == nil || len(p.Key) > 0 { // every record is indexed by its natural key
+		return false, nil
+	}
+	old := !s.Updated.IsZero() && s.Updated.Before(notBefore)
+	if !old && !sys.Manual && (sys.Excludes == nil || !sys.Excludes(s.Fields)) {
+		return false, nil
+	}
+	if own, err := mayBeOwnCopy(t, system, s); err != nil || own {
+		return false, err
+	}
+	known, err := isKnownKey(t, system, item.Key)
+	return !known && err == nil, err
+}
+
+// mayBeOwnCopy reports whether the agent may have created a record without learning its key. Such a record
+// is synced even if it does not match.
+func mayBeOwnCopy(t *txn.Txn, system string, s *connectors.Summary) (bool, error) {
+	if s.Foreign {
+		return false, nil
+	}
+	// The account may be a person's, whose tickets from before the first connection are not copies. Only the
+	// hub shows whether that connection was the first.
+	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
+	if err != nil {
+		return false, err
+	}
+	times, err := intents.LoadBackfillTimes(t, system)
+	if err != nil {
+		return false, err
+	}
+	const clockMargin = 24 * time.Hour
+	earlier := !s.Updated.IsZero() && s.Updated.Add(clockMargin).UnixMilli() < times.GetConnectedMillis()
+	return !earlier || !feed.Ready(), nil
+}
+
+// isKnownKey reports whether the store has anything about a local record that a read may have to update.
+func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	for _, name := range append([]string{system}, t.Config.Systems[system].Peers...) { // it may have moved from a peer
+		if _, linked, err := t.RecordByKey(name, key); err != nil || linked {
+			return linked, err
+		}
+	}
+	if queued, err := waits.ReadPending(t.Tx, system, key); err != nil || queued {
+		return queued, err
+	}
+	if _, held, err := waits.LoadHold(t, system, t.RecordID(system, key), ""); err != nil || held {
+		return held, err
+	}
+	if selected, err := table.SelectedRecords.At(system, string(key)).Exists(t.Tx); err != nil || selected {
+		return selected, err
+	}
+	if erased, err := txn.ErasedRecordOf(t, system, key); err != nil || !erased.IsZero() {
+		return true, err
+	}
+	return refs.IsAwaited(t, system, key)
+}

@@ -1,0 +1,436 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+const (
+	// maxReactionDelay is how long after the agent's write an automation's change counts as a reaction
+	// to it. No history shows what has set off a rule that runs in the background.
+	maxReactionDelay = time.Minute
+	// sameAction is how long after a change of status a comment counts as part of the same action.
+	sameAction = 3 * time.Second
+)
+
+// automated is the change that automations have made to a field since it was last set otherwise.
+type automated struct {
+	before *connectors.Record // the record without that change
+	newest int                // index of its last entry in the history, or -1 if the history has none
+}
+
+// undoAutomations returns the record as it was before the newest changes of f, as long as automations
+// made them. It goes back no further than the history entry from, and the values in stop, which may be
+// nil. ok is false if there are no such changes, or they only normalized a text.
+func undoAutomations(p *planner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
+	locals := p.Sys.Binding.Locals(f)
+	if !Covers(&p.Sys.Capabilities, locals) {
+		return a, false
+	}
+	before, undone := maps.Clone(observed), []int{}
+	for i, c := range slices.Backward(p.Rec.History) {
+		if !slices.Contains(locals, c.Field) {
+			continue
+		}
+		if i < from || model.EqualTuple(before, stop) || !c.Actor.Automation || !c.New.Equal(before[c.Field]) {
+			break
+		}
+		before[c.Field], undone = c.Old, append(undone, i)
+	}
+	if len(undone) == 0 || differsOnlyInForm(p, f, before, observed) {
+		return a, false
+	}
+	rec := withFields(p, before)
+	rec.History = slices.Clone(rec.History)
+	for _, i := range undone {
+		rec.History = slices.Delete(rec.History, i, i+1)
+	}
+	return automated{before: rec, newest: undone[0]}, true
+}
+
+// withFields returns a copy of the record in which some fields have other values.
+func withFields(p *planner, fields model.Tuple) *connectors.Record {
+	rec := *p.Rec
+	rec.Fields = model.Overlay(rec.Fields, fields)
+	return &rec
+}
+
+// findAutomated returns the change that automations have made to f, if there is one.
+func findAutomated(p *planner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
+	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
+	stop, complete := model.TupleOf(sh.Observed.Tuple(), locals)
+	if p.Released || sh.Observed == "" || !complete {
+		return a, false
+	}
+	if slices.Contains(p.replaced, f) || changedByEntryWrite(p, f) {
+		return automated{before: withFields(p, stop), newest: -1}, !model.EqualTuple(observed, stop)
+	}
+	if changedByUser(p, locals) { // an automation may have undone an edit that was never read
+		stop = nil
+	}
+	if a, ok = undoAutomations(p, f, observed, stop, 0); !ok || sh.Reverting == "" {
+		return a, ok
+	}
+	if before, _ := model.TupleOf(a.before.Fields, locals); model.Digest(before) == sh.Reverting {
+		a.before.Fields = model.Overlay(a.before.Fields, sh.Observed.Tuple())
+	}
+	return a, true
+}
+
+// changedByEntryWrite reports whether f is a status that changed in the moment between the agent's
+// adding a comment or file and its reading the record back. That is most likely a rule's change, also
+// if the system has no history or runs its rules under a person's name.
+func changedByEntryWrite(p *planner, f crdt.Field) bool {
+	in, locals := p.LastWrite, p.Sys.Binding.Locals(f)
+	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Fields.Get(f).Debounce != nil {
+		return false
+	}
+	changes, complete := newChanges(p, locals)
+	if !complete {
+		return true
+	}
+	entries := p.Rec.Children[in.Collection]
+	added := slices.IndexFunc(entries, func(e connectors.Entry) bool { return e.Key == in.Receipt.Entry })
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c connectors.Change) bool { return !slices.Contains(locals, c.Field) })
+	if added < 0 || len(changes) != 1 || changes[0].Actor.Automation {
+		return false
+	}
+	delay := changes[0].At.Sub(entries[added].At)
+	return delay >= 0 && delay < time.Second
+}
+
+// isPromptReadBack reports whether the write in, which may be nil, has succeeded only just now.
+func isPromptReadBack(p *planner, in *Intent) bool {
+	return in != nil && in.State == IntentDone && p.Agent.NowMillis-in.CalledMillis <= maxWriteTime.Milliseconds()
+}
+
+// isStatus reports whether f is the field that says how far the work on a record is.
+func isStatus(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
+}
+
+// statusStep returns 0 if local is the status of a new record, 1 if it is the one that the pact lists
+// next, and otherwise -1.
+func statusStep(p *planner, f crdt.Field, local model.Tuple) int {
+	field, ok := p.Pact.Field(f)
+	val, problem := p.get(f, local)
+	if !ok || problem != nil || !isStatus(p, f) {
+		return -1
+	}
+	isInitial := func(name string) bool {
+		return slices.Contains([]string{"new", "open", "to_do", "todo", "backlog"}, name)
+	}
+	if field.Type == pact.TypeText && isInitial(val.AsText()) {
+		return 0
+	}
+	initial := slices.IndexFunc(field.Values, isInitial)
+	if step := slices.Index(field.Values, val.AsText()) - initial; initial >= 0 && (step == 0 || step == 1) {
+		return step
+	}
+	return -1
+}
+
+// captureAutomated captures a field that an automation has changed, and reports whether it did. It
+// leaves a change that is shared to the caller.
+func captureAutomated(p *planner, f crdt.Field, observed model.Tuple) (captured bool) {
+	a, ok := findAutomated(p, f, observed)
+	if !ok {
+		return false
+	}
+	want := p.register(f)
+	if want.Op.ID() != p.Shadow.Fields.Get(f).Version.ID && mapsTo(p, f, observed, want) {
+		return false // the pact has a newer version with this very value
+	}
+	before, _ := model.TupleOf(a.before.Fields, p.Sys.Binding.Locals(f))
+	facts := inspectAutomated(p, f, a, before, observed, want)
+	action := facts.Decide()
+	if action == AutomationShare {
+		return false
+	}
+	actual := p.Rec
+	p.Rec = a.before
+	captureValue(p, f, before)
+	p.Rec = actual
+	sh := p.Shadow.Fields.Get(f)
+	if !sh.Observed.Equal(before) {
+		return true // a user's edit is held or debounced
+	}
+	if action == AutomationRevert && !sh.Version.ID.IsZero() {
+		startRevert(p, f, observed)
+		return true
+	}
+	if !facts.Superseded {
+		p.note(f, journal.KeptLocal, sh.Version.ID, "")
+	}
+	setUnshared(p, f, observed, sh.Version, automationReason(p))
+	return true
+}
+
+// Automation describes a change of a scalar or set element by one of the system's rules or bots.
+type Automation struct {
+	Policy   model.AutomationPolicy
+	Receives bool // the binding writes the field
+	MayWrite bool // the pact lets this site write it
+
+	Unsubscribe bool // the field is a consent, and the change is an unsubscribe
+	OptIn       bool // the field is a consent, and the change is anything else
+
+	// Refused means that the change answers the agent's write of this very field. Sharing it would undo a user's edit.
+	Refused bool
+
+	// Reaction means that the change follows a write of the agent, and no action of a user. The other
+	// facts are set only for a reaction.
+	Reaction   bool
+	Superseded bool // the pact has a newer version, which is not written yet
+	Historical bool // the agent's writes only copied content from before the sync began
+	// Outdated means that the field is a status, and that the comments which the agent added were made
+	// with that status or before it. An example is the comment that explains a resolution.
+	Outdated bool
+}
+
+// AutomationAction is the decision about an [Automation].
+type AutomationAction string
+
+// Automation actions.
+const (
+	AutomationShare  AutomationAction = "share"  // capture it as an edit
+	AutomationKeep   AutomationAction = "keep"   // leave it in the system, until a newer version is written
+	AutomationRevert AutomationAction = "revert" // write the previous value back
+)
+
+// Decide returns what happens to the change.
+func (a Automation) Decide() AutomationAction {
+	revert := a.Policy == model.AutomationRevert || a.Outdated || a.Reaction && a.OptIn // no rule gives a person's consent
+	switch {
+	case a.Unsubscribe:
+		return AutomationShare
+	case a.Superseded:
+		return AutomationKeep
+	case revert && a.Receives:
+		return AutomationRevert
+	case revert, a.Refused, a.Historical, a.Policy == model.AutomationLocal, !a.MayWrite:
+		return AutomationKeep
+	}
+	return AutomationShare
+}
+
+// automationReason returns why a change by an automation is not shared, if it is not.
+func automationReason(p *planner) shadow.Unshared {
+	if sharesAutomations(p) {
+		return shadow.UnsharedReaction
+	}
+	return shadow.UnsharedAutomation
+}
+
+func sharesAutomations(p *planner) bool {
+	return p.Sys.OnAutomation == "" || p.Sys.OnAutomation == model.AutomationShare
+}
+
+// inspectAutomated gathers the facts about a change of f from before to observed. For a reaction, it
+// sets p.backdated. want is the pact's version.
+func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
+	field, known := p.Pact.FieldForRegister(f)
+	facts := Automation{
+		Policy: p.Sys.OnAutomation, Receives: p.Sys.Binding.Receives(f), MayWrite: known && field.MayWrite(p.Agent.Author.Site),
+		Unsubscribe: prevails(p, f, observed), Refused: refusesWrite(p, f, a),
+	}
+	facts.OptIn = isRanked(p, f) && !facts.Unsubscribe
+	at := time.UnixMilli(p.systemNow())
+	if a.newest >= 0 {
+		if at = p.Rec.History[a.newest].At; !FollowsOwnWrite(p.Rec, a.newest, maxReactionDelay) {
+			return facts
+		}
+	}
+	c := findCause(p, at.Add(-maxReactionDelay), at)
+	if !c.found {
+		return facts
+	}
+	sh, past := p.Shadow.Fields.Get(f), p.backfilledUntil()
+	facts.Reaction, facts.Historical = true, past > 0 && c.millis <= past
+	facts.Superseded = facts.Receives && compareVersion(want, sh.Version) == VersionNewer
+	// A rule that ran inside an update reacted to that. And each entry explains only one reaction.
+	inUpdate := p.LastWrite != nil && !p.LastWrite.IsEntryWrite() && (a.newest < 0 || p.Rec.History[a.newest].Actor == OwnRule)
+	harmless := sh.Observed.Equal(before) && mapsTo(p, f, observed, want)
+	// An old comment does not start an old ticket either: the copy would differ from its source for good.
+	chosen := isChosenStatus(p, f, before, want) || facts.Historical && isStatus(p, f)
+	if !inUpdate && !harmless && sh.Reverts < c.entries && chosen {
+		facts.Outdated = c.entryMillis <= statusDeadline(p, f, a.before, before)
+	}
+	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
+	caused := time.UnixMilli(c.millis + p.Agent.AheadMillis).Add(p.ClockAhead - sameAction)
+	if p.backdated == nil {
+		p.backdated = map[crdt.Field]time.Time{}
+	}
+	p.backdated[f] = at.Add(-min(max(at.Sub(caused), 0), maxReactionDelay))
+	return facts
+}
+
+// refusesWrite reports whether the change a of f was made in the agent's write of f, or directly follows it.
+func refusesWrite(p *planner, f crdt.Field, a automated) bool {
+	if a.newest < 0 {
+		return slices.Contains(p.replaced, f)
+	}
+	if c := p.Rec.History[a.newest]; c.Actor == OwnRule { // at any other time, it may be a person with the agent's account
+		return isWriting(p.LastWrite, f) && c.At.Sub(time.UnixMilli(p.Shadow.Fields.Get(f).WroteMillis)) <= time.Second
+	}
+	return FollowsOwnWriteOf(p.Rec, a.newest, p.Sys.Binding.Locals(f), maxReactionDelay)
+}
+
+// isChosenStatus reports whether local is a status other than that of a new record, or the value of
+// another enum that has been edited. want is the pact's version of f.
+func isChosenStatus(p *planner, f crdt.Field, local model.Tuple, want *Register) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && field.Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
+}
+
+// statusDeadline returns the time, on the hub's clock, up to which a comment is not a response to the
+// status local, which f has in rec: until the status was set in this system, or as part of the same action.
+func statusDeadline(p *planner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
+	sh, toHub := p.Shadow.Fields.Get(f), -p.ClockAhead.Milliseconds()-p.Agent.AheadMillis
+	if sh.Observed.Equal(local) && !p.Agent.isAuthor(sh.Version.ID.Author) {
+		return max(sh.WroteMillis+toHub, sh.Version.Stamp.Millis()+sameAction.Milliseconds())
+	}
+	at := sh.Version.Stamp.Millis()
+	if last, ok := LastChange(rec.History, p.Sys.Binding.Locals(f)); ok && !sh.Observed.Equal(local) {
+		at = model.Millis(last.At) + toHub
+	}
+	return at - MinClockCorrection.Milliseconds()
+}
+
+// cause describes the agent's writes to which an automation may have reacted. Its times are when users
+// made the newest of the written changes, on the hub's clock. They are 0 for notes.
+type cause struct {
+	found       bool
+	millis      int64
+	entries     uint64 // how many of the writes added a comment, a file or a note
+	entryMillis int64
+}
+
+// findCause returns the agent's writes between two times on the system's clock. It finds none if a
+// person added an entry under the agent's account in that time.
+func findCause(p *planner, from, to time.Time) (c cause) {
+	within := func(e *connectors.Entry) bool {
+		return !e.At.Before(from) && !e.At.After(to.Add(MinClockCorrection))
+	}
+	for _, note := range Notes(p.Rec) {
+		if within(&note) {
+			c.entries++
+		}
+	}
+	for _, rule := range p.Sys.Binding.Collections() {
+		entries := p.Rec.Children[rule.Collection()]
+		for i := range entries {
+			e := &entries[i]
+			if !e.Author.Self || !within(e) {
+				continue
+			}
+			stamp, copied := p.record(FactCopies).Copies[EntryKey{rule.Collection(), e.Key}]
+			if !copied {
+				return cause{}
+			}
+			c.entries, c.entryMillis = c.entries+1, max(c.entryMillis, stamp.Millis())
+		}
+	}
+	c.found, c.millis = c.entries > 0, c.entryMillis
+	for _, sh := range p.Shadow.Fields.All() {
+		if sh.WroteMillis >= from.UnixMilli() {
+			c.found, c.millis = true, max(c.millis, sh.Version.Stamp.Millis())
+		}
+	}
+	return c
+}
+
+// Replacement describes a write of a choice, such as a status or a person, for which the system stored
+// another one without recording a second change.
+type Replacement struct {
+	Create    bool
+	Unchanged bool // an update left the previous value
+	Valid     bool // the stored value converts to a pact value other than null
+	// Initial means that the status of a new record was written, and Started that the next one was stored.
+	Initial, Started bool
+}
+
+// ByRule reports whether a rule chose the stored value, which needs no operator. Otherwise the system may
+// have ignored the write, for example for lack of a permission. Neither value is sent to other sites.
+func (r Replacement) ByRule() bool {
+	switch {
+	case !r.Valid:
+		return false
+	case r.Create:
+		return r.Initial // no system needs a permission or a transition for that status
+	case r.Unchanged:
+		return r.Initial && r.Started // as in "an assigned ticket is in progress"
+	}
+	return true
+}
+
+// shareIfUnset sends a value that the system gave to a new copy, if the pact never had one for f. The
+// op is dated at the record's creation, so that any user's edit wins over it.
+func shareIfUnset(p *planner, f crdt.Field, observed model.Tuple) {
+	want := p.register(f)
+	if field, ok := p.Pact.FieldForRegister(f); !ok || !want.IsZero() || !p.sends(f) || !field.MayWrite(p.Agent.Author.Site) {
+		return
+	}
+	val, problem := outgoingValue(p, f, observed)
+	if problem != nil {
+		holdUnmappableEdit(p, f, problem)
+		return
+	}
+	if val.IsNull() {
+		setSynced(p, f, observed, shadow.Version{})
+		return
+	}
+	life := p.register(crdt.FieldLifecycle)
+	emitEdit(p, f, observed, val, editBase{}, EditTime{At: life.Op.Stamp.Time().Add(p.ClockAhead), Class: crdt.EvidenceHistory})
+}
+
+// setBySystem reports whether a field that a create left out was then set by an automation, has a default
+// assignee, or is a generated column. Other defaults count as the system's form of an empty field.
+func setBySystem(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	_, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
+	return ok && (changed || field.Type == pact.TypePerson || field.Column != nil && field.Column.Generate == "computed")
+}
+
+// storedValue returns the local values that a write of f left, before automations changed them.
+func storedValue(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
+	locals := p.Sys.Binding.Locals(f)
+	if actual, _ := model.TupleOf(p.Rec.Fields, locals); !model.EqualTuple(observed, actual) {
+		return observed
+	}
+	changes, _ := newChanges(p, locals)
+	if a, ok := undoAutomations(p, f, observed, model.Overlay(observed, w.Writes), len(p.Rec.History)-len(changes)); ok {
+		observed, _ = model.TupleOf(a.before.Fields, locals)
+	}
+	return observed
+}
+
+// replacedOnWrite reports whether the system stored another choice than the one that was
+// written. Texts, numbers and times are left out, because systems normalize them.
+func replacedOnWrite(p *planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+	field, ok := p.Pact.Field(f)
+	choice := ok && (len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool)
+	return choice && valueIgnored(p, f, stored, model.Overlay(stored, w.Writes))
+}
+
+// replacedByRule reports whether the other choice that the system stored for w is a rule's change. If
+// the binding reverts such changes, writing again would have the same result, so it is not one.
+func replacedByRule(p *planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+	if p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" || !replacedOnWrite(p, f, w, stored) {
+		return false
+	}
+	val, problem := p.get(f, stored)
+	return Replacement{
+		Create: w.Before == nil, Unchanged: w.Before != nil && convertsTo(p, f, w.Before, val), Valid: problem == nil && !val.IsNull(),
+		Initial: statusStep(p, f, model.Overlay(stored, w.Writes)) == 0, Started: statusStep(p, f, stored) == 1,
+	}.ByRule()
+}

@@ -1,0 +1,396 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Unsettled lists the local values that [Capture] has neither sent nor accepted. [Update] needs it.
+type Unsettled struct {
+	Debounced []crdt.Field               // the fields whose edits are being debounced
+	Reverts   map[crdt.Field]model.Tuple // the local values to write back over an automation's change
+}
+
+// Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or
+// nil; its fields are skipped. replaced is the result of [DetectLateUpdates] and [Confirm] for the same read.
+func Capture(s State, open *Intent, replaced []crdt.Field) (Unsettled, Plan) {
+	p := &planner{State: s, replaced: replaced}
+	captureFields(p, open)
+	return p.unsettled, p.finish()
+}
+
+func captureFields(p *planner, open *Intent) {
+	holdOversizeSets(p)
+	for _, f := range p.Sys.Binding.Fields() {
+		if !isWriting(open, f) {
+			KindOf(p.Pact, f).capture(p, f)
+		}
+	}
+}
+
+func (scalar) capture(p *planner, f crdt.Field) {
+	// Most fields have the values of their shadow, and nothing hints at an edit that has been undone.
+	if locals := p.Sys.Binding.Locals(f); matchesShadow(p, f, locals) && !changedByUser(p, locals) {
+		closeHoldIfReverted(p, f)
+		return
+	}
+	observed, ok := beginCapture(p, f)
+	switch {
+	case !ok:
+	case editedBack(p, f, observed):
+		captureEditBack(p, f, observed)
+	default:
+		captureValue(p, f, observed)
+	}
+}
+
+// matchesShadow reports whether f has the values of its shadow, and is neither debounced nor being reverted.
+func matchesShadow(p *planner, f crdt.Field, locals []string) bool {
+	sh := p.Shadow.Fields.Get(f)
+	return sh.Debounce == nil && sh.Reverting == "" && sh.Observed.Matches(p.Rec.Fields, locals)
+}
+
+// beginCapture returns the local values of a field that may have changed. It reports false if the system did not
+// return them, or if they are an automation's change that is not shared, which it then handles.
+func beginCapture(p *planner, f crdt.Field) (observed model.Tuple, ok bool) {
+	facts := FactRegister | FactDelivered | FactHold | FactPass | FactAllowedOut | emitFacts
+	if p.Shadow.Fields.Get(f).WroteMillis != 0 {
+		facts |= FactLoop
+	}
+	locals := p.Sys.Binding.Locals(f)
+	if !model.HasAll(p.Rec.Fields, locals) || !p.require(f, facts) {
+		return nil, false
+	}
+	observed, _ = model.TupleOf(p.Rec.Fields, locals)
+	return observed, !continueRevert(p, f, observed) && !captureAutomated(p, f, observed)
+}
+
+// captureValue compares the local values of a field with its shadow.
+func captureValue(p *planner, f crdt.Field, observed model.Tuple) {
+	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
+	if sh.Observed != "" && sh.Observed.Equal(observed) {
+		if sh.Debounce != nil || sh.Reverting != "" { // a user has set the field back
+			setSynced(p, f, observed, sh.Version)
+		}
+		closeHoldIfReverted(p, f)
+		return
+	}
+	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) { // a transition by the agent that took effect late
+		recordIntermediateStatus(p, f, observed, p.systemNow())
+		continueRevert(p, f, observed)
+		return
+	}
+	if debounceEdit(p, f, observed) {
+		return
+	}
+	captureChange(p, f, observed)
+}
+
+// captureChange handles a field whose local values differ from its shadow.
+func captureChange(p *planner, f crdt.Field, observed model.Tuple) {
+	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
+	action := c.Decide()
+	// No hold or brake may delay the write of a value that the edit cannot replace anyway.
+	if (action == CaptureEmit || action == CaptureHoldLateWrite) && isOverruled(p, f, editBase{version: sh.Version}) && !prevails(p, f, observed) {
+		overrule(p, f, observed)
+		return
+	}
+	switch action {
+	case CaptureEmit:
+		checkAndEmitEdit(p, f, observed, &c)
+	case CaptureInitialSync:
+		if !awaitsKey(c.want.Problem) { // the decision needs both values
+			KindOf(p.Pact, f).initialSync(p, f, observed, c.val)
+		}
+	case CaptureAdopt:
+		adoptRegister(p, f, observed, c.want)
+		closeIfAgreed(p, f)
+		p.closeHold(f)
+	case CaptureEcho:
+		p.note(f, journal.Echo, sh.Version.ID, "echo.consequence")
+		if differsOnlyInForm(p, f, observed, sh.Observed.Tuple()) {
+			setUnshared(p, f, observed, sh.Version, sh.Unshared)
+		} else { // Update writes the pact's value
+			setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
+		}
+		p.closeHold(f)
+	case CaptureStale: // Update writes the pact's value
+		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedStale)
+		closeHoldIfReverted(p, f)
+	case CaptureNoChange:
+		setUnshared(p, f, observed, sh.Version, sh.Unshared)
+		closeHoldIfReverted(p, f)
+	case CaptureKeepPerson:
+		captureOwnPerson(p, f, observed)
+	case CaptureLateWrite:
+		confirmLateValue(p, f, observed, c.late)
+	case CaptureHoldLateWrite:
+		holdLateValue(p, f, c.late)
+	case CaptureHoldUnmapped:
+		if p.isRebuilding() && !c.HasValue && c.problem.Code == CodeRefUnresolved && !f.IsPart() {
+			recoverUnresolved(p, f, observed, c.problem)
+		} else {
+			holdUnmappableEdit(p, f, c.problem)
+		}
+	case CaptureUnsent:
+		p.note(f, journal.Unsent, sh.Version.ID, "")
+		p.do(Notify{effect.NoticeUnsent, f})
+		setUnshared(p, f, observed, sh.Version, shadow.UnsharedOneWay)
+	case CaptureIgnore:
+		if !c.HasValue && !c.HasVersion {
+			setFirstValue(p, f, observed, initialReason(p, f))
+		} else {
+			setSynced(p, f, observed, sh.Version)
+		}
+	}
+}
+
+// Change describes a scalar or set element whose local value differs from its shadow.
+type Change struct {
+	Sends      bool // the binding sends the field
+	HasValue   bool // the shadow has a local value
+	HasVersion bool // the shadow has a version
+
+	Unmappable bool // the binding cannot convert the local value
+	Hidden     bool // it is the same person, whose address the system has stopped returning
+	OwnPerson  bool // it is a person who cannot be identified, or removes one whom the pact does not have
+	SameValue  bool // it stands for the same pact values as the shadow's local value, or more
+	EqualsPact bool // it converts to the pact's current value
+	LateWrite  bool // a write that timed out had this value, and no history identifies the author
+	FreeText   bool // the field is a text, so that a user is unlikely to enter that value too
+	Echo       bool // see [Echo]
+	Stale      bool // the system suspects that it is no edit, and the binding can write the pact's value again
+}
+
+// CaptureAction is the decision about a [Change].
+type CaptureAction string
+
+// Capture actions. All but the holds store the local value in the shadow.
+const (
+	CaptureEmit          CaptureAction = "emit"            // emit an op
+	CaptureInitialSync   CaptureAction = "initial sync"    // see [InitialScalar] and [InitialElement]
+	CaptureAdopt         CaptureAction = "adopt"           // the value represents the pact's version
+	CaptureEcho          CaptureAction = "echo"            // the agent's own write caused the change
+	CaptureStale         CaptureAction = "stale"           // write the pact's value again, and keep this one as a conflict
+	CaptureLateWrite     CaptureAction = "late write"      // confirm the write that timed out
+	CaptureNoChange      CaptureAction = "no change"       // close the hold of an earlier edit
+	CaptureIgnore        CaptureAction = "ignore"          // leave holds as they are
+	CaptureKeepPerson    CaptureAction = "keep person"     // the change concerns only this site
+	CaptureUnsent        CaptureAction = "unsent"          // report an edit that the binding does not send
+	CaptureHoldUnmapped  CaptureAction = "hold unmapped"   // the value cannot be converted
+	CaptureHoldLateWrite CaptureAction = "hold late write" // a late write and an edit look the same
+)
+
+// Decide returns whether the change is an edit, an echo or irrelevant.
+func (c Change) Decide() CaptureAction {
+	switch {
+	case c.Unmappable && !c.HasValue && !c.Sends:
+		return CaptureIgnore // a write-only system is empty after a lost store
+	case c.Unmappable:
+		return CaptureHoldUnmapped
+	case c.Hidden:
+		return CaptureIgnore
+	case c.OwnPerson && c.HasValue && c.Sends:
+		return CaptureKeepPerson
+	case c.SameValue:
+		return CaptureNoChange
+	case c.EqualsPact:
+		return CaptureAdopt // equal values do not conflict
+	case c.Stale && c.HasVersion:
+		return CaptureStale
+	case c.LateWrite && c.Sends && !c.FreeText:
+		return CaptureHoldLateWrite
+	case c.LateWrite:
+		return CaptureLateWrite
+	case !c.Sends && c.HasValue && !c.Echo:
+		return CaptureUnsent // never drop an edit silently
+	case !c.Sends:
+		return CaptureIgnore
+	case c.Echo:
+		return CaptureEcho
+	case !c.HasValue && !c.HasVersion:
+		return CaptureInitialSync
+	}
+	return CaptureEmit
+}
+
+// change holds the facts about a changed field, and the values that acting on them requires.
+type change struct {
+	Change
+	val     value.Value    // the local value, converted
+	problem *model.Problem // set if Unmappable
+	want    *Register      // the pact's version
+	late    *Intent        // set if LateWrite
+	// wanted is the value of want, if that is readable.
+	wanted   value.Value
+	readable bool
+}
+
+// sends reports whether the local value of f may be sent.
+func (p *planner) sends(f crdt.Field) bool {
+	return p.Sys.Binding.Sends(f) && !slices.Contains(p.Foreign, f)
+}
+
+// inspectChange gathers the facts about a field whose local values differ from its shadow.
+func inspectChange(p *planner, f crdt.Field, observed model.Tuple) (c change) {
+	sh := p.Shadow.Fields.Get(f)
+	c.val, c.problem = outgoingValue(p, f, observed)
+	c.Change = Change{Sends: p.sends(f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
+	if c.Unmappable {
+		return c
+	}
+	c.Hidden = addressHidden(p, f, observed)
+	refused := sh.Unshared == shadow.UnsharedReaction && isStatus(p, f) // the pact lacks what the shadow's value stands for
+	c.SameValue = c.HasValue && !refused && keepsMeaning(p, f, sh.Observed.Tuple(), observed, c.val)
+	c.want = p.register(f)
+	c.wanted, c.readable = c.want.readable()
+	c.val = restoreTruncatedEnd(p, f, observed, c.val)
+	c.late, c.Stale = lateWriterOf(p, f, observed), isStale(p, f)
+	c.LateWrite, c.FreeText, c.Echo = c.late != nil, isFreeText(p, f), isEchoOfOwnWrite(p, f, sh, observed)
+	// A user's unsubscribe is sent even if the pact has one, because an opt-in may already follow that.
+	repeats := c.HasValue && c.Sends && !c.LateWrite && !c.Echo && prevails(p, f, observed)
+	c.EqualsPact = !repeats && c.readable && (c.wanted.Equal(withUnmappedParts(p, f, c.val, c.want)) || standsFor(p, f, observed, c.wanted))
+	c.OwnPerson = isUnidentified(p, f, observed) || sh.Person != shadow.PersonShared && c.val.IsNull() && !c.EqualsPact
+	return c
+}
+
+// checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
+// it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
+func checkAndEmitEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) {
+	sh, when := p.Shadow.Fields.Get(f), editTimeOf(p, f, observed)
+	val, problem := mergeLossyEdit(p, f, observed, c)
+	if problem != nil {
+		holdProblem(p, f, problem)
+		return
+	}
+	if detectLoop(p, f, observed, when) {
+		return
+	}
+	if applyOutgoingBrake(p, f) {
+		return
+	}
+	if at, ok := p.backdated[f]; ok {
+		when.At = at
+	}
+	reportSharedAccount(p, f)
+	if !p.Sys.Binding.Receives(f) && compareVersion(c.want, sh.Version) == VersionNewer { // that version is never written here
+		emitEditOver(p, f, observed, val, c.want, when)
+		return
+	}
+	emitEdit(p, f, observed, val, editBase{version: sh.Version}, when)
+}
+
+// editBase is the version that an edit was made on.
+type editBase struct {
+	version shadow.Version
+	// inDoubt means that it is unknown which version the user saw. The op gets the lowest possible
+	// base, no predecessor, and a stamp above every candidate version.
+	inDoubt bool
+	above   crdt.Stamp // the op gets a higher stamp
+}
+
+// emitEdit emits a local edit with emitFieldOp, and stores the new version in the shadow.
+func emitEdit(p *planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
+	// Clearing the field is no choice against a value that prevails, even if the user has seen that.
+	if KindOf(p.Pact, f).rank(val) == RankYields && isOverruled(p, f, editBase{version: base.version, inDoubt: base.inDoubt || val.IsNull()}) {
+		overrule(p, f, observed)
+		return
+	}
+	op, ok := emitFieldOp(p, f, val, base, when)
+	if !ok {
+		return
+	}
+	next := shadow.Field{Observed: shadow.ValuesOf(observed), Version: op, PartnerHasOwn: p.Shadow.Fields.Get(f).PartnerHasOwn}
+	p.setShadow(f, keepEchoPair(p, f, next))
+	finishEdit(p, f)
+}
+
+// finishEdit reports an emitted edit, closes the field's hold, and enqueues the record in the
+// agent's other systems.
+func finishEdit(p *planner, f crdt.Field) {
+	p.do(Notify{effect.NoticeEdit, f})
+	p.closeHold(f)
+	p.do(WakeOtherSystems{})
+}
+
+// emitFieldOp validates a value and emits its op, without updating the shadow. It returns the version
+// that the shadow must have, or false if it opened a hold instead.
+func emitFieldOp(p *planner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
+	field, ok := p.Pact.FieldForRegister(f)
+	if !ok || !field.MayWrite(p.Agent.Author.Site) {
+		holdNotWriter(p, f)
+		return shadow.Version{}, false
+	}
+	want := p.register(f)
+	val = withUnmappedParts(p, f, val, want)
+	if err := pact.CheckRegister(field, p.key(f), val); err != nil {
+		holdLocalEdit(p, f, pact.ReasonValue, err.Error(), false)
+		return shadow.Version{}, false
+	}
+	var onto *Register
+	if !base.inDoubt {
+		val, onto = rebaseEdit(p, field, val, base.version)
+	}
+	version := p.withOrigin(f, base.version)
+	if onto != nil {
+		version = p.versionOf(onto)
+	}
+	op := &Op{Key: p.key(f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
+	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, p.Rec.Fields) {
+		op.Code = codeUnidentified
+	}
+	if p.covers(op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
+		op.Above = max(op.Above, want.Op.Stamp)
+	}
+	if val.IsNull() && p.Shadow.Fields.Get(f).PartnerHasOwn {
+		op.Base.Origin = crdt.Position{} // the user has seen only the predecessor; see seenByAuthor
+	}
+	if base.inDoubt {
+		op.Base.Pred, version = crdt.OpID{}, shadow.Version{}
+	}
+	emitted, ok := emit(p, op)
+	if !ok {
+		return emitted, false
+	}
+	if onto != nil {
+		recordRebasedEdit(p, emitted.ID, onto)
+		return base.version, true
+	}
+	recordDefendedEdit(p, field, emitted.ID, version)
+	return emitted, true
+}
+
+// emitEditOver is emitEdit for an edit that replaces the version in r without a conflict.
+func emitEditOver(p *planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+	emitEdit(p, f, observed, val, editBase{version: p.versionOf(r)}, when)
+}
+
+// outgoingValue returns the pact value to send for local values of f. It is null for a person whom
+// the binding cannot map, such as a group.
+func outgoingValue(p *planner, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+	val, problem := p.get(f, local)
+	if problem != nil && problem.UnknownPerson {
+		return value.Null(), nil
+	}
+	return val, problem
+}
+
+// editTimeOf returns when the observed values of f were set. Changes to other fields during the
+// debounce time do not make them newer.
+func editTimeOf(p *planner, f crdt.Field, observed model.Tuple) EditTime {
+	rec, before := p.Rec, p.Shadow.Updated
+	if d := p.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
+		then := *rec
+		then.Updated = time.UnixMilli(d.UpdatedMillis)
+		rec, before = &then, d.BeforeMillis
+	}
+	return EstimateEditTime(&p.Sys.Capabilities, rec, p.Sys.Binding.Locals(f), observed, before)
+}

@@ -1,0 +1,156 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Difference is a field whose local value does not represent the pact's.
+type Difference struct {
+	Field  crdt.Field // for a set, the register of the element
+	Reason verified.Reason
+	Code   string // the shadow.Unshared for verified.Kept, and for verified.Drifted if a rule is the cause; otherwise ""
+	// Outgoing means that the local value is to be sent, for verified.Drifted.
+	Outgoing bool
+	Hold     Hold // for verified.Held; it may not be open yet
+}
+
+// Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
+// [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
+// plan has only needs.
+func Compare(s State, open *Intent) ([]Difference, Plan) {
+	p := &planner{State: s}
+	var differing []Difference
+	for _, f := range p.Sys.Binding.Fields() {
+		if observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); complete && !KindOf(p.Pact, f).agrees(p, f, observed) {
+			differing = append(differing, Difference{Field: f})
+		}
+	}
+	for _, set := range p.record(FactSets).Sets {
+		if set.TooLarge {
+			differing = append(differing, Difference{Field: set.Name})
+		}
+	}
+	if len(differing) == 0 || len(p.plan.Needs) > 0 {
+		return nil, Plan{Needs: p.plan.Needs}
+	}
+	captureFields(p, open)
+	p.Outdated = slices.Clone(p.record(FactOutdated).Outdated)
+	for i := range differing { // capturing may have cleared the version in a shadow
+		p.Outdated = append(p.Outdated, differing[i].Field)
+	}
+	p.editShadow().SplitWrites = false
+	updateFields(p, nil)
+	for i := range differing {
+		differing[i] = explain(p, differing[i].Field, open)
+	}
+	return differing, Plan{Needs: p.plan.Needs}
+}
+
+func (scalar) agrees(p *planner, f crdt.Field, observed model.Tuple) bool {
+	r := p.register(f)
+	if r.IsZero() {
+		return isEmpty(observed) || convertsTo(p, f, observed, value.Null())
+	}
+	return mapsTo(p, f, observed, r)
+}
+
+// explain returns why f differs, once p has captured and updated the record.
+func explain(p *planner, f crdt.Field, open *Intent) Difference {
+	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), p.register(f)
+	problem, version, versioned := r.Problem, compareVersion(r, sh.Version), KindOf(p.Pact, f).Versioned()
+	if !versioned {
+		_, problem = sumOf(p, f)
+	}
+	observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f))
+	emitted := slices.ContainsFunc(p.ops, func(op *Op) bool { return op.Key.Field == f || model.VisibleField(op.Key.Field) == f })
+	d := Difference{Field: f}
+	switch h, held := p.hold(f); {
+	case isWriting(open, f), h.Code == CodeRefUnresolved && p.plan.Write.Has(f):
+		d.Reason = verified.Unwritten
+	case held:
+		d.Reason, d.Hold = verified.Held, h
+	case emitted, slices.Contains(p.unsettled.Debounced, f), version == VersionOlder:
+		d.Reason = verified.Unsent
+	case awaitsKey(problem):
+		d.Reason = verified.KeyMissing
+	case p.plan.Write.Has(f), version == VersionNewer && b.Receives(f):
+		d.Reason = verified.Unwritten
+	case sh.Unshared == shadow.UnsharedDiscarded:
+		d.Reason = verified.Accepted
+	case sh.Person != shadow.PersonShared, isUnidentified(p, f, observed), isPerson(p, f) && hasUnmappedPerson(p, f, observed): // unmapped
+		d.Reason, d.Code = verified.Kept, string(shadow.UnsharedPerson)
+	case isKeptBySetting(p, f):
+		d.Reason, d.Code = verified.Kept, string(sh.Unshared)
+	case versioned && r.IsZero() && hasFirstDefault(p, f):
+		d.Reason = verified.Converted
+	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.Agent.isAuthor(r.Op.Author):
+		d.Reason, d.Outgoing = verified.Drifted, true
+	case !p.Configured.Receives(ruleOf(f)), versioned && r.IsZero():
+		d.Reason = verified.OneWay
+	case !b.Receives(f): // a set that cannot be written safely
+		d.Reason = verified.Unsupported
+	case !versioned:
+		d.Reason = verified.Drifted
+	default:
+		if d.Reason = explainValue(p, f, observed, r); d.Reason == verified.Drifted && sh.Unshared == shadow.UnsharedReaction {
+			d.Code = string(sh.Unshared)
+		}
+	}
+	return d
+}
+
+// ruleOf returns the field whose rule converts the register f.
+func ruleOf(f crdt.Field) crdt.Field {
+	if set, ok := f.ElementOf(); ok {
+		return set
+	}
+	return f
+}
+
+// isKeptBySetting reports whether the present settings are the reason that the local value of f was not shared. Any other
+// value that the agent has kept to itself is compared like one that it took for synced.
+func isKeptBySetting(p *planner, f crdt.Field) bool {
+	field, known := p.Pact.FieldForRegister(f)
+	switch why := p.Shadow.Fields.Get(f).Unshared; {
+	case why == "":
+		return false
+	case !p.sends(f), known && !field.MayWrite(p.Agent.Author.Site), why == shadow.UnsharedInitial: // on_initial_sync, or a link
+		return true
+	default:
+		byRule := why == shadow.UnsharedAutomation || why == shadow.UnsharedReaction || why == shadow.UnsharedDefault && !hasFirstDefault(p, f)
+		return byRule && !sharesAutomations(p)
+	}
+}
+
+// hasFirstDefault reports whether f still has the value that the system gave to a copy which was created without one. That is the
+// system's form of an empty field.
+func hasFirstDefault(p *planner, f crdt.Field) bool {
+	sh := p.Shadow.Fields.Get(f)
+	locals := p.Sys.Binding.Locals(f)
+	_, changed := LastChange(p.Rec.History, locals)
+	if observed, _ := model.TupleOf(p.Rec.Fields, locals); changed && isStatus(p, f) { // replies switch between waiting statuses
+		val, problem := p.get(f, observed)
+		changed = problem != nil || !keepsMeaning(p, f, InitialValues(p.Rec.History, locals, observed), observed, val)
+	}
+	first := sh.Unshared == shadow.UnsharedDefault || isStatus(p, f) && sh.Version.ID.IsZero() && sh.Observed != ""
+	return first && !changed && !isColumn(p, f)
+}
+
+// Distrust clears what the shadow claims about a field with the reason [verified.Drifted], so that the next read
+// sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local one for a restore.
+func Distrust(s State, f crdt.Field, outgoing bool) Plan {
+	p := &planner{State: s}
+	old := p.Shadow.Fields.Get(f)
+	if outgoing {
+		p.setShadow(f, shadow.Field{Version: old.Version})
+	} else {
+		p.setShadow(f, shadow.Field{Observed: old.Observed, Unshared: shadow.UnsharedDiscarded})
+	}
+	return p.finish()
+}

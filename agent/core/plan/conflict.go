@@ -1,0 +1,381 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// The hub keeps the newest edit and stores the loser in a conflict record. The pact's policies (prefer, merge and
+// ask) are applied with ordinary ops by the agent whose edit lost, and only for its newest edit of the field.
+
+// Conflict is a conflict record of the planned record.
+type Conflict struct {
+	crdt.Conflict
+	Origin crdt.Position // of the conflict record; set only in FieldState.Conflicts
+	// Restorable means that this site may write the loser's Value again. Both are set only in State.Lost.
+	Restorable bool
+	Value      value.Value
+}
+
+// Journal codes for the ops that resolve a conflict.
+const (
+	reasonPreferred = "conflict.preferred"
+	reasonMerged    = "conflict.merged"
+	reasonSame      = "conflict.same"
+)
+
+// maxMerges limits how often one edit is merged while other sites keep writing. After that the
+// field is held.
+const maxMerges = 3
+
+// NewestWins reports whether a field's conflicts are left to the hub, where the newest edit wins.
+func NewestWins(f *pact.Field) bool {
+	return f.Policy() == pact.PolicyNewest && kindOfType(f.Type).rank(value.Null()) == RankByTime
+}
+
+// ResolveConflicts applies the pact's policies to the open conflicts that this agent's edits have lost.
+func ResolveConflicts(s State) Plan {
+	p := &planner{State: s}
+	lost := p.record(FactLost).Lost
+	for i := range lost {
+		applyConflictPolicy(p, &lost[i])
+	}
+	for _, f := range p.Sys.Binding.Fields() {
+		if field, ok := p.Pact.Field(f); !ok || NewestWins(field) {
+			continue
+		}
+		h, _ := p.hold(f)
+		if h.isConflict() && !slices.ContainsFunc(lost, func(c Conflict) bool { return c.Loser.ID() == h.Version }) {
+			p.closeHold(f) // the conflict has been resolved
+		}
+	}
+	return p.finish()
+}
+
+// applyConflictPolicy applies a field's policy to one conflict that this agent's edit lost.
+func applyConflictPolicy(p *planner, c *Conflict) {
+	f := c.Loser.Key.Field
+	if c.Winner.Field != f || !c.Restorable {
+		return // lost to a delete
+	}
+	cur, mine := p.register(f), c.Value
+	theirs, readable := cur.readable()
+	if !readable || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
+		return // the current version is still in flight
+	}
+	defended, sh := p.defendedEdit(f), p.Shadow.Fields.Get(f)
+	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
+	switch h, _ := p.hold(f); {
+	case mine.Equal(theirs), isDefended && restates && defended.seenByWinner(c, cur):
+		restateWinner(p, c, defended) // equal values are no conflict
+	case cur.Op.Base.Pred == c.Loser.ID(): // the hub's record is not signed, but the op that contradicts it is
+	case pactPrevails(p, cur): // no policy replaces it
+	case RankOf(p.Pact, c.Loser.Key, mine) == RankPrevails:
+		// It lost to an edit that had seen only another, later value that prevails; see Op.SetStamp.
+		emitPreferred(p, c, mine, c.Loser.Base.Origin)
+	case sh.Person != shadow.PersonShared && sh.Version.ID == cur.Op.ID():
+		resolveKeptPerson(p, c, defended, mine, theirs)
+	case h.Outgoing && !h.isConflict(): // a newer local edit is held
+	case p.Pact.PrimaryKey && c.Loser.Base == (crdt.Base{}) && c.Loser.Stamp.Millis() == 0: // see defaultTime
+		restateWinner(p, c, defended)
+	case isConcurrentCreate(p, &c.Loser, &cur.Op):
+		resolveConcurrentCreate(p, c, mine, theirs)
+	case isDefended && !restates:
+		defendEdit(p, c, defended, cur)
+	}
+}
+
+// defendEdit applies the policy prefer, ask or merge to a defended edit that has lost to cur.
+func defendEdit(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+	field, ok := p.Pact.Field(c.Loser.Key.Field)
+	if !ok {
+		return
+	}
+	preferred, prefers := field.Conflict.Preferred()
+	switch {
+	case prefers && preferred == p.Agent.Author.Site && cur.Op.Author.Site != preferred:
+		emitPreferred(p, c, c.Value, c.Loser.Base.Origin)
+	case field.Conflict == pact.PolicyAsk:
+		holdConflict(p, c, CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
+	case merges(field):
+		mergeEdits(p, c, defended, cur)
+	case field.Conflict == pact.PolicyMerge:
+		holdConflict(p, c, CodeConflictMerge, "both sides changed the field, and only texts, addresses and items can be merged")
+	}
+}
+
+// resolveKeptPerson closes the conflict of a person field that the winner has not overwritten, so that
+// nothing was lost. An assignment wins over an unassignment that had not seen it.
+func resolveKeptPerson(p *planner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
+	f := c.Loser.Key.Field
+	local, problem := p.get(f, p.Shadow.Fields.Get(f).Observed.Tuple())
+	if theirs.IsNull() && problem == nil && local.Equal(mine) {
+		emitPreferred(p, c, mine, p.register(f).Origin)
+		return
+	}
+	restateWinner(p, c, defended)
+}
+
+// holdConflict holds a field whose local edit lost, so that it is not overwritten until the
+// conflict is resolved.
+func holdConflict(p *planner, c *Conflict, code, message string) {
+	p.openHold(conflictHold(p, c, code, message))
+}
+
+func conflictHold(p *planner, c *Conflict, code, message string) Hold {
+	return Hold{
+		Field: c.Loser.Key.Field, Key: p.Shadow.Key, Code: code, Message: message,
+		Outgoing: true, Version: c.Loser.ID(),
+	}
+}
+
+// holdUnknownAncestor holds a field that cannot be merged for lack of a common ancestor. While the feed
+// has more to deliver, the hold is quiet and the merge is tried again, because the conflict record that
+// shows the ancestor of another site's merge follows that merge.
+func holdUnknownAncestor(p *planner, c *Conflict, message string) {
+	h := conflictHold(p, c, CodeConflictMerge, message)
+	if h.Quiet = !p.record(FactFeed).Feed.isCaughtUp(); h.Quiet {
+		p.do(RereadLater{})
+	}
+	p.openHold(h)
+}
+
+// emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
+// covers the winner, the hub keeps the winner in a conflict record.
+func emitPreferred(p *planner, c *Conflict, mine value.Value, seen crdt.Position) {
+	f := c.Loser.Key.Field
+	op, ok := emit(p, &Op{
+		Key: c.Loser.Key, Value: mine, When: EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(p.register(f).Op.Stamp, c.Loser.Stamp),
+	})
+	if !ok {
+		return
+	}
+	if sh := p.Shadow.Fields.Get(f); sh.Version.ID == c.Loser.ID() {
+		setSynced(p, f, sh.Observed.Tuple(), op)
+	}
+	finishConflict(p, f, &DefendedEdit{Op: op.ID})
+}
+
+// mergeEdits does a three-way merge of the losing value and the one in cur. It holds the field if
+// their common ancestor is unknown or the changes overlap.
+func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+	field, _ := p.Pact.Field(c.Loser.Key.Field)
+	noun := "text"
+	if field.Type.HasParts() {
+		noun = "value"
+	}
+	if defended.Merges >= maxMerges {
+		holdConflict(p, c, CodeConflictMerge, fmt.Sprintf("the %s was merged %d times, and other sites keep editing it", noun, defended.Merges))
+		return
+	}
+	base, ok := findCommonAncestor(p, defended, &c.Loser, cur)
+	// Items that one side set without having seen any version were all added by it.
+	ok = ok || field.Type == pact.TypeItems && (len(defended.Ancestors) == 0 && c.Loser.Base == crdt.Base{} || cur.Op.Base == crdt.Base{})
+	if !ok {
+		holdUnknownAncestor(p, c, "both sides changed the "+noun+", and their common base version is unknown")
+		return
+	}
+	val, clash := mergeValues(field, base, c.Value, cur.Value)
+	if clash != "" {
+		holdConflict(p, c, CodeConflictMerge, clash)
+		return
+	}
+	if val.Equal(cur.Value) {
+		restateWinner(p, c, defended)
+		return
+	}
+	if err := pact.CheckValue(field, val); err != nil {
+		holdConflict(p, c, CodeConflictMerge, "the pact does not allow the merged "+noun+": "+err.Error())
+		return
+	}
+	op, ok := emit(p, &Op{
+		Key: c.Loser.Key, Value: val, When: EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: cur.Origin}, Above: max(cur.Op.Stamp, c.Loser.Stamp),
+	})
+	if !ok {
+		return
+	}
+	next := &DefendedEdit{Op: op.ID, Merges: defended.Merges + 1, Ancestors: defended.Ancestors}
+	next.addAncestor(Ancestor{ID: cur.Op.ID(), Origin: cur.Origin, Value: cur.Value})
+	finishConflict(p, field.Name, next)
+}
+
+// KeepWinner closes a conflict in favor of the current version, at an operator's request.
+func KeepWinner(s State, c crdt.Conflict) Plan {
+	p := &planner{State: s}
+	restateWinner(p, &Conflict{Conflict: c}, p.defendedEdit(c.Loser.Key.Field))
+	p.do(Reread{})
+	return p.finish()
+}
+
+// restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
+// current value again, based on both versions. The op has the lowest possible stamp, so that it
+// never wins over a real edit.
+func restateWinner(p *planner, c *Conflict, defended *DefendedEdit) {
+	f := c.Loser.Key.Field
+	cur := p.register(f)
+	val, ok := cur.readable()
+	if !ok || cur.Origin.IsZero() {
+		return
+	}
+	op, ok := emit(p, &Op{
+		Key: c.Loser.Key, Value: val, When: EditTime{At: time.UnixMilli(0), Class: crdt.EvidenceCommit}, Code: reasonSame,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: cur.Origin}, Above: cur.Op.Stamp,
+	})
+	if !ok {
+		return
+	}
+	if sh := p.Shadow.Fields.Get(f); sh.Version.ID == cur.Op.ID() {
+		setSynced(p, f, sh.Observed.Tuple(), op)
+		setPersonState(p, f, sh.Person, sh.PartnerHasOwn)
+	}
+	next := DefendedEdit{Restates: crdt.Base{Pred: cur.Op.ID(), Origin: cur.Origin}}
+	if defended.Op == cur.Op.ID() { // the current version is itself a defended local edit
+		next = *defended
+	}
+	next.Op = op.ID
+	finishConflict(p, f, &next)
+}
+
+// finishConflict stores the field's new defended edit and closes its conflict hold.
+func finishConflict(p *planner, f crdt.Field, next *DefendedEdit) {
+	if h, _ := p.hold(f); h.isConflict() {
+		p.closeHold(f)
+	}
+	p.setDefendedEdit(f, next)
+	p.do(WakeOtherSystems{})
+}
+
+// Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted and the
+// conflict closes at every site. If that version is still in flight, Concede plans nothing and reports busy.
+func Concede(s State, f crdt.Field, loser crdt.OpID) (busy bool, _ Plan) {
+	p := &planner{State: s}
+	busy = concede(p, f, loser)
+	return busy, p.finish()
+}
+
+func concede(p *planner, f crdt.Field, loser crdt.OpID) (busy bool) {
+	switch c := conflictLostBy(p, f, loser); {
+	case c == nil || c.State != crdt.ConflictOpen:
+		p.setDefendedEdit(f, nil)
+	case p.register(f).Origin.IsZero():
+		return true
+	default:
+		restateWinner(p, c, &DefendedEdit{})
+	}
+	p.closeHold(f)
+	p.do(Reread{})
+	return false
+}
+
+// closeIfAgreed closes the conflict of a field in which a user has entered the winning value.
+func closeIfAgreed(p *planner, f crdt.Field) {
+	if h, _ := p.hold(f); h.isConflict() && concede(p, f, h.Version) {
+		p.setDefendedEdit(f, nil)
+	}
+}
+
+// conflictLostBy returns the conflict of f that op lost, or nil.
+func conflictLostBy(p *planner, f crdt.Field, op crdt.OpID) *Conflict {
+	all := p.field(f, FactConflicts).Conflicts
+	if i := slices.IndexFunc(all, func(c Conflict) bool { return c.Loser.ID() == op }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// isConcurrent reports whether op, which is no longer the version of f, lost a conflict or is
+// still in the outbox. Otherwise the author of the next version had seen it.
+func isConcurrent(p *planner, f crdt.Field, op crdt.OpID) bool {
+	return pendingEntry(p, op) != nil || conflictLostBy(p, f, op) != nil
+}
+
+// When two sites concurrently share records with the same natural key, the hub keeps the newer
+// value of each field. The losing site then applies its System.OnInitialSync.
+
+// isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
+// a remote version. That requires that neither has a base and both predate the local link, so that
+// neither author can have seen the other.
+func isConcurrentCreate(p *planner, mine, theirs *crdt.Op) bool {
+	if len(p.Pact.Key) == 0 || p.Sys.OnInitialSync == "" || p.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Fields.Get(mine.Key.Field).Version.ID != mine.ID() {
+		return false
+	}
+	link := p.register(crdt.LinkField(p.Agent.Author.Site, p.System))
+	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis()
+}
+
+// resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
+func resolveConcurrentCreate(p *planner, c *Conflict, mine, theirs value.Value) {
+	switch p.Sys.OnInitialSync {
+	case model.InitialSyncLocal:
+		keepReplaced(p, c.Loser.Key.Field, theirs)
+		emitPreferred(p, c, mine, p.register(c.Loser.Key.Field).Origin)
+	case model.InitialSyncHold:
+		holdConflict(p, c, CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
+	default:
+		keepReplaced(p, c.Loser.Key.Field, mine)
+		restateWinner(p, c, &DefendedEdit{})
+	}
+}
+
+// Until the hub has a local edit, the system holds its only copy outside this store. So a
+// concurrent version must not overwrite the edit before the hub has acknowledged it.
+
+// undecidedEdit returns the local edit for which a write of the version r must wait, or nil. If the
+// field's conflict policy may still make that edit win (see DefendedEdit), the wait lasts until the
+// feed has delivered the outcome.
+func undecidedEdit(p *planner, f crdt.Field, r *Register) *outbox.Entry {
+	if len(p.record(FactPending).Pending) == 0 || pactPrevails(p, r) { // no edit that has not seen such a value can win
+		return nil
+	}
+	edit, defended := editAtRisk(p, f, r)
+	e := pendingEntry(p, edit)
+	if e == nil || !e.Acked {
+		return e
+	}
+	if (defended || isConcurrentCreate(p, &e.Op, &r.Op)) && e.Offset > p.record(FactFeed).Feed.Offset {
+		return e
+	}
+	return nil
+}
+
+// editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
+// defended edit, or else the shadow's version if it is in the outbox and r is not based on it.
+func editAtRisk(p *planner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
+	if field, ok := p.Pact.Field(f); ok && !NewestWins(field) {
+		if op := p.defendedEdit(f).Op; op != r.Op.ID() {
+			return op, true
+		}
+		return edit, false
+	}
+	observed, seen := p.Shadow.Fields.Get(f).Version.ID, r.Op.Base.Pred
+	for _, e := range slices.Backward(p.record(FactPending).Pending) {
+		switch e.Op.ID() {
+		case seen: // systems of one agent sync with each other without the hub
+			seen = e.Op.Base.Pred
+		case observed:
+			return observed, false
+		}
+	}
+	return edit, false
+}
+
+// pendingEntry returns the outbox's entry of an op of the record, or nil.
+func pendingEntry(p *planner, op crdt.OpID) *outbox.Entry {
+	for _, e := range p.record(FactPending).Pending {
+		if e.Op.ID() == op {
+			return e
+		}
+	}
+	return nil
+}

@@ -1,0 +1,183 @@
+package plan
+
+import (
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
+)
+
+// This file decides which local values match a value of the pact to which they do not convert. The guide to
+// "entente verify" lists the same conversions.
+
+// explainValue returns why observed does not convert to the value in r. The shadow claims that it does, so this tests
+// the values.
+func explainValue(p *planner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
+	val, ok := r.readable()
+	if !ok {
+		return verified.Drifted
+	}
+	stored, unreadable := p.get(f, observed)
+	stored = withUnmappedParts(p, f, stored, r)
+	column := isColumn(p, f)
+	if unreadable == nil && (matches(p, f, val, stored) || !column && isShortened(p, f, val, observed)) {
+		return verified.Converted
+	}
+	writes, problem := p.put(f, val, p.Rec.Fields)
+	rules, _ := p.Configured.(model.LossyBinding)
+	switch {
+	case problem != nil && problem.Keep:
+		return verified.Kept
+	case problem == nil && rules != nil && rules.IsUnwritable(ruleOf(f)):
+		return verified.Unsupported
+	case problem != nil:
+		return verified.Drifted
+	}
+	switch reason := explainWrite(p, f, observed, writes); {
+	case reason != verified.Converted:
+		return reason
+	case rules != nil && rules.Translates(ruleOf(f)) && !hasParts(p, f):
+		return verified.Kept
+	case column, changesNumber(val, stored):
+		return verified.Unsupported
+	}
+	return verified.Converted
+}
+
+// isColumn reports whether f carries the values of a database to a table.
+func isColumn(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
+}
+
+// isShortened reports whether observed is the text full as far as it fits into the system. A user may have edited it
+// since, which moves the cut, or have written below its mark.
+func isShortened(p *planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+	truncater, ok := truncaterOf(p)
+	if !ok {
+		return false
+	}
+	if _, tooLong := truncater.Shortened(f, full); !tooLong {
+		return false
+	}
+	local := p.Sys.Binding.Locals(f)[0]
+	start, end, marked := strings.Cut(observed[local].AsText(), model.ShortenedMark)
+	return truncater.Truncated(f, full, observed) || marked && strings.HasSuffix(lettersOf(full.AsText()), lettersOf(end)) &&
+		truncater.Truncated(f, full, model.Tuple{local: value.Text(start + model.ShortenedMark)})
+}
+
+// explainWrite returns Converted if observed is the given writes in the system's form, Unsupported if the system cannot
+// store them exactly, and otherwise Drifted.
+func explainWrite(p *planner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
+	want, _ := model.TupleOf(model.Overlay(observed, writes), p.Sys.Binding.Locals(f))
+	stored, unreadable := p.get(f, observed)
+	written, problem := p.get(f, want)
+	switch {
+	case model.EqualTuple(observed, want), sameConverted(p, f, observed, want), truncatedBySystem(p, f, want, observed):
+		return verified.Converted
+	case hasParts(p, f) && !valueIgnored(p, f, observed, want): // systems normalize parts, and fill in defaults
+		return verified.Converted
+	case hasParts(p, f), unreadable != nil, problem != nil:
+		return verified.Drifted
+	case matches(p, f, written, stored):
+		return verified.Converted
+	case isRounded(written, stored), isColumn(p, f) && isSameContent(written, stored):
+		return verified.Unsupported
+	}
+	return verified.Drifted
+}
+
+// matches reports whether stored counts as equal to written. In plain text, punctuation is content, unless the text has
+// no letters, as a phone number.
+func matches(p *planner, f crdt.Field, written, stored value.Value) bool {
+	if isColumn(p, f) {
+		return isSameDatum(written, stored)
+	}
+	if field, ok := p.Pact.Field(f); ok && field.Type == pact.TypeText && strings.ContainsFunc(written.AsText(), unicode.IsLetter) {
+		withoutSpaces := func(v value.Value) string { return strings.Join(strings.Fields(v.AsText()), "") }
+		return strings.EqualFold(withoutSpaces(written), withoutSpaces(stored))
+	}
+	return isSameContent(written, stored)
+}
+
+// isSameContent reports whether stored is written in a system's format: with other case, spacing or markup, or as a
+// time of the system's precision.
+func isSameContent(written, stored value.Value) bool {
+	if written.Kind() == value.KindTime && stored.Kind() == value.KindTime {
+		return slices.ContainsFunc([]time.Duration{time.Millisecond, time.Second, time.Minute, 24 * time.Hour}, func(unit time.Duration) bool {
+			return stored.AsTime().Truncate(unit).Equal(stored.AsTime()) && written.AsTime().Sub(stored.AsTime()).Abs() < unit
+		})
+	}
+	return !changesNumber(written, stored) && model.NormalizeText(written).Equal(model.NormalizeText(stored))
+}
+
+// isSameDatum reports whether two values of columns differ only in their notation.
+func isSameDatum(a, b value.Value) bool {
+	switch x, y := rationalOf(a), rationalOf(b); {
+	case a.Abbreviated().Equal(b.Abbreviated()), literal.SameJSON(a, b):
+		return true
+	case x != nil && y != nil:
+		return x.Cmp(y) == 0
+	case literal.KindOf(a) == literal.Wall: // in an array, each site gives it the offset of its own zone
+		return literal.InZone(a, time.UTC).Equal(literal.InZone(b, time.UTC))
+	case a.Kind() != b.Kind():
+		return false
+	case a.Kind() == value.KindList, a.Kind() == value.KindMap && slices.Equal(a.Keys(), b.Keys()):
+		return a.Len() == b.Len() && !anyPart(a, b, func(x, y value.Value) bool { return !isSameDatum(x, y) })
+	}
+	return false
+}
+
+// changesNumber reports whether b has another number than a, also in a part, or another number of items.
+func changesNumber(a, b value.Value) bool {
+	if x, y := rationalOf(a), rationalOf(b); x != nil && y != nil {
+		return x.Cmp(y) != 0
+	}
+	return a.Kind() == value.KindList && b.Kind() == value.KindList && a.Len() != b.Len() || anyPart(a, b, changesNumber)
+}
+
+// isRounded reports whether stored is the number or amount written, with fewer places.
+func isRounded(written, stored value.Value) bool {
+	x, y := rationalOf(written), rationalOf(stored)
+	if x == nil || y == nil {
+		return written.Kind() == value.KindMap && slices.Equal(written.Keys(), stored.Keys()) &&
+			!anyPart(written, stored, func(a, b value.Value) bool { return !a.Equal(b) && !isRounded(a, b) })
+	}
+	places, _ := y.FloatPrec()
+	unit := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(places)), nil))
+	return x.Abs(x.Sub(x, y)).Cmp(unit) < 0
+}
+
+// anyPart reports whether test is true for one of the pairs of elements that two lists, or two maps, have in common.
+func anyPart(a, b value.Value, test func(x, y value.Value) bool) bool {
+	if a.Kind() == value.KindList && b.Kind() == value.KindList {
+		for i := range min(a.Len(), b.Len()) {
+			if test(a.At(i), b.At(i)) {
+				return true
+			}
+		}
+	}
+	return slices.ContainsFunc(a.Keys(), func(name string) bool {
+		x, _ := a.Get(name)
+		y, ok := b.Get(name)
+		return ok && test(x, y)
+	})
+}
+
+// rationalOf returns the value of a finite number, or nil.
+func rationalOf(v value.Value) *big.Rat {
+	if k := literal.KindOf(v); v.Kind() != value.KindInt && v.Kind() != value.KindDecimal && k != literal.Number && k != literal.Numeral {
+		return nil
+	}
+	text, _ := literal.Format(v)
+	n, _ := new(big.Rat).SetString(text)
+	return n
+}

@@ -1,0 +1,54 @@
+package plan
+
+import (
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// An edit of a debounced field is neither emitted nor overwritten until it has stayed unchanged for
+// the debounce time. The shadow keeps the old version meanwhile, so the op gets the same base and
+// time as without the delay.
+
+// debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
+// for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
+// use is gone by the next read.
+func debounceEdit(p *planner, f crdt.Field, observed model.Tuple) bool {
+	debounce, sh := p.Sys.Binding.Debounce(f), p.Shadow.Fields.Get(f)
+	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(p, f, sh, observed) {
+		return false
+	}
+	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > p.Agent.NowMillis {
+		sh.Debounce = &shadow.Debounce{Digest: model.Digest(observed), SeenMillis: p.Agent.NowMillis, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
+		p.setShadow(f, sh)
+	}
+	since := sh.Debounce.SeenMillis
+	if at := editTimeOf(p, f, observed).At; !at.IsZero() {
+		since = min(since, at.Add(-p.ClockAhead).UnixMilli())
+	}
+	due := since + debounce.Milliseconds()
+	if due <= p.Agent.NowMillis {
+		return false
+	}
+	p.unsettled.Debounced = append(p.unsettled.Debounced, f)
+	p.do(Reread{due})
+	return true
+}
+
+// DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for
+// their debounce times, according to the system's timestamps. It ignores a timestamp that is
+// further in the future than the debounce time.
+func DebounceDeadline(s State, fields []crdt.Field) (dueMillis int64) {
+	b := s.Sys.Binding
+	for _, f := range fields {
+		debounce := b.Debounce(f).Milliseconds()
+		if debounce == 0 {
+			continue
+		}
+		at := EstimateEditTime(&s.Sys.Capabilities, s.Rec, b.Locals(f), s.Rec.Fields, 0).At
+		if since := at.Add(-s.ClockAhead).UnixMilli(); !at.IsZero() && since <= s.Agent.NowMillis+debounce {
+			dueMillis = max(dueMillis, since+debounce)
+		}
+	}
+	return dueMillis
+}

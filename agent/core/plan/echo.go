@@ -1,0 +1,112 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Echo describes the history entry that set a field to its current value.
+type Echo struct {
+	ByAgent      bool // the agent made the change
+	ByAutomation bool
+	Written      bool          // the shadow's local value is the result of the agent's write
+	Delay        time.Duration // time between that write and the change
+	Normalized   bool          // the change affected only case, spacing or markup
+}
+
+// Decide reports whether the change is the agent's write, or an automation's normalization of that
+// write within window.
+func (e Echo) Decide(window time.Duration) bool {
+	return e.ByAgent || e.ByAutomation && e.Written && e.Delay <= window && e.Normalized
+}
+
+// isEchoOfOwnWrite reports whether the agent wrote the observed value since the last capture, or an
+// automation normalized the agent's write.
+func isEchoOfOwnWrite(p *planner, f crdt.Field, sh shadow.Field, observed model.Tuple) bool {
+	locals := p.Sys.Binding.Locals(f)
+	if !Covers(&p.Sys.Capabilities, locals) || sh.Observed == "" && sh.Version.ID.IsZero() {
+		return false
+	}
+	if sh.Debounce != nil || p.Released || slices.Contains(p.replaced, f) {
+		return false // the change began as an edit
+	}
+	if !p.Sys.Binding.Receives(f) {
+		return false // the system is the only source of the field
+	}
+	last, ok := LastChange(p.Rec.History, locals)
+	if !ok || !last.New.Equal(observed[last.Field]) {
+		return false
+	}
+	// Attribute has checked only the new changes. An older one that differs from the shadow is a held edit.
+	isNew := len(ownAccountChanges(p, last.Field)) > 0
+	echo := Echo{
+		ByAgent: last.Actor.Self && isNew && !siblingMayHaveWritten(p, f, observed), ByAutomation: last.Actor.Automation, Written: sh.WroteMillis > 0,
+		Delay:      last.At.Truncate(time.Millisecond).Sub(time.UnixMilli(sh.WroteMillis)),
+		Normalized: last.Actor.Automation && differsOnlyInForm(p, f, observed, sh.Observed.Tuple()),
+	}
+	return echo.Decide(model.EchoWindow)
+}
+
+// siblingMayHaveWritten reports whether a change by the agent's account may be a write through
+// another binding, which is an edit for this one. See lifecycle.HoldOutOfScope for unsubscribes.
+func siblingMayHaveWritten(p *planner, f crdt.Field, observed model.Tuple) bool {
+	return p.record(FactSibling).HasSibling || len(p.Sys.Siblings) > 0 && prevails(p, f, observed)
+}
+
+// changedByUser reports whether the history shows that a user changed locals after both the last
+// capture and the agent's last write. Changes by automations are skipped, because they may have
+// reacted to the user's edit.
+func changedByUser(p *planner, locals []string) bool {
+	for _, c := range slices.Backward(p.Rec.History) {
+		switch {
+		case c.ID == p.Shadow.HistoryID && c.ID != "": // changes of set elements have no ID
+			return false
+		case !slices.Contains(locals, c.Field), c.Actor.Automation:
+			continue
+		}
+		return !c.Actor.Self
+	}
+	return false
+}
+
+// editedBack reports whether f has the values of its shadow, but a user has changed it and set it back
+// since the last capture.
+func editedBack(p *planner, f crdt.Field, observed model.Tuple) bool {
+	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
+	changes, complete := newChanges(p, locals)
+	if !complete || p.Shadow.Updated == 0 || p.isRebuilding() || isWriting(p.LastWrite, f) || !sh.Observed.Equal(observed) {
+		return false
+	}
+	last, ok := LastChange(changes, locals)
+	return ok && !last.Actor.Self && !last.Actor.Automation && last.New.Equal(observed[last.Field]) &&
+		model.EqualTuple(InitialValues(changes, locals, observed), observed)
+}
+
+// captureEditBack emits the shadow's value again, because it may be newer than another site's edit.
+func captureEditBack(p *planner, f crdt.Field, observed model.Tuple) {
+	c := inspectChange(p, f, observed)
+	// Sent again, a value that stands for several, or for none, would change the pact's.
+	inexact := c.OwnPerson || p.Shadow.Fields.Get(f).Person == shadow.PersonFallback || len(meaningsOf(p, f, observed)) > 1
+	if !c.Sends || c.Unmappable || inexact || c.EqualsPact && c.want.Op.ID() != p.Shadow.Fields.Get(f).Version.ID {
+		captureValue(p, f, observed)
+		return
+	}
+	checkAndEmitEdit(p, f, observed, &c)
+}
+
+// isStale reports whether the agent writes f, and the system marks one of its local fields in
+// connectors.Record.Stale.
+func isStale(p *planner, f crdt.Field) bool {
+	b := p.Sys.Binding
+	if len(p.Rec.Stale) == 0 || !b.Receives(f) {
+		return false
+	}
+	if set, element := f.ElementOf(); element {
+		f = set
+	}
+	return slices.ContainsFunc(b.Locals(f), func(name string) bool { return slices.Contains(p.Rec.Stale, name) })
+}

@@ -1,0 +1,163 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// MinClockCorrection is the smallest clock offset that changes the time of an entry.
+// Offsets are estimated from Date headers, so a smaller one is noise.
+const MinClockCorrection = 2 * time.Second
+
+// EditTime is when an edit was made, on the system's clock.
+type EditTime struct {
+	At    time.Time
+	Class crdt.EvidenceClass // the source of At
+	// Uncertainty is how much earlier the edit may have been made.
+	Uncertainty time.Duration
+	By          string // the system's name for the editor; "" if unknown
+}
+
+// WriteTrace summarizes the history of one field since the read that preceded a write.
+type WriteTrace struct {
+	Complete bool // the history reaches back to that read
+	Wrote    bool // it includes the agent's write
+	At       time.Time
+	// Overwritten holds the values that the write replaced, if they were changed after the read.
+	Overwritten   model.Tuple
+	OverwrittenAt EditTime
+	Automated     bool // only automations made those changes
+	EditedBefore  bool // a user edited the field before the write, or there was no write
+	EditedAfter   bool // a user edited the field after the write
+}
+
+// Covers reports whether the system's history records every change of locals.
+func Covers(c *connectors.Capabilities, locals []string) bool {
+	if !c.History {
+		return false
+	}
+	for _, name := range locals {
+		if c.HistoryFields != nil && !slices.Contains(c.HistoryFields, name) {
+			return false
+		}
+		if slices.ContainsFunc(c.HistoryLacks, func(prefix string) bool { return strings.HasPrefix(name, prefix) }) {
+			return false
+		}
+	}
+	return true
+}
+
+// LastChange returns the newest history entry of locals.
+func LastChange(changes []connectors.Change, locals []string) (connectors.Change, bool) {
+	for _, c := range slices.Backward(changes) {
+		if slices.Contains(locals, c.Field) {
+			return c, true
+		}
+	}
+	return connectors.Change{}, false
+}
+
+// LastMark returns the ID of the newest history entry.
+func LastMark(changes []connectors.Change) string {
+	if len(changes) == 0 {
+		return ""
+	}
+	return changes[len(changes)-1].ID
+}
+
+// Continues reports whether a record's history has the entry mark and a later one. An entry does not
+// count if it is newer than the record's fields, as in a read that is partly stale.
+func Continues(rec *connectors.Record, mark string) bool {
+	at := slices.IndexFunc(rec.History, func(c connectors.Change) bool { return c.ID == mark })
+	return mark != "" && at >= 0 && slices.ContainsFunc(rec.History[at+1:], func(c connectors.Change) bool {
+		return !c.At.Truncate(time.Second).After(rec.Updated)
+	})
+}
+
+// TraceWrite examines the history after the entry mark. before holds the local values at that
+// point.
+func TraceWrite(c *connectors.Capabilities, changes []connectors.Change, mark string, locals []string, before model.Tuple) WriteTrace {
+	t := WriteTrace{Complete: Covers(c, locals)}
+	start := 0
+	if mark != "" {
+		i := slices.IndexFunc(changes, func(h connectors.Change) bool { return h.ID == mark })
+		t.Complete = t.Complete && i >= 0
+		start = i + 1
+	}
+	if !t.Complete {
+		return t
+	}
+	observed := model.Overlay(before, nil) // the values just before the agent's write
+	var last EditTime
+	var written []string
+	automated := false
+	for _, h := range changes[start:] {
+		if !slices.Contains(locals, h.Field) {
+			continue
+		}
+		switch {
+		case h.Actor.Self:
+			if (!t.Wrote || h.At.Equal(t.At)) && !slices.Contains(written, h.Field) { // an automation may change it again
+				observed[h.Field], written = h.Old, append(written, h.Field)
+			}
+			t.Wrote, t.At, t.EditedAfter = true, h.At, false
+		case h.Actor.Automation:
+			automated = automated || !t.Wrote // an automation acted before the write
+		case t.Wrote:
+			t.EditedAfter = true
+		default:
+			observed[h.Field] = h.New
+			t.EditedBefore, last = true, EditTime{At: h.At, Class: crdt.EvidenceHistory}
+		}
+	}
+	reformatted := automated && !t.EditedBefore && model.EqualNormalized(observed, before, locals)
+	if t.Wrote && before != nil && !reformatted && !model.EqualTuple(observed, before) {
+		t.Overwritten, t.OverwrittenAt, t.Automated = observed, last, automated && !t.EditedBefore
+		if last.At.IsZero() {
+			t.OverwrittenAt = EditTime{At: t.At, Class: crdt.EvidenceHistory}
+		}
+	}
+	return t
+}
+
+// InitialValues returns the values of locals before the first change in the history.
+func InitialValues(changes []connectors.Change, locals []string, observed model.Tuple) model.Tuple {
+	out := model.Overlay(observed, nil)
+	for _, h := range slices.Backward(changes) {
+		if slices.Contains(locals, h.Field) {
+			out[h.Field] = h.Old
+		}
+	}
+	return out
+}
+
+// actorName returns the name of an actor for the journal.
+func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
+
+// EstimateEditTime returns the best available estimate of when the observed values of locals were
+// set.
+func EstimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals []string, observed model.Tuple, lastUpdated int64) EditTime {
+	if Covers(c, locals) {
+		last, ok := LastChange(r.History, locals)
+		if ok && last.New.Equal(observed[last.Field]) && !last.At.IsZero() {
+			return EditTime{At: last.At, Class: crdt.EvidenceHistory, By: actorName(last.Actor)}
+		}
+		if !ok && lastUpdated == 0 && !r.Created.IsZero() {
+			return EditTime{At: r.Created, Class: crdt.EvidenceHistory, By: actorName(r.CreatedBy)} // unchanged since creation
+		}
+	}
+	if !r.Updated.IsZero() {
+		m := EditTime{At: r.Updated, Class: crdt.EvidenceCommit}
+		if lastUpdated > 0 {
+			m.Uncertainty = r.Updated.Sub(time.UnixMilli(lastUpdated))
+		}
+		return m
+	}
+	return EditTime{Class: crdt.EvidencePoll}
+}

@@ -1,0 +1,272 @@
+package plan
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const codeInitialMismatch = "initial_sync.mismatch"
+
+func (scalar) initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value) {
+	want := p.register(f)
+	when := editTimeOf(p, f, observed)
+	if recoverField(p, f, observed, val, want, when) {
+		return
+	}
+	if syncNewColumn(p, f, observed, val, want) {
+		return
+	}
+	facts := InitialScalar{
+		Policy: p.Sys.OnInitialSync, Pact: pactValueOf(want), Local: !val.IsNull(),
+		Newer: !when.At.IsZero() && isAfter(p, when.At, want), ByAgent: writtenByAgent(p, f), NumberOrURL: p.Sys.Binding.UsesNumberOrURL(f),
+		Rebuilt: p.isRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
+		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
+	}
+	switch facts.Decide() {
+	case InitialUseLocal:
+		replaceShared(p, f, observed, val, want, when)
+		return
+	case InitialEmitUnbased:
+		emitEdit(p, f, observed, val, editBase{}, when)
+		return
+	case InitialHold:
+		holdMismatch(p, f)
+		return
+	}
+	setFirstValue(p, f, observed, initialReason(p, f)) // Update writes the pact's value, if any
+	closeHoldIfReverted(p, f)
+}
+
+func holdMismatch(p *planner, f crdt.Field) {
+	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
+}
+
+// replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
+func replaceShared(p *planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+	if replaced, ok := r.readable(); ok && !p.isRebuilding() && !p.Sys.Binding.UsesNumberOrURL(f) {
+		keepReplaced(p, f, replaced)
+	}
+	emitEditOver(p, f, observed, val, r, when)
+}
+
+func (element) initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value) {
+	want := p.register(f)
+	when := editTimeOf(p, f, observed)
+	if recoverField(p, f, observed, val, want, when) {
+		return
+	}
+	set := p.field(f, FactElement).Element
+	if !set.BothFilled { // a mismatch stays held if a set has become empty since, as by this agent's write
+		h, _ := p.hold(f)
+		set.BothFilled = h.Code == codeInitialMismatch
+	}
+	hasShadow := p.Shadow.Fields.Has(f)
+	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
+	facts := InitialElement{
+		Policy: p.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
+		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(p, last.At, want),
+		BothFilled: set.BothFilled, SetSynced: set.SetSynced && !hasShadow, Rebuilt: p.isRebuilding(),
+	}
+	switch facts.Decide() {
+	case InitialUseLocal:
+		emitEditOver(p, f, observed, val, want, when)
+		return
+	case InitialHold:
+		holdLocalEdit(p, f, codeInitialMismatch, "only one side's set has this element at initial sync; make the sets equal, or skip the hold to use the pact's set", false)
+		return
+	case InitialRemove:
+		emitFieldOp(p, f, crdt.Absent(), editBase{}, when)
+	case InitialNothing, InitialUsePact:
+		closeHoldIfReverted(p, f)
+	}
+	setFirstValue(p, f, observed, initialReason(p, f)) // Update writes the pact's value, if any
+}
+
+// pactValueOf classifies the value of a register.
+func pactValueOf(r *Register) PactValue {
+	switch val, ok := r.readable(); {
+	case r.IsZero():
+		return PactUnwritten
+	case !ok:
+		return PactUnreadable
+	case val.IsNull():
+		return PactNull
+	}
+	return PactSet
+}
+
+// initialReason returns why the local value of a field without a shadow is not shared. After a lost
+// store, it is usually an older version.
+func initialReason(p *planner, f crdt.Field) shadow.Unshared {
+	switch {
+	case !p.isRebuilding():
+		return shadow.UnsharedInitial
+	case writtenByAgent(p, f):
+		return ""
+	}
+	return shadow.UnsharedDefault
+}
+
+// isAfter reports whether a time on the system's clock is later than the version in r.
+func isAfter(p *planner, at time.Time, r *Register) bool {
+	return at.Add(-p.ClockAhead).UnixMilli()-p.Agent.AheadMillis > r.Op.Stamp.Millis()
+}
+
+// mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
+// because the store was lost. Such a value is emitted without a base and with its own edit time, so
+// that the merge decides and the loser is kept as a conflict.
+func mayBeUnpublishedEdit(p *planner, f crdt.Field, val value.Value, when EditTime) bool {
+	field, ok := p.Pact.Field(f)
+	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
+	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
+	return ok && field.MayWrite(p.Agent.Author.Site) && isUserValue && !when.At.IsZero() && !writtenByAgent(p, f)
+}
+
+// writtenByAgent reports whether the system attributes the current value of a field to the agent's
+// account.
+func writtenByAgent(p *planner, f crdt.Field) bool {
+	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
+	if changed {
+		return last.Actor.Self
+	}
+	return p.Rec.CreatedBy.Self && Covers(&p.Sys.Capabilities, p.Sys.Binding.Locals(f))
+}
+
+// InitialAction is the decision about a field that has no shadow. Initial sync creates no conflict
+// records, except for InitialEmitUnbased.
+type InitialAction string
+
+// Initial sync actions.
+const (
+	InitialNothing     InitialAction = "nothing"      // neither side has a value
+	InitialUsePact     InitialAction = "use pact"     // the pact's value is written
+	InitialUseLocal    InitialAction = "use local"    // emit the local value on top of the pact's version
+	InitialEmitUnbased InitialAction = "emit unbased" // emit it without a base; the hub's merge decides
+	InitialRemove      InitialAction = "remove"       // emit the removal of a local set element
+	InitialHold        InitialAction = "hold"         // an operator decides
+)
+
+// PactValue is the state of a register.
+type PactValue int
+
+// States of a register.
+const (
+	PactUnwritten PactValue = iota
+	PactUnreadable
+	PactNull
+	PactSet
+)
+
+// InitialScalar describes a scalar without a shadow whose local value differs from the pact's.
+type InitialScalar struct {
+	Policy      model.InitialSyncPolicy
+	Pact        PactValue
+	Local       bool // the local value is not null
+	Newer       bool // it was set after the pact's version
+	ByAgent     bool // the agent's account set it
+	NumberOrURL bool // it is the record's number or URL, which only this system has
+
+	Rebuilt     bool // the shadow was lost with the store
+	Unpublished bool // the value may be an edit that the lost store did not publish
+
+	LocalUnsubscribed, PactUnsubscribed bool // the field is a consent with that value
+}
+
+// Decide returns which side's value is kept.
+func (s InitialScalar) Decide() InitialAction {
+	switch {
+	case s.PactUnsubscribed:
+		return InitialUsePact
+	case s.LocalUnsubscribed && (!s.Rebuilt || !s.ByAgent):
+		return InitialUseLocal
+	case s.Rebuilt && s.Unpublished, s.Pact == PactUnwritten && s.Local:
+		return InitialEmitUnbased
+	case s.Pact == PactUnwritten:
+		return InitialNothing
+	case s.NumberOrURL:
+		return localIf(s.Local)
+	case s.Rebuilt && s.ByAgent, s.Policy == model.InitialSyncPact:
+		return InitialUsePact
+	case s.Policy == model.InitialSyncLocal:
+		return localIf(s.Local)
+	case s.Policy == model.InitialSyncHold && s.Pact == PactSet && s.Local:
+		return InitialHold
+	case s.Policy == model.InitialSyncHold:
+		return localIf(s.Pact == PactNull)
+	}
+	return localIf(s.Local && s.Newer && !s.ByAgent) // the agent may have written an older version
+}
+
+// InitialElement describes a set element without a shadow on which the two sides differ.
+type InitialElement struct {
+	Policy     model.InitialSyncPolicy
+	Local      bool // the local set has the element
+	Registered bool // the pact has a register for it, which may record its removal
+	Newer      bool // the history shows that a user added or removed it after that register
+	BothFilled bool // neither side's set is empty
+	SetSynced  bool // the set was synced before the element appeared
+	Rebuilt    bool // the shadow was lost with the store
+}
+
+// Decide returns which side's state is kept. The result is the union of both sets, unless the
+// policy prefers a side and neither set is empty.
+func (e InitialElement) Decide() InitialAction {
+	policy := e.Policy
+	if e.SetSynced || e.Rebuilt && policy != model.InitialSyncHold {
+		policy = model.InitialSyncNewest // the policy was applied earlier, so a difference is an edit
+	}
+	switch {
+	case !e.Local && !e.Registered:
+		return InitialNothing
+	case e.BothFilled && policy == model.InitialSyncHold:
+		return InitialHold
+	case e.BothFilled && policy == model.InitialSyncLocal:
+		return InitialUseLocal
+	case e.BothFilled && policy == model.InitialSyncPact && !e.Registered:
+		return InitialRemove
+	}
+	return localIf(!e.Registered || e.Newer && policy != model.InitialSyncPact)
+}
+
+// InitialCounter describes a local number whose included deltas are unknown.
+type InitialCounter struct {
+	Policy   model.InitialSyncPolicy
+	Sends    bool // the binding sends the field
+	HasSum   bool // the pact has a value
+	Equal    bool // the local number equals the pact's sum
+	Released bool // an operator has confirmed the local number
+
+	Stale bool // the store was lost or restored from a backup, and the record has changed
+	// Unaccounted means that a stale store cannot rule out two deltas that cancel out: one that was
+	// never emitted and one that was never written.
+	Unaccounted bool
+}
+
+// Decide returns InitialUsePact, InitialUseLocal (the number becomes the new baseline) or
+// InitialHold. Two different numbers are never compared by time.
+func (c InitialCounter) Decide() InitialAction {
+	switch {
+	case !c.Sends, c.HasSum && c.Equal && !c.Unaccounted:
+		return InitialUsePact
+	case !c.HasSum:
+		return InitialUseLocal
+	case c.Stale:
+		return InitialHold
+	case c.Released, c.Policy == model.InitialSyncLocal:
+		return InitialUseLocal
+	case c.Policy == model.InitialSyncPact:
+		return InitialUsePact
+	}
+	return InitialHold
+}
+
+func localIf(wins bool) InitialAction {
+	if wins {
+		return InitialUseLocal
+	}
+	return InitialUsePact
+}

@@ -1,0 +1,231 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// An update is idempotent, so an ambiguous one is retried at once. If the first attempt takes
+// effect later, this late update can overwrite a newer value. The shadow then gets the old version
+// back, and Update writes the current one again.
+
+// writerOf returns the update among writes that sets f to observed, or nil. An exact match is
+// preferred, and then the first one. Elements of writes may be nil.
+func writerOf(p *planner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
+	for _, in := range writes {
+		if !in.Updates(f) {
+			continue
+		}
+		want := model.Overlay(observed, in.Fields.Get(f).Writes)
+		if model.EqualTuple(observed, want) {
+			return in
+		}
+		if match == nil && equivalent(p, f, observed, want) {
+			match = in
+		}
+	}
+	return match
+}
+
+// unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
+func unconfirmedUpdate(p *planner, f crdt.Field) *Intent {
+	if i := slices.IndexFunc(p.Unconfirmed, func(in *Intent) bool { return in.Updates(f) }); i >= 0 {
+		return p.Unconfirmed[i]
+	}
+	return nil
+}
+
+// newChanges returns the history since the record was last captured. ok is false if the
+// history does not have all changes of locals in that time.
+func newChanges(p *planner, locals []string) (changes []connectors.Change, ok bool) {
+	return changesAfter(p, p.Shadow.HistoryID, locals)
+}
+
+// changesAfter is newChanges for the time since the history entry mark, or since the record's creation if
+// mark is empty.
+func changesAfter(p *planner, mark string, locals []string) (changes []connectors.Change, ok bool) {
+	at := -1
+	if mark != "" {
+		at = slices.IndexFunc(p.Rec.History, func(h connectors.Change) bool { return h.ID == mark })
+	}
+	return p.Rec.History[at+1:], Covers(&p.Sys.Capabilities, locals) && (at >= 0 || mark == "")
+}
+
+// saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
+// visible. except lists fields that count as not visible in any case.
+func saveUnconfirmedUpdate(p *planner, in *Intent, except []crdt.Field) {
+	late := *in
+	late.Fields = in.Fields.Clone()
+	late.Fields.DeleteFunc(func(f crdt.Field, w FieldWrite) bool {
+		locals := p.Sys.Binding.Locals(f)
+		if slices.Contains(except, f) {
+			return false
+		}
+		if trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before); trace.Complete {
+			return trace.Wrote
+		}
+		observed, complete := model.TupleOf(p.Rec.Fields, locals)
+		return complete && !model.EqualTuple(observed, w.Before) && writerOf(p, f, observed, in) != nil
+	})
+	if late.Fields.Len() > 0 {
+		p.do(SaveUnconfirmed{&late})
+	}
+}
+
+// LateUpdates is the result of [DetectLateUpdates].
+type LateUpdates struct {
+	Overwritten []crdt.Field // the fields of the open write that a late update has set, and that are not to be confirmed
+	Replaced    []crdt.Field // as for Confirm
+}
+
+// DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or nil.
+// It precedes [Confirm] for that write.
+func DetectLateUpdates(s State, in *Intent) (found LateUpdates, _ Plan) {
+	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
+	if in != nil && in.AwaitsDriver() || len(s.Unconfirmed) == 0 && !(updates && in.Ambiguous()) {
+		return found, Plan{}
+	}
+	p := &planner{State: s}
+	for _, f := range p.Sys.Binding.Fields() {
+		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Fields.Get(f).Observed == "" {
+			continue
+		}
+		detect := captureLateByValue
+		if _, ok := newChanges(p, p.Sys.Binding.Locals(f)); ok {
+			detect = captureLateByHistory
+		}
+		if detect(p, in, f) && updates && in.Updates(f) {
+			found.Overwritten = append(found.Overwritten, f)
+		}
+	}
+	if updates && in.Ambiguous() {
+		saveUnconfirmedUpdate(p, in, found.Overwritten)
+	}
+	found.Replaced = p.replaced
+	return found, p.finish()
+}
+
+// ownWrites splits the changes of locals after each run of changes by the agent's account,
+// and drops what follows the last run.
+func ownWrites(changes []connectors.Change, locals []string) (runs [][]connectors.Change) {
+	start, end := 0, 0
+	for i, c := range changes {
+		switch {
+		case !slices.Contains(locals, c.Field), c.Actor.Automation:
+		case c.Actor.Self:
+			end = i + 1
+		case end > start:
+			runs, start = append(runs, changes[start:end]), end
+		}
+	}
+	if end > start {
+		runs = append(runs, changes[start:end])
+	}
+	return runs
+}
+
+// afterChanges returns before with the new values of changes.
+func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
+	out := maps.Clone(before)
+	for _, c := range changes {
+		if _, ok := out[c.Field]; ok {
+			out[c.Field] = c.New
+		}
+	}
+	return out
+}
+
+// captureLateByHistory reports whether the history has a change of f by the agent's account that
+// the open write does not explain. If so, it captures the edits that were overwritten.
+func captureLateByHistory(p *planner, in *Intent, f crdt.Field) bool {
+	locals, observed := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f).Observed.Tuple()
+	changes, _ := newChanges(p, locals)
+	runs := ownWrites(changes, locals)
+	if len(runs) == 0 {
+		return false
+	}
+	writes := append([]*Intent{in}, p.Unconfirmed...)
+	if len(runs) == 1 && in.Updates(f) {
+		if writer := writerOf(p, f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
+			return false
+		}
+	}
+	late := unconfirmedUpdate(p, f)
+	for _, run := range runs {
+		trace := TraceWrite(&p.Sys.Capabilities, run, "", locals, observed)
+		captureOverwritten(p, f, trace)
+		observed = afterChanges(observed, run)
+		var w FieldWrite // without a version, Update writes the register again
+		if writer := writerOf(p, f, observed, writes...); writer != nil {
+			w = writer.Fields.Get(f)
+			if writer != in {
+				late = writer
+			}
+		}
+		recordReadBack(p, f, w, observed, model.Millis(trace.At))
+	}
+	removeLateField(p, late, f)
+	return true
+}
+
+// captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
+// that the open write sets. Capture then decides the field.
+func captureLateByValue(p *planner, in *Intent, f crdt.Field) bool {
+	observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+	if !complete || !in.Updates(f) {
+		return false
+	}
+	if writer := writerOf(p, f, observed, append([]*Intent{in}, p.Unconfirmed...)...); writer == nil || writer == in {
+		return false
+	}
+	w := in.Fields.Get(f)
+	if in.State != IntentDone {
+		return !model.EqualTuple(observed, w.Before)
+	}
+	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.systemNow())
+	return true
+}
+
+// lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
+// nil. If the field has a history, captureLateByHistory has already decided.
+func lateWriterOf(p *planner, f crdt.Field, observed model.Tuple) *Intent {
+	if _, ok := newChanges(p, p.Sys.Binding.Locals(f)); ok || p.Shadow.Fields.Get(f).Observed == "" {
+		return nil // Observed is empty after the hold was released
+	}
+	return writerOf(p, f, observed, p.Unconfirmed...)
+}
+
+// confirmLateValue records that the unconfirmed update late set f to observed.
+func confirmLateValue(p *planner, f crdt.Field, observed model.Tuple, late *Intent) {
+	recordReadBack(p, f, late.Fields.Get(f), observed, p.systemNow())
+	removeLateField(p, late, f)
+}
+
+// holdLateValue holds a value that either a user or the unconfirmed update late has set.
+func holdLateValue(p *planner, f crdt.Field, late *Intent) {
+	// The next read must find the write again, or it would send the value as an edit.
+	next := *late
+	next.Revision, next.SinceMillis = "", p.Agent.NowMillis
+	replaceUnconfirmed(p, late, &next)
+	holdLocalEdit(p, f, CodeUnrecognized,
+		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
+}
+
+// removeLateField removes a field that took effect from an unconfirmed update.
+func removeLateField(p *planner, late *Intent, f crdt.Field) {
+	p.do(ReportLateWrite{f})
+	next := *late
+	next.Fields = late.Fields.Clone()
+	next.Fields.Delete(f)
+	replaceUnconfirmed(p, late, &next)
+}
+
+func replaceUnconfirmed(p *planner, old, next *Intent) {
+	p.Unconfirmed = slices.Clone(p.Unconfirmed)
+	p.Unconfirmed[slices.Index(p.Unconfirmed, old)] = next
+	p.do(SaveUnconfirmed{next})
+}

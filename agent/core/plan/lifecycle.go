@@ -1,0 +1,310 @@
+package plan
+
+import (
+	"maps"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// This file handles the fields of a record that is shared, created, revived or deleted. A deleted
+// record is revived when a new local record has its natural key.
+
+// Share emits the fields of a local record that the pact does not have yet.
+func Share(s State) Plan {
+	p, b := &planner{State: s}, s.Sys.Binding
+	for _, f := range b.Fields() {
+		if !model.HasAll(p.Rec.Fields, b.Locals(f)) || b.Sends(f) && !p.require(f, FactRegister|emitFacts) {
+			continue
+		}
+		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); p.sends(f) {
+			KindOf(p.Pact, f).share(p, f, observed)
+		} else {
+			setFirstValue(p, f, observed, shadow.UnsharedDefault)
+		}
+	}
+	return p.finish()
+}
+
+func (scalar) share(p *planner, f crdt.Field, observed model.Tuple) {
+	val, problem := outgoingValue(p, f, observed)
+	existing := p.register(f)
+	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
+	isUnpublished := func() bool {
+		published, _ := existing.readable()
+		return p.Agent.isAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when)
+	}
+	switch {
+	case !existing.IsZero() && !isUnpublished():
+		return // partly shared before the store was restored; Capture compares it
+	case problem != nil:
+		emitClipped(p, f, observed, when)
+		if problem.Code == CodeRefUnresolved {
+			markAsUnbasedEdit(p, f, observed)
+		}
+		holdProblem(p, f, problem)
+		return
+	case isExact(p, f): // its null is sent, so that a column that cannot store it holds the row
+	case val.IsNull() && !hasUnmappedPerson(p, f, observed): // else a partner's default assignee would replace that person
+		setSynced(p, f, observed, shadow.Version{})
+		return
+	}
+	emitInitialValue(p, f, observed, val, editBase{})
+}
+
+// EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
+// on top of their last versions. Counters go through initial sync instead.
+func EmitRevived(s State) Plan {
+	p := &planner{State: s}
+	b := p.Sys.Binding
+	for _, f := range b.Fields() {
+		observed, ok := model.TupleOf(p.Rec.Fields, b.Locals(f))
+		if !ok || !p.sends(f) || !KindOf(p.Pact, f).Versioned() {
+			continue
+		}
+		emitRevivedField(p, f, observed)
+	}
+	return p.finish()
+}
+
+func emitRevivedField(p *planner, f crdt.Field, observed model.Tuple) {
+	val, problem := p.get(f, observed)
+	if problem != nil {
+		holdProblem(p, f, problem)
+		return
+	}
+	last := p.register(f)
+	version := p.versionOf(last)
+	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" { // no local user has seen later versions
+		version = sh.Version
+	}
+	emitInitialValue(p, f, observed, val, editBase{version: version, above: last.Op.Stamp})
+}
+
+// emitInitialValue emits one field of a new or revived record.
+func emitInitialValue(p *planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
+	field, ok := p.Pact.FieldForRegister(f)
+	if !ok {
+		holdLocalEdit(p, f, pact.ReasonField, "the pact has no such field", false)
+		return
+	}
+	if !field.MayWrite(p.Agent.Author.Site) {
+		setFirstValue(p, f, observed, shadow.UnsharedDefault) // not an edit, so it needs no hold
+		return
+	}
+	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
+	version, ok := emitFieldOp(p, f, val, base, when)
+	if !ok {
+		return
+	}
+	setSynced(p, f, observed, version)
+}
+
+// Create plans the write that creates a local copy of a shared record, and holds the fields that cannot be
+// written. wait reports that the record cannot be created without one of them.
+func Create(s State) (wait bool, _ Plan) {
+	p, b := &planner{State: s}, s.Sys.Binding
+	for _, f := range b.Fields() {
+		if b.Receives(f) && p.require(f, FactRegister|FactHold) && KindOf(p.Pact, f).create(p, f) {
+			return true, p.finish()
+		}
+	}
+	return false, p.finish()
+}
+
+func (scalar) create(p *planner, f crdt.Field) (wait bool) {
+	field, ok := p.Pact.FieldForRegister(f)
+	if !ok {
+		return false
+	}
+	r := p.register(f)
+	h, held := p.hold(f)
+	if h.Code == CodeDeferred {
+		return false
+	}
+	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
+	if r.IsZero() {
+		if required || isOnlyWriter(p, field) || field.Type.IsSet() {
+			return required
+		}
+		if writes := nullWrites(p, f); len(writes) > 0 {
+			p.plan.Write.Set(f, FieldWrite{Writes: writes})
+		}
+		return false
+	}
+	var writes model.Tuple
+	val, problem := r.Value, r.Problem
+	if problem == nil {
+		writes, problem = p.put(f, val, nil)
+	}
+	if problem != nil && problem.UnknownPerson || isUnknownPerson(&h, r.Op.ID()) {
+		planFallbackInCreate(p, f, r, &h, problem)
+		return false
+	}
+	if problem == nil && held && h.Version == r.Op.ID() && !h.Refused && blocksVersion(p, &h, h.Version) {
+		problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
+	}
+	if problem != nil {
+		// Without an exact value, its column would get a default or an empty value.
+		p.openHold(Hold{
+			Field: f, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID(),
+		})
+		return required || field.Exact
+	}
+	if val.IsNull() {
+		writes = nullWrites(p, f)
+	}
+	if len(writes) == 0 || p.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
+		return false
+	}
+	addToCreate(p, f, writes, r)
+	return false
+}
+
+// isOnlyWriter reports whether no other site may write a field.
+func isOnlyWriter(p *planner, field *pact.Field) bool {
+	return len(field.Writers) == 1 && field.Writers[0] == p.Agent.Author.Site
+}
+
+// nullWrites returns the nulls that a create must write for an empty field, because its columns would
+// otherwise get their defaults. A value under on_create takes precedence.
+func nullWrites(p *planner, f crdt.Field) model.Tuple {
+	writes, _ := p.put(f, value.Null(), nil) // with a problem, the field is left out
+	maps.DeleteFunc(writes, func(name string, v value.Value) bool {
+		_, isFixed := p.Sys.Binding.OnCreate()[name]
+		return isFixed || !v.IsNull()
+	})
+	return writes
+}
+
+// addToCreate adds the local values of the version in r to a create.
+func addToCreate(p *planner, f crdt.Field, writes model.Tuple, r *Register) {
+	if status := statusOf(p, f); status != "" && p.Sys.Binding.UsesTransitions(status) {
+		return // Update writes both
+	}
+	if p.plan.Write.Len() == 0 {
+		p.plan.Write.Grow(len(p.Sys.Binding.Fields()))
+	}
+	p.plan.Write.Set(f, FieldWrite{Writes: withDependents(p, f, writes), Version: p.versionOf(r)})
+}
+
+// confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
+// the system filled in are not edits, except for the record's number and URL, which capture emits,
+// and those that setBySystem describes. A backfill sends none of those.
+func confirmUnsetFields(p *planner, in *Intent) {
+	past := p.backfilledUntil()
+	for _, f := range p.Sys.Binding.Fields() {
+		if isWriting(in, f) || !KindOf(p.Pact, f).Versioned() || p.Sys.Binding.UsesNumberOrURL(f) {
+			continue
+		}
+		locals := p.Sys.Binding.Locals(f)
+		observed, ok := model.TupleOf(p.Rec.Fields, locals)
+		if !ok || p.Shadow.Fields.Get(f).Observed != "" {
+			continue
+		}
+		trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, "", locals, nil)
+		h, _ := p.hold(f)
+		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
+		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
+			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
+		case (trace.Complete || confirmed) && setBySystem(p, f) && past == 0 && sharesAutomations(p):
+			setFirstValue(p, f, observed, shadow.UnsharedDefault)
+			shareIfUnset(p, f, observed)
+			continue
+		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != CodeDeferred:
+			val, problem := p.get(f, observed)
+			if problem != nil && problem.Code == CodeRefUnresolved {
+				markAsUnbasedEdit(p, f, observed) // no system sets a reference by default; capture holds the edit
+				continue
+			}
+			isOptIn := isRanked(p, f) && !prevails(p, f, observed)
+			if problem == nil && !val.IsNull() && p.sends(f) && !isOptIn {
+				// This may be a user's edit or the system's default. Send it, so that no edit is
+				// lost, unless a default would then count as a person's consent.
+				when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, locals, observed, 0)
+				emitEdit(p, f, observed, val, baseOfUnsetField(p, f), when)
+				continue
+			}
+		}
+		why := shadow.UnsharedDefault
+		if isStatus(p, f) {
+			why = "" // most copies pass through the initial status
+		}
+		setFirstValue(p, f, observed, why)
+	}
+}
+
+// baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
+// a column, so filling it is no conflict. Other systems may have shown a default.
+func baseOfUnsetField(p *planner, f crdt.Field) editBase {
+	r := p.register(f)
+	if v, ok := r.readable(); ok && v.IsNull() && !r.IsZero() && p.Sys.Capabilities.Table {
+		return editBase{version: p.versionOf(r)}
+	}
+	return editBase{}
+}
+
+// AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
+// deleted it saw the versions that the create wrote.
+func AdoptCreated(s State, in *Intent) Plan {
+	p := &planner{State: s}
+	for f, w := range in.Fields.All() {
+		setSynced(p, f, w.Writes, w.Version)
+	}
+	return p.finish()
+}
+
+// SeenVersions returns the version of each register that a deleted local record last had. The plan has only needs.
+func SeenVersions(s State) (map[crdt.Field]crdt.Base, Plan) {
+	p, seen := &planner{State: s}, map[crdt.Field]crdt.Base{}
+	for f, sh := range p.Shadow.Fields.All() {
+		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
+		if _, added := seen[f]; added || sh.Version.ID.IsZero() {
+			continue
+		}
+		KindOf(p.Pact, f).addSeen(p, f, seen)
+	}
+	addUnwrittenNulls(p, seen)
+	recoverSeen(p, seen)
+	return seen, p.finish()
+}
+
+// addUnwrittenNulls adds to seen the empty values of the fields that were never read. A create leaves
+// those out.
+func addUnwrittenNulls(p *planner, seen map[crdt.Field]crdt.Base) {
+	for _, f := range p.Sys.Binding.Fields() {
+		if read := p.Shadow.Fields.Has(f); read {
+			continue
+		}
+		r := p.register(f)
+		if v, ok := r.readable(); ok && !r.IsZero() && v.IsNull() {
+			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
+		}
+	}
+}
+
+func (scalar) addSeen(p *planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
+	version := p.withOrigin(f, p.Shadow.Fields.Get(f).Version)
+	seen[f] = version.Base()
+}
+
+// recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
+func recoverSeen(p *planner, seen map[crdt.Field]crdt.Base) {
+	if p.Shadow.Generation >= p.Agent.Generation {
+		return
+	}
+	saved := p.checkpoint()
+	registers := p.record(FactInbox).Inbox
+	for i := range registers {
+		r := &registers[i]
+		f := r.Op.Key.Field
+		was, _ := saved.Field(f)
+		ownCounterPart := model.VisibleField(f) != f && p.Agent.isAuthor(r.Op.Author) && p.OnlySystem
+		if was.HasVersion(&r.Op) || ownCounterPart {
+			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
+		}
+	}
+}

@@ -1,0 +1,131 @@
+package plan
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
+// value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
+// c.val, the value mapped from the local fields alone.
+//
+// The merge is needed even if the system had the whole value, because the edit may have pushed the end
+// of a text over the system's length limit.
+func mergeLossyEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
+	sh, val, had := p.Shadow.Fields.Get(f), c.val, c.wanted
+	if m, ok := mergerOf(p, f); ok && sh.Observed != "" && isRanked(p, f) {
+		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
+	}
+	if !c.readable || hasUnmappedPerson(p, f, observed) || sh.Observed == "" || c.want.Op.ID() != sh.Version.ID {
+		return val, nil
+	}
+	if field, ok := p.Pact.Field(f); ok && field.Type.HasParts() {
+		if before, problem := p.get(f, sh.Observed.Tuple()); problem == nil {
+			val, _ = mergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
+		}
+		return val, nil
+	}
+	if m, ok := mergerOf(p, f); ok {
+		return m.Merge(f, had, sh.Observed.Tuple(), observed)
+	}
+	return val, nil
+}
+
+// mergerOf returns the binding if it merges edits of f. References are never merged.
+func mergerOf(p *planner, f crdt.Field) (model.Merger, bool) {
+	m, ok := p.Sys.Binding.(model.Merger)
+	return m, ok && !p.hasReferences(f)
+}
+
+// MinTruncatedBytes is the length below which the start of a written text counts as a user's edit,
+// and not as the system's truncation at a limit that its connector does not declare.
+const MinTruncatedBytes = 32
+
+// truncaterOf returns the binding for the record, if it is a Truncater.
+func truncaterOf(p *planner) (model.Truncater, bool) {
+	truncater, ok := model.ForRecord(p.Configured, p.Rec).(model.Truncater)
+	return truncater, ok
+}
+
+// isTruncationOf reports whether observed is the text full without its end.
+func isTruncationOf(p *planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+	truncater, ok := truncaterOf(p)
+	return ok && truncater.Truncated(f, full, observed)
+}
+
+// truncatedBySystem reports whether the system truncated the text that was written.
+func truncatedBySystem(p *planner, f crdt.Field, written, observed model.Tuple) bool {
+	locals := p.Sys.Binding.Locals(f)
+	if len(locals) != 1 || len(observed[locals[0]].AsText()) < MinTruncatedBytes {
+		return false
+	}
+	full, problem := p.get(f, written)
+	return problem == nil && isTruncationOf(p, f, full, observed)
+}
+
+// storedBeforeEdit returns what the system stored of a write that a user has edited since: the
+// truncated text if the history has one, and otherwise written.
+func storedBeforeEdit(p *planner, f crdt.Field, written model.Tuple) model.Tuple {
+	locals := p.Sys.Binding.Locals(f)
+	stored := InitialValues(p.Rec.History, locals, written)
+	for _, c := range p.Rec.History {
+		if c.Actor.Self && slices.Contains(locals, c.Field) {
+			stored[c.Field] = c.New
+		}
+	}
+	if truncatedBySystem(p, f, written, stored) {
+		return stored
+	}
+	return written
+}
+
+// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
+// stored. If the current version exceeds the system's declared limit, no user there has seen its
+// end, which is therefore kept. Otherwise the result is val.
+func restoreTruncatedEnd(p *planner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
+	truncater, ok := truncaterOf(p)
+	if !ok || val.Kind() != value.KindText {
+		return val
+	}
+	current := p.register(f)
+	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" && sh.Version.ID == current.Op.ID() {
+		return val // mergeLossyEdit has the exact base
+	}
+	full, ok := current.readable()
+	if !ok {
+		return val
+	}
+	short, ok := truncater.Shortened(f, full)
+	if !ok {
+		return val
+	}
+	local := p.Sys.Binding.Locals(f)[0]
+	if truncater.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
+		return full // cut near the limit, so by the system and not by a user
+	}
+	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
+		return merged
+	}
+	return val
+}
+
+// emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
+// can create the record. The field itself stays held.
+func emitClipped(p *planner, f crdt.Field, observed model.Tuple, when EditTime) {
+	truncater, ok := truncaterOf(p)
+	if field, known := p.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(p.Pact.Key, f) {
+		return
+	}
+	val, ok := truncater.Clipped(f, observed)
+	if !ok {
+		return
+	}
+	version, sent := emitFieldOp(p, f, val, editBase{}, when)
+	if sent {
+		p.setShadow(f, shadow.Field{Version: version}) // the local text differs from this version
+	}
+}

@@ -1,0 +1,75 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// keepUnshared stores the local values that a write of f is about to replace, unless they are shared.
+// observed holds the values of f, and writes may have further fields.
+func keepUnshared(p *planner, f crdt.Field, observed, writes model.Tuple) {
+	others := model.Tuple{}
+	for name := range writes {
+		if old := p.Rec.Fields[name]; !slices.Contains(p.Sys.Binding.Locals(f), name) && !model.TrimTextValue(old).IsNull() {
+			others[name] = old
+		}
+	}
+	if len(others) > 0 {
+		p.do(KeepOverwritten{Field: f, Reason: shadow.UnsharedWith, Locals: others})
+	}
+	sh := p.Shadow.Fields.Get(f)
+	switch {
+	case sh.Reverting != "":
+		keepOverwritten(p, f, observed, automationReason(p))
+	case sh.Unshared != "" && sh.Observed.Equal(observed):
+		keepOverwritten(p, f, observed, sh.Unshared)
+	case isUnidentified(p, f, observed) && (sh.Person == shadow.PersonKept || sh.WroteMillis == 0):
+		keepOverwritten(p, f, observed, shadow.UnsharedPerson)
+	case !sh.Observed.Equal(observed) && !isEmpty(observed) && !atIntermediateStatus(p, f, observed): // its hold does not block writes
+		keepOverwritten(p, f, observed, shadow.UnsharedUnsendable)
+	}
+}
+
+// keepOverwritten stores local values of f that the agent overwrites, so that they can be restored.
+func keepOverwritten(p *planner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
+	o := KeepOverwritten{Field: f, Reason: why, Locals: local}
+	if val, problem := p.get(f, local); problem == nil {
+		o.Value, o.Converted = val, true
+	}
+	if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.New.Equal(local[last.Field]) {
+		o.User = cmp.Or(last.Actor.Email, last.Actor.Name)
+	}
+	p.do(o)
+}
+
+// keepReplaced keeps a shared value of f that the initial sync gives up without a conflict, unless it is empty.
+func keepReplaced(p *planner, f crdt.Field, v value.Value) {
+	if v.IsNull() {
+		return
+	}
+	locals, _ := p.put(f, v, p.Rec.Fields) // restoring needs only the value
+	p.do(KeepOverwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
+}
+
+// setFirstValue initializes the shadow of a field whose first local values are not sent. why applies
+// unless they are empty.
+func setFirstValue(p *planner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
+	if val, problem := p.get(f, observed); isEmpty(observed) || problem == nil && val.IsNull() {
+		why = ""
+	}
+	setUnshared(p, f, observed, shadow.Version{}, why)
+}
+
+func isEmpty(local model.Tuple) bool {
+	for _, v := range local {
+		if !model.TrimTextValue(v).IsNull() {
+			return false
+		}
+	}
+	return true
+}

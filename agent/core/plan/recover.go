@@ -1,0 +1,247 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// recoverField decides whether a field whose shadow was lost with the store is outdated or was
+// edited, and captures the edit. It returns false if the shadow was not lost, or neither the
+// checkpoint nor the history has evidence.
+func recoverField(p *planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
+	if !p.isRebuilding() {
+		return false
+	}
+	saved := p.checkpoint()
+	was, known := saved.Field(f)
+	if was.Stamp > want.Op.Stamp {
+		return false // the hub refused or lost that version
+	}
+	edited := known && !was.HasValues(shadow.ValuesOf(observed))
+	sawWant := known && was.HasVersion(&want.Op)
+	if locals := p.Sys.Binding.Locals(f); Covers(&p.Sys.Capabilities, locals) {
+		mark := ""
+		if known {
+			mark = saved.HistoryID
+		}
+		h := historySince(p, locals, mark)
+		if h.wrote {
+			known, edited = true, h.edited
+		} else if _, element := f.ElementOf(); element && !h.edited {
+			edited = false // the system respelled the element; no user changed it
+		}
+		for i := range h.later {
+			// The state at the checkpoint is known by its version, not by its value.
+			if i > 0 || h.wrote || !known {
+				sawWant = sawWant || mapsTo(p, f, InitialValues(h.later[i:], locals, observed), want)
+			}
+		}
+		if !known && sawWant {
+			known, edited = true, true
+		}
+	}
+	if !known {
+		return false
+	}
+	if !edited {
+		restoreShadowField(p, f, observed, was, want)
+		return true
+	}
+	if sawWant && !want.IsZero() {
+		emitEditOver(p, f, observed, val, want, when)
+		return true
+	}
+	emitEdit(p, f, observed, val, editBase{}, when)
+	return true
+}
+
+// recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet. The read
+// that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
+// the shadow is set such that the value then counts as an edit.
+func recoverUnresolved(p *planner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
+	saved := p.checkpoint()
+	want := p.register(f)
+	switch was, known := saved.Field(f); {
+	case known && was.HasValues(shadow.ValuesOf(observed)):
+		restoreShadowField(p, f, observed, was, want)
+		return
+	case known && was.HasVersion(&want.Op):
+		version := p.versionOf(want)
+		setSynced(p, f, nil, version)
+	default:
+		markAsUnbasedEdit(p, f, observed)
+	}
+	holdUnmappableEdit(p, f, problem)
+}
+
+// markAsUnbasedEdit gives a field with an unresolved reference an empty shadow. Once it is resolved, the
+// value is an edit that conflicts with the pact's. Without a shadow, initial sync would discard one of them.
+func markAsUnbasedEdit(p *planner, f crdt.Field, observed model.Tuple) {
+	if f.IsPart() {
+		return
+	}
+	empty := model.Tuple{}
+	for name := range observed {
+		empty[name] = value.Null()
+	}
+	setSynced(p, f, empty, shadow.Version{})
+}
+
+// restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
+// value of want, Update then writes that. If it has this agent's losing edit of an open
+// conflict, the pact's conflict policy applies to that edit again.
+func restoreShadowField(p *planner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
+	if !was.HasValues(shadow.ValuesOf(observed)) {
+		var why shadow.Unshared
+		if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.Actor.Automation {
+			why = automationReason(p)
+		}
+		setUnshared(p, f, observed, shadow.Version{}, why)
+		closeHoldIfReverted(p, f)
+		return
+	}
+	if was.HasVersion(&want.Op) {
+		adoptRegister(p, f, observed, want)
+		if isPerson(p, f) { // the values differ, or there would be nothing to recover
+			setPersonState(p, f, shadow.PersonKept, true)
+		}
+		closeHoldIfReverted(p, f)
+		return
+	}
+	open := p.field(f, FactConflicts).Conflicts
+	setSynced(p, f, observed, shadow.Version{})
+	field, ok := p.Pact.Field(f)
+	for i := range open {
+		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && p.Agent.isAuthor(loser.Author) && was.HasVersion(loser) {
+			setSynced(p, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
+			recordDefendedEdit(p, field, loser.ID(), shadow.Version{})
+			return
+		}
+	}
+	closeHoldIfReverted(p, f)
+}
+
+// ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
+// does not know. The hub cannot detect a stale store if the agent only applied changes after the
+// copy was taken. Without this, a user who set a field back would look like no change at all.
+func ReplayForgottenWrites(s State, open *Intent) Plan {
+	if s.Released || len(s.Rec.History) == 0 || LastMark(s.Rec.History) == s.Shadow.HistoryID {
+		return Plan{}
+	}
+	p := &planner{State: s}
+	for _, f := range p.Sys.Binding.Fields() {
+		locals, sh := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f)
+		observed, complete := model.TupleOf(p.Rec.Fields, locals)
+		if sh.Observed == "" || !complete || isWriting(open, f) || !KindOf(p.Pact, f).Versioned() || !Covers(&p.Sys.Capabilities, locals) {
+			continue
+		}
+		h := historySince(p, locals, p.Shadow.HistoryID)
+		written := InitialValues(h.later, locals, observed)
+		if !h.wrote || h.created || len(h.later) == 0 || sh.Observed.Equal(written) {
+			continue
+		}
+		want := p.register(f)
+		if mapsTo(p, f, written, want) {
+			sh.Version = p.versionOf(want)
+		}
+		p.setShadow(f, shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)})
+	}
+	return p.finish()
+}
+
+// IsOwnWrite reports whether the history shows that the agent set locals, and they were not
+// edited since.
+func IsOwnWrite(s State, locals []string) bool {
+	h := historySince(&planner{State: s}, locals, "")
+	return h.wrote && !h.edited
+}
+
+// fieldHistory summarizes the history of one field.
+type fieldHistory struct {
+	wrote   bool // the agent's account set the field
+	created bool // it did so only by creating the record
+	wroteAt time.Time
+	// later holds the changes after that write, or all changes if there was none.
+	later []connectors.Change
+	// edited is set if one of them is more than a normalization, or an automation's change that is not shared.
+	edited bool
+}
+
+// historySince summarizes the changes of locals after the history entry mark. If mark is
+// empty or unknown, it begins with the record's creation.
+func historySince(p *planner, locals []string, mark string) fieldHistory {
+	start := 0
+	if mark != "" {
+		start = 1 + slices.IndexFunc(p.Rec.History, func(c connectors.Change) bool { return c.ID == mark })
+	}
+	var h fieldHistory
+	if start == 0 && p.Rec.CreatedBy.Self {
+		h = fieldHistory{wrote: true, created: true, wroteAt: p.Rec.Created}
+	}
+	for _, c := range p.Rec.History[start:] {
+		switch {
+		case !slices.Contains(locals, c.Field):
+		case c.Actor.Self:
+			h = fieldHistory{wrote: true, wroteAt: c.At}
+		default:
+			normalized := c.At.Sub(h.wroteAt) <= model.EchoWindow && model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New))
+			unshared := h.wrote && c.Actor.Automation && (normalized || !sharesAutomations(p))
+			h.later, h.edited = append(h.later, c), h.edited || !unshared
+		}
+	}
+	return h
+}
+
+// ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
+// since the record was last read. The field then goes through initial sync, so a column that is
+// dropped and added again clears nothing elsewhere. dropped reports that there may have been such a field.
+func ForgetRecreatedFields(s State) (dropped bool, _ Plan) {
+	known, newest := s.Shadow.FieldSerial, 0
+	for _, serial := range s.Rec.FieldSerials { // in any order
+		newest = max(newest, serial)
+	}
+	if newest == known {
+		return false, Plan{}
+	}
+	p := &planner{State: s}
+	next := p.editShadow()
+	if next.FieldSerial = newest; known == 0 {
+		return false, p.finish()
+	}
+	for _, f := range s.Configured.Fields() {
+		if slices.ContainsFunc(s.Configured.Locals(f), func(name string) bool { return s.Rec.FieldSerials[name] > known }) {
+			next.Fields.DeleteFunc(func(name crdt.Field, _ shadow.Field) bool {
+				set, _ := name.ElementOf()
+				return name == f || set == f
+			})
+		}
+	}
+	return true, p.finish()
+}
+
+// ForgetStale drops the field shadows of a record after the store was restored from a backup. A
+// counter keeps its number if the record has not changed, and otherwise its version, which
+// releasing its hold requires.
+func ForgetStale(s State) Plan {
+	p := &planner{State: s}
+	for f, sh := range p.Shadow.Fields.All() {
+		switch {
+		case KindOf(p.Pact, model.VisibleField(f)).Versioned():
+			p.editShadow().Fields.Delete(f)
+		case !hasShadowRevision(p):
+			p.setShadow(f, shadow.Field{Version: sh.Version})
+		}
+	}
+	return p.finish()
+}
+
+// hasShadowRevision reports whether the record is known to be unchanged since it was captured.
+func hasShadowRevision(p *planner) bool {
+	return p.Rec.Revision != "" && p.Rec.Revision == p.Shadow.Revision
+}

@@ -1,0 +1,231 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/crdt/value/literal"
+)
+
+// MapsTo reports whether local values of f convert to the pact's value, or stand for it. The plan has only needs.
+func MapsTo(s State, f crdt.Field, local model.Tuple) (bool, Plan) {
+	p := &planner{State: s}
+	return mapsTo(p, f, local, p.register(f)), p.finish()
+}
+
+// Equivalent reports whether two local values of f differ at most by a system's normalization. It compares references
+// by their local keys, and needs no stored facts.
+func Equivalent(s State, f crdt.Field, a, b model.Tuple) bool {
+	s.Unloaded = 0
+	return equivalent(&planner{State: s}, f, a, b)
+}
+
+func equivalent(p *planner, f crdt.Field, a, b model.Tuple) bool {
+	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameConverted(p, f, a, b)
+}
+
+// hasValue reports whether the register r has the value val.
+func hasValue(r *Register, val value.Value) bool {
+	wanted, ok := r.readable()
+	return ok && wanted.Equal(val)
+}
+
+// mapsTo reports whether local values of f convert to the value of r, or stand for it.
+func mapsTo(p *planner, f crdt.Field, local model.Tuple, r *Register) bool {
+	wanted, ok := r.readable()
+	if !ok {
+		return false
+	}
+	val, problem := p.get(f, local)
+	return problem == nil && (wanted.Equal(withUnmappedParts(p, f, val, r)) || standsFor(p, f, local, wanted))
+}
+
+// convertsTo reports whether local values of f convert to val.
+func convertsTo(p *planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+	converted, problem := p.get(f, local)
+	return problem == nil && converted.Equal(val)
+}
+
+// meaningsOf returns [model.EnumBinding.Meanings] for local values of f.
+func meaningsOf(p *planner, f crdt.Field, local model.Tuple) []value.Value {
+	if b, ok := p.Configured.(model.EnumBinding); ok {
+		return b.Meanings(f, local)
+	}
+	return nil
+}
+
+// standsFor reports whether val is among the values of an enum that local values of f stand for.
+func standsFor(p *planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+	return slices.ContainsFunc(meaningsOf(p, f, local), val.Equal)
+}
+
+// keepsMeaning reports whether after, which converts to val, stands for every value that before does.
+func keepsMeaning(p *planner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
+	old := meaningsOf(p, f, before)
+	if len(old) == 0 {
+		return convertsTo(p, f, before, val)
+	}
+	return !slices.ContainsFunc(old, func(v value.Value) bool { return !v.Equal(val) && !standsFor(p, f, after, v) })
+}
+
+// isFreeText reports whether f is a text or rich text that is not exact.
+func isFreeText(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
+}
+
+// isExact reports whether f is an exact field.
+func isExact(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && field.Exact
+}
+
+// hasParts reports whether f is an address or a list of items.
+func hasParts(p *planner, f crdt.Field) bool {
+	field, ok := p.Pact.Field(f)
+	return ok && field.Type.HasParts()
+}
+
+// differsOnlyInForm reports whether two local values of f differ at most in case, spacing or markup.
+func differsOnlyInForm(p *planner, f crdt.Field, a, b model.Tuple) bool {
+	return model.EqualNormalized(a, b, p.Sys.Binding.Locals(f)) || sameConverted(p, f, a, b)
+}
+
+// sameConverted reports whether both local values convert to the same pact value, if f has a type
+// that systems parse and return in their own encoding: rich text, a structured value, or the value of an
+// SQL column.
+func sameConverted(p *planner, f crdt.Field, a, b model.Tuple) bool {
+	field, ok := p.Pact.Field(f)
+	if !ok || field.Type != pact.TypeRichText && field.Type != pact.TypeMoney && !field.Type.HasParts() && !field.Exact && !hasSQLForm(a) && !hasSQLForm(b) {
+		return false
+	}
+	first, problem := p.get(f, a)
+	return problem == nil && convertsTo(p, f, b, first) || sameDocuments(a, b)
+}
+
+// hasSQLForm reports whether local values have a form that only a database returns.
+func hasSQLForm(local model.Tuple) bool {
+	for _, v := range local {
+		if literal.Contains(v) || v.Kind() == value.KindText && v.AsText() == "" {
+			return true
+		}
+	}
+	return false
+}
+
+// sameDocuments reports whether local values are the same JSON documents, which a database may reformat.
+func sameDocuments(a, b model.Tuple) bool {
+	return len(a) > 0 && maps.EqualFunc(a, b, literal.SameJSON)
+}
+
+// valueIgnored reports whether the system stored a different value from the written one, not just a
+// normalized form. For example, some systems give every new record the initial status and accept
+// another one only in an update.
+func valueIgnored(p *planner, f crdt.Field, observed, want model.Tuple) bool {
+	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
+		return false
+	}
+	wanted, problem := p.get(f, want)
+	if problem != nil {
+		return false
+	}
+	val, problem := p.get(f, observed)
+	if problem == nil && hasParts(p, f) {
+		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
+	}
+	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
+}
+
+// differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No
+// normalization explains such a difference.
+func differsInSubstance(p *planner, f crdt.Field, a, b model.Tuple) bool {
+	field, ok := p.Pact.Field(f)
+	if !ok || !isFreeText(p, f) && field.Type != pact.TypeDate {
+		return false
+	}
+	first, problem := p.get(f, a)
+	if problem != nil {
+		return false
+	}
+	second, problem := p.get(f, b)
+	if problem != nil {
+		return false
+	}
+	if field.Type == pact.TypeDate {
+		// Only the database knows which date it makes of a literal, such as one with a time of day.
+		return !first.Equal(second) && !literal.Contains(first) && !literal.Contains(second)
+	}
+	return lettersOf(first.AsText()) != lettersOf(second.AsText())
+}
+
+// lettersOf returns the letters and digits of text in lower case.
+func lettersOf(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, text)
+}
+
+// textWasDropped reports whether a text was written, but the system stored none.
+func textWasDropped(p *planner, f crdt.Field, stored, want model.Tuple) bool {
+	for _, v := range stored {
+		if !v.IsNull() {
+			return false
+		}
+	}
+	return isFreeText(p, f) && differsInSubstance(p, f, stored, want)
+}
+
+func withUnmappedParts(p *planner, f crdt.Field, val value.Value, r *Register) value.Value {
+	return WithUnmappedParts(p.Configured, p.Pact, f, val, r)
+}
+
+// WithUnmappedParts returns val, a local address or list of items, with the parts that the binding
+// does not map taken from the version in r. It returns the values of other fields unchanged.
+func WithUnmappedParts(b model.Binding, p *pact.Pact, f crdt.Field, val value.Value, r *Register) value.Value {
+	field, known := p.Field(f)
+	mapper, ok := b.(model.PartMapper)
+	if !known || !ok || !field.Type.HasParts() {
+		return val
+	}
+	mapped := mapper.MappedParts(f)
+	full, ok := r.readable()
+	if !ok || mapped == nil {
+		return val
+	}
+	if field.Type == pact.TypeAddress {
+		return addUnmapped(val, full, mapped)
+	}
+	items, others := MergeElements(val), MergeElements(full)
+	for i, j := range PairItems(field.Key, items, others) {
+		if j >= 0 {
+			items[i] = addUnmapped(items[i], others[j], mapped)
+		}
+	}
+	return field.SortItems(items)
+}
+
+// addUnmapped returns the map v with those entries of full that it lacks and that are not mapped.
+func addUnmapped(v, full value.Value, mapped []string) value.Value {
+	parts := map[string]value.Value{}
+	for _, name := range full.Keys() {
+		if !slices.Contains(mapped, name) {
+			parts[name], _ = full.Get(name)
+		}
+	}
+	if len(parts) == 0 {
+		return v
+	}
+	for _, name := range v.Keys() {
+		parts[name], _ = v.Get(name)
+	}
+	return value.Map(parts)
+}

@@ -1,0 +1,130 @@
+package record
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Placement is the decision whether a shared record is created in a system.
+type Placement struct {
+	model.Placement
+	// Problem is set if a condition fails for the record.
+	Problem *model.Problem
+	// Contested means that the record is wanted, but a peer has an open create for it.
+	Contested bool
+}
+
+// IsLeftOut reports whether the system is not meant to get the record.
+func (p *Placement) IsLeftOut() bool { return p.Problem == nil && p.Interest <= model.Elsewhere }
+
+// Place decides whether a system is to create a shared record that it does not have. A record is in at most one
+// of several peers, and stays in the first that gets it.
+func Place(t *txn.Txn, system string, id crdt.RecordID) (p Placement, err error) {
+	sys := t.Config.Systems[system]
+	if sys.Intake == nil {
+		p.Interest = model.Tolerated
+		return p, nil
+	}
+	elsewhere := Placement{Placement: model.Placement{Interest: model.Elsewhere}}
+	if taken, err := isInPeer(t, system, id); err != nil || taken {
+		return elsewhere, err
+	}
+	if p, err = askIntake(t, system, id); err != nil || p.Interest <= model.Elsewhere {
+		return p, err
+	}
+	for _, peer := range sys.Peers {
+		if other := t.Config.Systems[peer]; other.Intake != nil && other.Creates() {
+			theirs, err := askIntake(t, peer, id)
+			if err != nil {
+				return p, err
+			}
+			holdsIt := theirs.Problem != nil && p.Interest < model.Requested // its condition may be meant to select the record
+			if holdsIt || theirs.Interest > p.Interest || theirs.Interest == p.Interest && peer < system {
+				return elsewhere, nil
+			}
+		}
+		open, err := intents.WriteOpen(t.Tx, peer, id)
+		if err != nil {
+			return p, err
+		}
+		p.Contested = p.Contested || open
+	}
+	return p, nil
+}
+
+// isInPeer reports whether a peer of a system has or had a record. So does a route that has been removed.
+func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	peers := t.Config.Systems[system].Peers
+	for _, peer := range peers {
+		if sh, err := t.LoadShadow(peer, id); err != nil || sh != nil {
+			return true, err
+		}
+	}
+	links, err := inbox.FieldsOf(t.Tx, Key(t.PactOf(system), id, ""), func(f crdt.Field) bool {
+		site, other, ok := f.LinkOf()
+		return ok && site == t.Config.Site && other != system && (slices.Contains(peers, other) || model.SameBinding(system, other))
+	})
+	return len(links) > 0, err
+}
+
+// askIntake applies the conditions of one system to a shared record.
+func askIntake(t *txn.Txn, system string, id crdt.RecordID) (p Placement, err error) {
+	intake, shared := t.Config.Systems[system].Intake, map[crdt.Field]value.Value{}
+	for _, f := range intake.Fields() {
+		if shared[f], p.Problem, err = SharedValue(t, Key(t.PactOf(system), id, f)); err != nil || p.Problem != nil {
+			return p, err
+		}
+	}
+	life, err := txn.DesiredID(t, Key(t.PactOf(system), id, crdt.FieldLifecycle))
+	if err != nil {
+		return p, err
+	}
+	p.Placement, p.Problem = intake.Place(shared, life.Author.Site)
+	return p, nil
+}
+
+// SharedValue returns the pact's value of a field that is not a counter or a collection. A set is a sorted list,
+// and an empty field is null. There is a problem if the value cannot be read.
+func SharedValue(t *txn.Txn, key crdt.Key) (_ value.Value, _ *model.Problem, err error) {
+	p := t.Config.View(key.Pact, key.Type)
+	field, known := p.Field(key.Field)
+	isSet, registers := known && field.Type.IsSet(), make([]crdt.Register, 1)
+	if isSet {
+		registers, err = t.PartRegisters(key)
+	} else {
+		registers[0], err = t.DesiredRegister(key)
+	}
+	if err != nil {
+		return value.Null(), nil, err
+	}
+	elements := map[string]bool{}
+	for i := range registers {
+		r := &registers[i]
+		if r.IsZero() || p.FieldOf(r.Op.Key) != key.Field {
+			continue
+		}
+		switch v, code, message := txn.CheckRegister(t, p, r); {
+		case code != "":
+			return value.Null(), &model.Problem{Code: code, Message: string(key.Field) + ": " + message}, nil
+		case !isSet:
+			return v, nil, nil
+		case !v.IsNull():
+			elements[v.AsText()] = true
+		}
+	}
+	var list []value.Value
+	for _, text := range slices.Sorted(maps.Keys(elements)) {
+		list = append(list, value.Text(text))
+	}
+	if len(list) == 0 {
+		return value.Null(), nil, nil
+	}
+	return value.List(list...), nil, nil
+}

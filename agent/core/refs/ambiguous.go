@@ -1,0 +1,60 @@
+package refs
+
+import (
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// rivalOf returns a second local record in scope that has the natural key of the linked record id, or "".
+// Which of the two got the link depends on the order in which they were read, so no reference resolves
+// to either of them.
+func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error) {
+	p := t.PactOf(system)
+	if len(p.Key) == 0 || !shadow.MayHaveUnlinked(t.Tx) {
+		return "", nil
+	}
+	if sh, err := t.LoadShadow(system, id); err != nil || sh == nil {
+		return "", err
+	}
+	values := make([]value.Value, len(p.Key))
+	for i, f := range p.Key {
+		r, err := t.DesiredRegister(record.Key(p, id, f))
+		if err != nil {
+			return "", err
+		}
+		var ok bool
+		if values[i], ok = txn.ReadableValue(t, p, &r); !ok || values[i].IsNull() {
+			return "", nil
+		}
+	}
+	unlinked, err := shadow.ListUnlinked(t.Tx, system, t.NaturalID(p, values))
+	if err != nil {
+		return "", err
+	}
+	for _, u := range unlinked {
+		if !u.OutOfScope {
+			return u.Key, nil
+		}
+	}
+	return "", nil
+}
+
+// whyAmbiguous returns the end of a sentence about a target that has a rival, or "" if it has none.
+func whyAmbiguous(t *txn.Txn, target place) (string, error) {
+	var id crdt.RecordID
+	var err error
+	if target.isShared() {
+		id = target.id()
+	} else if id, _, err = t.RecordByKey(target.system, connectors.Key(target.item.Name)); err != nil || id.IsZero() {
+		return "", err
+	}
+	rival, err := rivalOf(t, target.system, id)
+	if err != nil || rival == "" {
+		return "", err
+	}
+	return "is ambiguous: local record " + string(rival) + " has the same natural key; change the key of one of the two", nil
+}

@@ -1,0 +1,105 @@
+package refs
+
+import (
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A new row may take over both a unique value of a deleted row and the rows that refer to it, as when a primary key
+// changes. Its create then waits for the delete, the delete for the referrers, and those for the create. So a row
+// whose delete waits offers its unique values, and gives one up if a refused create claims it.
+
+// A uniqueValue is the value of a row in one of its table's unique constraints.
+type uniqueValue struct {
+	fields []crdt.Field
+	place  place // has a digest in place of a record ID
+}
+
+// uniqueValues returns the unique values of a row of system. local returns the local values of one of its fields.
+func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]value.Value) (all []uniqueValue) {
+	p, b := t.PactOf(system), t.Config.Systems[system].Binding
+	if p == nil || p.Table == nil {
+		return nil
+	}
+	for _, fields := range p.Table.Unique {
+		var parts []value.Value
+		for _, f := range fields {
+			observed, complete := model.TupleOf(local(f), b.Locals(f))
+			if !complete || !b.Receives(f) {
+				break
+			}
+			v, problem := b.Get(f, observed)
+			if problem != nil || v.IsNull() {
+				break
+			}
+			if v.Kind() == value.KindText { // a collation may ignore case and trailing spaces
+				v = value.Text(strings.ToLower(strings.TrimRight(v.AsText(), " ")))
+			}
+			parts = append(parts, value.Text(string(f)), v)
+		}
+		if len(parts) == 2*len(fields) {
+			all = append(all, uniqueValue{fields, sharedPlace(system, t.NaturalID(p, parts))})
+		}
+	}
+	return all
+}
+
+// OfferUniqueValues lets creates claim the unique values of the row in rc, whose delete waits. It returns the
+// constraints whose values were claimed since the last call.
+func OfferUniqueValues(t *txn.Txn, rc *record.Context) (claimed [][]crdt.Field, err error) {
+	holder := localPlace(rc.System, rc.Shadow.Key)
+	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
+		wanted, err := pendingRow(u.place, untilFreed, holder).Remove(t.Tx)
+		if err != nil {
+			return nil, err
+		}
+		if wanted {
+			claimed = append(claimed, u.fields)
+		} else if _, err := addPending(t, u.place, untilClaimed, holder); err != nil {
+			return nil, err
+		}
+	}
+	return claimed, nil
+}
+
+// ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
+func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
+	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes }) {
+		if err := pendingKeys(t, u.place, untilClaimed, func(row table.Key, holder place) error {
+			if err := t.Tx.Delete(row); err != nil {
+				return err
+			}
+			if _, err := addPending(t, u.place, untilFreed, holder); err != nil {
+				return err
+			}
+			return waits.ResetBackoff(t, system, holder.item)
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withdrawUniqueValues reverses OfferUniqueValues for a row that is gone.
+func withdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
+	sh, err := t.LoadShadow(system, id)
+	if err != nil || sh == nil {
+		return err
+	}
+	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple() }) {
+		for _, until := range []wait{untilClaimed, untilFreed} {
+			if _, err := pendingRow(u.place, until, localPlace(system, sh.Key)).Remove(t.Tx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,34 @@
+// Package reports handles what an agent tells other sites besides edits: the state of its copies, and heads.
+//
+// Within agent, it may import keys/..., store/..., effect, entries, event, intents, lifecycle, model, plan,
+// record, txn and waits.
+//
+// # Copies
+//
+// The package writes and reads what a system tells other sites about its copy of a record: the
+// number and URL that users see, the redacted texts that it keeps, and the changes that it has not applied.
+// Package pipeline calls [UpdateNumber] and [UpdateKept] for each read, and package feed calls
+// [IndexNumber] and [ReceiveKept] for the registers of the feed. The other functions are queries.
+//
+// # Heads
+//
+// The package detects a hub that withholds ops or shows members different histories, and
+// tells partners whether their changes were applied.
+//
+// The feed omits overwritten versions, so a gap in sequence numbers proves nothing. Agents compare
+// states instead. Some time after its inbox has changed, an agent that has read the feed to its end
+// emits a head: a signed op with a summary of each bucket of the inbox. The head follows in the feed
+// everything that it summarizes. A receiver that has read the feed to its end must therefore have at
+// least that state, and exactly that state in each bucket for which it has received nothing newer
+// than the head.
+//
+// An agent also checks the hub by itself: the feed must reflect the ops that the hub acknowledged,
+// and must reach every offset that the hub has reported.
+//
+// Each finding is an [Alarm], which lasts until a later check passes. Syncing continues meanwhile.
+//
+// Equal inboxes do not prove that the systems agree. A head therefore also carries an encrypted
+// [Summary] of its author's systems, which the driver passes to [PublishHead], and partners get from [List].
+//
+// The package owns the tables HeadStates, PartnerHeads and LostOps.
+package reports

@@ -1,0 +1,134 @@
+package reports
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Number is the number and URL that a shared record has in one system.
+type Number struct {
+	Record      crdt.RecordID
+	Site        crdt.Site
+	System      string
+	Number, URL string
+}
+
+// ErrFeedBehind means that the agent has not yet received everything that the hub has.
+var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
+
+// UpdateNumber keeps the number register of a linked record up to date.
+func UpdateNumber(t *txn.Txn, rc *record.Context) error {
+	if !rc.Sys.ShareNumber {
+		return nil
+	}
+	number := value.List(value.Text(cmp.Or(rc.Rec.Number, string(rc.Rec.Key))), value.Text(rc.Rec.URL))
+	return record.SetRegister(t, rc, crdt.NumberField(t.Config.Site, rc.System), number)
+}
+
+// Numbers returns the numbers that systems have published in a pact. It reads the whole
+// inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once, and
+// while a number waits for its encryption key.
+func Numbers(tx store.Tx, keys *keyring.Keyring, p *pact.Pact) ([]Number, error) {
+	feed, err := inbox.GetFeed(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	if !feed.Ready() {
+		return nil, ErrFeedBehind
+	}
+	var all []Number
+	err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+		if r.Op.Key.Type != p.Record {
+			return nil
+		}
+		if _, _, ok := r.Op.Key.Field.NumberOf(); ok && keys.LacksKey(&r.Op) {
+			if keys.IsWithheld(&r.Op) { // the key comes only if the record is still shared
+				if waits, err := inbox.AwaitsDisclosure(tx, r.Op.Key); err != nil || !waits {
+					return err
+				}
+			}
+			return fmt.Errorf("%w: the key of a number from site %s is missing", ErrFeedBehind, r.Op.Author.Site)
+		}
+		if n, ok := numberIn(keys, &r); ok {
+			all = append(all, n)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// NumbersOf returns the numbers that systems have published for the record that key names,
+// ordered by site and system.
+func NumbersOf(tx store.Tx, keys *keyring.Keyring, key crdt.Key) ([]Number, error) {
+	registers, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var all []Number
+	for i := range registers {
+		if n, ok := numberIn(keys, &registers[i]); ok {
+			all = append(all, n)
+		}
+	}
+	return all, nil
+}
+
+// IndexNumber indexes a record by the number in r, if r is the number register of another agent.
+func IndexNumber(t *txn.Txn, r *crdt.Register) error {
+	if t.IsOwnAuthor(r.Op.Author) {
+		return nil // the shadow has the number
+	}
+	n, ok := numberIn(txn.Keys(t), r)
+	number := shadow.NormalizeNumber(n.Number)
+	if !ok || len(number) > shadow.NumberBytesMax {
+		return nil
+	}
+	return inbox.IndexNumber(t.Tx, r.Op.Key, number)
+}
+
+// ByNumber returns the records of a pact for which another agent has published a number. It compares
+// numbers in the form of [shadow.NormalizeNumber].
+func ByNumber(tx store.Tx, keys *keyring.Keyring, pactName crdt.Pact, number string) ([]crdt.Key, error) {
+	if number = shadow.NormalizeNumber(number); len(number) > shadow.NumberBytesMax {
+		return nil, nil
+	}
+	indexed, err := inbox.ByNumber(tx, pactName, number)
+	if err != nil {
+		return nil, err
+	}
+	var found []crdt.Key
+	for _, key := range indexed {
+		current, err := NumbersOf(tx, keys, key)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(current, func(n Number) bool { return shadow.NormalizeNumber(n.Number) == number }) {
+			found = append(found, key)
+		}
+	}
+	return found, nil
+}
+
+func numberIn(keys *keyring.Keyring, r *crdt.Register) (Number, bool) {
+	site, system, ok := r.Op.Key.Field.NumberOf()
+	if !ok {
+		return Number{}, false
+	}
+	list, err := keys.Open(&r.Op)
+	if err != nil || list.Kind() != value.KindList || list.Len() != 2 {
+		return Number{}, false
+	}
+	return Number{Record: r.Op.Key.Record, Site: site, System: system, Number: list.At(0).AsText(), URL: list.At(1).AsText()}, true
+}

@@ -1,0 +1,288 @@
+package reports
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// These limit the rows that Unapplied reads for one system.
+const (
+	maxHoldsRead = 20_000
+	maxItemsRead = 2_000
+)
+
+// UnappliedHolds returns the holds of the received values that the system or the binding cannot
+// accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
+func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]waits.Hold, error) {
+	all, err := waits.HoldsOfRecord(tx, system, sh.ID)
+	var held []waits.Hold
+	for _, h := range all {
+		// If the shadow has the version, the value arrived, and the hold is about a later change by an automation.
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
+			held = append(held, h)
+		}
+	}
+	return held, err
+}
+
+// Unapplied returns the changes of other agents that a system has received and not applied, for the agent's
+// summary. It compares the inbox with the shadows of the records that have a hold or pending work. A change
+// without a hold has no time. more means that some of those records were left out.
+func Unapplied(t *txn.Txn, system string) (all []Change, more bool, err error) {
+	held, moreHeld, err := heldRecords(t, system)
+	if err != nil {
+		return nil, false, err
+	}
+	queued, moreQueued, err := queuedRecords(t, system)
+	if err != nil {
+		return nil, false, err
+	}
+	seen := map[crdt.RecordID]bool{}
+	for i, id := range slices.Concat(held, queued) {
+		if seen[id] {
+			continue
+		}
+		if i >= len(held) && len(all) > MaxChanges {
+			return all, true, nil
+		}
+		seen[id] = true
+		changes, err := unappliedOf(t, system, id)
+		if err != nil {
+			return nil, false, err
+		}
+		all = append(all, changes...)
+	}
+	return all, moreHeld || moreQueued, nil
+}
+
+// OldestAndNewest returns at most MaxChanges elements, sorted by time. The oldest show how long a fault has
+// lasted, and the newest are those about which a sender's users have not been told yet.
+func OldestAndNewest[T any](all []T, millis func(T) int64) (kept []T, more bool) {
+	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(millis(a), millis(b)) })
+	if len(all) <= MaxChanges {
+		return all, false
+	}
+	return slices.Delete(all, MaxChanges/2, len(all)-MaxChanges/2), true
+}
+
+// heldRecords returns the records that have a hold, or whose entries have.
+func heldRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err error) {
+	type held struct {
+		record      crdt.RecordID
+		key         connectors.Key
+		sinceMillis int64
+	}
+	var all []held
+	read := 0
+	err = waits.EachHold(t.Tx, system, nil, func(h waits.Hold) error {
+		if read++; read > maxHoldsRead {
+			return store.ErrStop
+		}
+		if reasonOf(&h) != 0 {
+			all = append(all, held{h.Record, h.Key, h.SinceMillis})
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	all, more = OldestAndNewest(all, func(h held) int64 { return h.sinceMillis })
+	for _, h := range all {
+		parent, linked, err := shadow.ByKey(t.Tx, system, h.key)
+		if err != nil {
+			return nil, false, err
+		}
+		if ids = append(ids, h.record); linked {
+			ids = append(ids, parent)
+		}
+	}
+	return ids, more || read > maxHoldsRead, nil
+}
+
+// queuedRecords returns the shared records that have an open write, or that wait in a system's queue.
+func queuedRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err error) {
+	open, err := intents.List(t.Tx, system)
+	if err != nil {
+		return nil, false, err
+	}
+	for _, in := range open {
+		ids = append(ids, in.Record)
+	}
+	waiting, more, err := waits.SharedRecords(t.Tx, system, maxItemsRead)
+	return append(ids, waiting...), more, err
+}
+
+// reasonOf returns what a hold means for the sender of a change that it blocks, or 0 if that is not reported.
+// Most quiet holds are part of ordinary syncing.
+func reasonOf(h *waits.Hold) Reason {
+	_, braked := waits.BrakeKindOf(h)
+	switch {
+	case h.Quiet && h.Refusal.AlertMillis != 0:
+		return ReasonWritesFailing
+	case h.Quiet && !h.Outgoing && (braked || h.Code == waits.CodeFileSize):
+		return ReasonDeclined
+	case h.IsWait() && !h.Outgoing:
+		return ReasonQueued
+	case h.Quiet:
+		return 0
+	case h.IsUnapplied(), h.IsUnappliedEntry(), h.IsRefusedCreate():
+		return ReasonRefused
+	}
+	return ReasonHeld
+}
+
+// workReason returns the reason for the changes of a record that have no hold, or 0 if it has no pending work.
+func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
+	sh, linked, err := shadow.Get(t.Tx, system, id)
+	if err != nil {
+		return 0, err
+	}
+	item := waits.RecordItem(id)
+	if linked {
+		item = waits.KeyItem(sh.Key)
+	}
+	state, queued, err := waits.LoadWork(t, system, item)
+	if err != nil {
+		return 0, err
+	}
+	switch in, err := intents.Load(t, system, id); {
+	case err != nil, in == nil && !queued:
+		return 0, err
+	case state.Attempts > 0:
+		return ReasonWritesFailing, nil
+	}
+	return ReasonQueued, nil
+}
+
+// unappliedOf returns the unapplied changes of one record.
+func unappliedOf(t *txn.Txn, system string, id crdt.RecordID) (changes []Change, err error) {
+	keys, err := outdatedRegisters(t, system, id)
+	if err != nil {
+		return nil, err
+	}
+	pending, err := workReason(t, system, id)
+	if err != nil {
+		return nil, err
+	}
+	for _, key := range keys {
+		r, err := t.DesiredRegister(key)
+		if err != nil {
+			return nil, err
+		}
+		if r.IsZero() || t.IsOwnAuthor(r.Op.Author) {
+			continue
+		}
+		c, ok, err := ChangeOf(t, &r.Op)
+		if err != nil {
+			return nil, err
+		}
+		held, err := setHoldReason(t, system, key, id, &c)
+		if err != nil {
+			return nil, err
+		}
+		if !held {
+			c.Reason = pending
+		}
+		if ok && c.Reason != 0 && !slices.ContainsFunc(changes, func(other Change) bool { return IsSameSubject(&other, &c) }) {
+			changes = append(changes, c)
+		}
+	}
+	return changes, nil
+}
+
+// setHoldReason sets the reason and the time of c from the hold of its register, its entry or its record, and reports
+// whether there is one.
+func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c *Change) (bool, error) {
+	for _, at := range []crdt.Key{key, key.Sibling(c.Field), key.Sibling(""), {Record: id}} {
+		h, held, err := waits.LoadHold(t, system, at.Record, at.Field)
+		if err != nil {
+			return false, err
+		}
+		if !held {
+			continue
+		}
+		_, resolved, err := waits.ResolutionOf(t.Tx, &h)
+		if c.Reason, c.SinceMillis = reasonOf(&h), h.SinceMillis; resolved && c.Reason != 0 {
+			c.Reason = ReasonDeclined
+		}
+		return true, err
+	}
+	return false, nil
+}
+
+// outdatedRegisters returns the registers of a record and of its entries whose versions a system should have and
+// does not. For a record that is to be created or deleted, that is only its lifecycle.
+func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key, error) {
+	rc := record.NewContext(t, system)
+	lifeKey := record.Key(rc.Pact, id, crdt.FieldLifecycle)
+	life, err := t.DesiredRegister(lifeKey)
+	if err != nil {
+		return nil, err
+	}
+	sh, linked, err := shadow.Get(t.Tx, system, id)
+	if err != nil {
+		return nil, err
+	}
+	switch deleted := lifecycle.IsDeleted(&life); {
+	case life.IsZero(), !linked && deleted:
+		return nil, nil
+	case !linked, deleted && !sh.State().IsDetached():
+		return []crdt.Key{lifeKey}, nil
+	case deleted:
+		h, _, err := waits.LoadHold(t, system, id, "")
+		if err != nil || !h.KeepsDeletedRecord() {
+			return nil, err
+		}
+		return []crdt.Key{lifeKey}, nil
+	case sh.State() != shadow.Synced:
+		return nil, nil // it has stopped syncing, for a reason that is this site's own business
+	}
+	rc.Shadow = sh
+	keys, err := outdatedFields(t, rc)
+	if err != nil {
+		return nil, err
+	}
+	entries, err := entries.Unwritten(t, rc)
+	return append(keys, entries...), err
+}
+
+func outdatedFields(t *txn.Txn, rc *record.Context) (keys []crdt.Key, err error) {
+	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
+	if err != nil {
+		return nil, err
+	}
+	for i := range registers {
+		op := &registers[i].Op
+		field, known := rc.Pact.FieldForRegister(op.Key.Field)
+		if !known || !rc.Sys.Binding.Receives(field.Name) {
+			continue
+		}
+		synced, observed := rc.Shadow.Fields.Lookup(op.Key.Field)
+		outdated := synced.Version.ID != op.ID()
+		if field.Type == pact.TypeCounter { // its shadow has a total and no versions, so only a hold tells
+			if _, outdated, err = waits.LoadHold(t, rc.System, rc.Shadow.ID, field.Name); err != nil {
+				return nil, err
+			}
+		} else if v, readable := txn.ReadableValue(t, rc.Pact, &registers[i]); !observed && (!readable || v.IsNull()) {
+			outdated = false // such as a label that was removed before it arrived
+		}
+		if outdated {
+			keys = append(keys, op.Key)
+		}
+	}
+	return keys, nil
+}

@@ -1,0 +1,115 @@
+package scan
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// PlannedAction is one change to a record that a dry run found.
+type PlannedAction struct {
+	// Kind is journal.Shared, Edited, LeftScope or ReenteredScope for changes to the pact; Created
+	// or Writing for changes to the system; or Held.
+	Kind journal.Kind
+	// Field is the field's name for users, or "" for the whole record. Register is the affected
+	// register of that field.
+	Field, Register crdt.Field
+	Code            string // of a hold
+	Outgoing        bool   // the action affects the other sites, not the system
+	// Value is the pact's value to emit, the local fields to write, or the text of an entry. It may
+	// be nil.
+	Value *value.Value
+	// Internal marks bookkeeping, such as link and lifecycle ops, that is not shown to users.
+	Internal bool
+}
+
+// collectPlannedActions adds the ops, journal lines and writes of a dry run to out.
+func collectPlannedActions(t *txn.Txn, system string, out *PreviewResult) error {
+	p := t.PactOf(system)
+	for _, op := range t.CollectedOps() {
+		out.Actions = append(out.Actions, actionOfOp(t, p, &op))
+	}
+	for _, l := range t.JournalLines() {
+		action := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Type: p.Record, Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+		switch l.Kind {
+		case journal.Shared, journal.LeftScope, journal.ReenteredScope:
+		case journal.Held:
+			h, open, err := waits.LoadHold(t, system, l.Record, l.Field)
+			if err != nil {
+				return err
+			}
+			action.Outgoing, action.Internal = h.Outgoing, !open || h.Code == waits.CodePersonUnknown
+		default:
+			continue
+		}
+		out.Actions = append(out.Actions, action)
+	}
+	for _, e := range t.Effects() {
+		if w, ok := e.(effect.Write); ok {
+			in, err := intents.LoadByRef(t, w.System, w.Intent)
+			if err != nil {
+				return err
+			}
+			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, actionsOfWrite(t, &w, in)...)
+		}
+	}
+	return nil
+}
+
+func actionOfOp(t *txn.Txn, p *pact.Pact, op *crdt.Op) PlannedAction {
+	action := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
+	v, err := t.Open(op)
+	switch {
+	case err != nil:
+		return action
+	case op.Key.Field == crdt.FieldLifecycle:
+		if l, err := crdt.DecodeLifecycle(op.Value); err == nil && l.Deleted {
+			v, action.Internal = value.Text("(deleted)"), false
+		}
+	case op.Key.Type != p.Record:
+		v = value.Text(EntryText(v))
+	}
+	action.Value = &v
+	return action
+}
+
+// EntryText returns the text of an entry, or the file name of an attachment.
+func EntryText(entry value.Value) string {
+	body, _ := entry.Get("body")
+	name, _ := entry.Get("name")
+	return cmp.Or(body.AsText(), name.AsText())
+}
+
+func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []PlannedAction) {
+	if in.Kind == connectors.WriteCreate {
+		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
+	}
+	if in.IsEntryWrite() {
+		action := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
+		for _, rule := range t.Config.Systems[w.System].Binding.Collections() {
+			if rule.Collection() == in.Collection {
+				action.Field = rule.Field()
+			}
+		}
+		return []PlannedAction{action}
+	}
+	for f, field := range in.Fields.All() {
+		v := value.Map(field.Writes)
+		if f.IsPart() {
+			v = field.Writes[string(f)]
+		} else if in.AppliesDelete() {
+			v = value.Map(w.Write.Fields)
+		}
+		out = append(out, PlannedAction{Kind: journal.Writing, Field: t.PactOf(w.System).FieldOf(crdt.Key{Type: t.PactOf(w.System).Record, Field: f}), Register: f, Value: &v})
+	}
+	return out
+}

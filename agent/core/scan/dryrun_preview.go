@@ -1,0 +1,156 @@
+package scan
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// PreviewResult describes what syncing a record would do.
+type PreviewResult struct {
+	pipeline.Counts // counts this one record
+	// Busy means that a write of the record is in flight, so there is no result yet.
+	Busy bool
+	// Record is the shared record that it would be linked to, or zero.
+	Record crdt.RecordID
+	// Actions lists what would happen, and Writes the first calls that the system would get.
+	Actions []PlannedAction
+	Writes  []connectors.Write
+	// In counts all writes that would create the record in the system, and Out those
+	// that would create it in each other system.
+	In, Out intents.WriteCount
+}
+
+// Preview returns what syncing a record would do under cfg, which may have a different binding from
+// the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
+func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (out PreviewResult, err error) {
+	t, err := txn.NewDryRun(tx, cfg, nowMillis)
+	if err != nil {
+		return out, err
+	}
+	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
+		return out, err
+	}
+	outcome, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
+	if err != nil {
+		return out, err
+	}
+	out.AddOutcome(outcome)
+	out.Out = outcome.Writes
+	if out.Record, _, err = t.RecordByKey(system, rec.Key); err != nil {
+		return out, err
+	}
+	err = collectPlannedActions(t, system, &out)
+	return out, err
+}
+
+// PreviewCreate returns how a shared record would be created in a system, assuming that no local
+// record matches it.
+func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system string, id crdt.RecordID) (out PreviewResult, err error) {
+	t, err := txn.NewDryRun(tx, cfg, nowMillis)
+	if err != nil {
+		return out, err
+	}
+	rc := record.NewContext(t, system)
+	rc.Rec = &connectors.Record{}
+	if needed, err := needsCreate(t, rc, id); err != nil || !needed {
+		return out, err
+	}
+	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
+	if err != nil {
+		return out, err
+	}
+	declined, err := lifecycle.DeferOrDecline(t, rc, &life, 0)
+	var in *plan.Intent
+	if err == nil && !declined {
+		in, err = lifecycle.PlanCreate(t, rc, id)
+	}
+	if err != nil {
+		return out, err
+	}
+	out.Record = id
+	if in != nil {
+		if err := lifecycle.StartCreate(t, rc, in); err != nil {
+			return out, err
+		}
+		rc.Shadow, out.In.Records = &shadow.Record{ID: id}, 1
+		if err := entries.CountIncoming(t, rc, &out.In); err != nil {
+			return out, err
+		}
+	}
+	if err := collectPlannedActions(t, system, &out); err != nil {
+		return out, err
+	}
+	return out, t.Err()
+}
+
+// Unlinked returns the records of a system's pact that have no link in it.
+func Unlinked(tx store.Tx, cfg *model.Config, system string) (unlinked []crdt.RecordID, err error) {
+	const pageSize = 1000
+	p := cfg.PactOf(system)
+	for after := []byte(nil); ; {
+		ids, err := inbox.RecordIDs(tx, p.Name, p.Record, after, pageSize)
+		if err != nil || len(ids) == 0 {
+			return unlinked, err
+		}
+		for _, id := range ids {
+			if linked, err := shadow.Exists(tx, system, id); err != nil {
+				return nil, err
+			} else if !linked {
+				unlinked = append(unlinked, id)
+			}
+		}
+		after = ids[len(ids)-1][:]
+	}
+}
+
+// CountCreates returns the number of shared records that a system would create, assuming that no local record
+// matches one.
+func CountCreates(tx store.Tx, cfg *model.Config, nowMillis int64, system string) (n int, err error) {
+	ids, err := Unlinked(tx, cfg, system)
+	if err != nil {
+		return 0, err
+	}
+	for _, id := range ids {
+		preview, err := PreviewCreate(tx, cfg, nowMillis, system, id)
+		if err != nil {
+			return 0, err
+		}
+		n += int(preview.In.Records)
+	}
+	return n, nil
+}
+
+// needsCreate reports whether a shared record is live, still shared, and was never linked in rc's system.
+func needsCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
+	if sh, err := t.LoadShadow(rc.System, id); err != nil || sh != nil || rc.Sys.LinkOnly {
+		return false, err
+	}
+	if target, _, err := t.MergeTargetOf(rc.Pact, id); err != nil || !target.IsZero() {
+		return false, err
+	}
+	life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
+		return false, err
+	}
+	if linked, err := lifecycle.CheckEarlierLink(t, rc, id, &life); err != nil || linked {
+		return false, err
+	}
+	if open, err := intents.WriteOpen(t.Tx, rc.System, id); err != nil || open {
+		return false, err
+	}
+	end, err := txn.SharingEnd(t, life.Op.Key, rc.System)
+	return end == nil, err
+}

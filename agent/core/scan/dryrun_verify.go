@@ -1,0 +1,355 @@
+package scan
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Verdict is the result of comparing one record with the pact.
+type Verdict struct {
+	// Ignored means that the record is no subject of the comparison: it is not meant to be shared, or is gone on both sides.
+	Ignored bool
+	// Unshared means that the system has the ignored record.
+	Unshared    bool
+	Record      crdt.RecordID // zero if the record is not shared
+	Number      string
+	Differences []verified.Difference
+}
+
+func (v *Verdict) add(kind verified.Kind, reason verified.Reason) {
+	v.Differences = append(v.Differences, verified.Difference{Kind: kind, Reason: reason})
+}
+
+// VerifyRead compares a read of a record with the pact. The shadow only explains a difference, and hides none. Like all
+// Verify functions it changes nothing in t, and needs a system that has a pact.
+func VerifyRead(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (v Verdict, err error) {
+	fork, read := t.ForkDryRun(), record.ReadInfo{ClockAhead: clockAhead}
+	rc := pipeline.NewContext(fork, system, rec, read)
+	sh, err := linkedShadow(fork, system, rec.Key)
+	if err != nil {
+		return v, err
+	}
+	switch rc.SetShadow(sh); {
+	case rc.Shadow == nil:
+		v, err = verifyUnlinked(fork, rc)
+	case rec.Deleted:
+		v, err = verifyGone(fork, system, rc.Shadow)
+	default:
+		v, err = verifyLinked(fork, rc)
+	}
+	if err != nil {
+		return v, err
+	}
+	if err := fork.Err(); err != nil {
+		return v, err
+	}
+	v.Number = rec.Number
+	err = explainDelay(t, system, verified.Subject{Key: rec.Key}, &v, func(trial *txn.Txn) error { return pipeline.IngestRecord(trial, system, rec, read) })
+	return v, err
+}
+
+// VerifyFailed is VerifyRead for a read that has failed.
+func VerifyFailed(t *txn.Txn, system string, key connectors.Key, fault *model.Fault) (v Verdict, err error) {
+	sh, err := linkedShadow(t, system, key)
+	if err != nil {
+		return v, err
+	}
+	gone := fault.Class == connectors.ClassNotFound
+	switch {
+	case gone && sh == nil:
+		return Verdict{Ignored: true}, nil
+	case gone:
+		if v, err = verifyGone(t, system, sh); err != nil {
+			return v, err
+		}
+		err = explainDelay(t, system, verified.Subject{Key: key}, &v, nil)
+		return v, err
+	case sh != nil:
+		v.Record, v.Number = sh.ID, sh.Number
+	}
+	d, _, err := explainByHold(t, system, cmp.Or(v.Record, t.RecordID(system, key)), "", verified.Difference{Kind: verified.KindRecord})
+	if d.Reason != verified.Accepted {
+		d = verified.Difference{Kind: verified.KindRecord, Reason: verified.Unread, Code: "system." + string(fault.Class), Message: fault.Message}
+	}
+	v.Differences = []verified.Difference{d}
+	return v, err
+}
+
+// VerifyUnread judges a linked record from its shadow alone, which is sound if the system has confirmed the shadow's
+// revision, or the record does not sync. needsRead reports that this cannot tell. It does not see holds of entries.
+func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, needsRead bool, err error) {
+	if sh.State().IsDetached() {
+		v, err = verifyGone(t, system, sh)
+		return v, false, err
+	}
+	v = Verdict{Record: sh.ID, Number: sh.Number}
+	if reason := pauseReason(sh.State()); reason != "" {
+		v.add(verified.KindRecord, reason)
+		return v, false, nil
+	}
+	if deleted, err := isDeleted(t, system, sh.ID); err != nil || deleted || sh.Partial || sh.IsFollower() {
+		return v, true, err
+	}
+	fork := t.ForkDryRun()
+	rc := pipeline.NewContext(fork, system, recordOf(t, system, sh), record.ReadInfo{})
+	copied, err := fork.LoadShadow(system, sh.ID)
+	if err != nil {
+		return v, false, err
+	}
+	rc.SetShadow(copied)
+	if err := compareFields(fork, rc, &v); err != nil {
+		return v, false, err
+	}
+	if err := acceptLimitations(fork, rc, v.Differences); err != nil {
+		return v, false, err
+	}
+	held, err := waits.HoldsOfRecord(t.Tx, system, sh.ID)
+	for _, h := range held { // a shadow lacks a local value that is not sent
+		if h.Outgoing && h.IsIntended() {
+			v.add(verified.KindField, verified.Kept)
+		}
+	}
+	return v, verified.OutcomeOf(v.Differences) > verified.Intended, cmp.Or(err, fork.Err())
+}
+
+// recordOf returns the record as the last read has left it in its shadow. Its sets are left out, because a shadow has
+// only their elements.
+func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
+	rec := &connectors.Record{Key: sh.Key, Number: sh.Number, Revision: sh.Revision, Fields: model.Tuple{}}
+	for _, f := range t.Config.Systems[system].Binding.Fields() {
+		maps.Copy(rec.Fields, sh.Fields.Get(f).Observed.Tuple())
+	}
+	return rec
+}
+
+// linkedShadow returns the shadow of a local record, or nil if it is not linked.
+func linkedShadow(t *txn.Txn, system string, key connectors.Key) (*shadow.Record, error) {
+	id, linked, err := t.RecordByKey(system, key)
+	if err != nil || !linked {
+		return nil, err
+	}
+	return t.LoadShadow(system, id)
+}
+
+func isDeleted(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
+	life, err := t.DesiredRegister(record.Key(t.PactOf(system), id, crdt.FieldLifecycle))
+	return !life.IsZero() && lifecycle.IsDeleted(&life), err
+}
+
+// pauseReason returns why a record in the given state is meant to differ, or "".
+func pauseReason(state shadow.State) verified.Reason {
+	switch {
+	case state.IsDeletedElsewhere():
+		return verified.DeletedKept
+	case state.IsPaused():
+		return verified.OutOfScope
+	}
+	return ""
+}
+
+// verifyGone judges a linked record that the system no longer has.
+func verifyGone(t *txn.Txn, system string, sh *shadow.Record) (Verdict, error) {
+	v := Verdict{Record: sh.ID, Number: sh.Number}
+	deleted, err := isDeleted(t, system, sh.ID)
+	if err != nil || deleted {
+		return Verdict{Ignored: true}, err
+	}
+	d := verified.Difference{Kind: verified.KindMissingRecord, Reason: verified.Unsent}
+	if sh.State().IsPaused() {
+		d.Reason = verified.OutOfScope
+	} else if sh.State().IsDetached() { // unless it has a hold, an operator has discarded the delete
+		d.Reason = verified.Accepted
+	}
+	d, _, err = explainByHold(t, system, sh.ID, "", d)
+	v.Differences = []verified.Difference{d}
+	return v, err
+}
+
+// verifyUnlinked judges a local record that the pact lacks.
+func verifyUnlinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
+	d, held, err := explainByHold(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), "", verified.Difference{Kind: verified.KindExtraRecord, Reason: verified.Unsent})
+	if err != nil {
+		return Verdict{}, err
+	}
+	if !held || rc.Rec.Deleted || d.Reason.Outcome() == verified.Intended {
+		if meant, err := pipeline.IsMeantToBeShared(t, rc); err != nil || !meant {
+			return Verdict{Ignored: true, Unshared: !rc.Rec.Deleted}, err
+		}
+	}
+	return Verdict{Differences: []verified.Difference{d}}, nil
+}
+
+// verifyLinked compares a linked record that the system has.
+func verifyLinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
+	sh := rc.Shadow
+	v := Verdict{Record: sh.ID}
+	deleted, err := isDeleted(t, rc.System, sh.ID)
+	if err != nil {
+		return v, err
+	}
+	admission := links.Admit(rc, links.Claim{Linked: !sh.State().IsOutOfScope(), Exempt: sh.Exempt})
+	switch {
+	case deleted && sh.State().IsDeletedElsewhere():
+		v.add(verified.KindExtraRecord, verified.DeletedKept)
+	case admission.Verdict == links.MatchFailed:
+		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: waits.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
+	case admission.Verdict != links.Admitted:
+		v.add(verified.KindRecord, verified.OutOfScope)
+	case deleted && sh.State().IsDetached(): // a user has restored it
+		v.add(verified.KindExtraRecord, verified.Unsent)
+	case deleted:
+		v.add(verified.KindExtraRecord, verified.Unwritten)
+	default:
+		if sh.State() != shadow.Synced { // it is back, and the other sites do not know
+			v.add(verified.KindRecord, verified.Unsent)
+		}
+		err = compareContent(t, rc, &v)
+	}
+	return v, err
+}
+
+// compareFields adds the differences of the fields that a read has to v, and the fields that it lacks.
+func compareFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
+	if err := addUnreadFields(t, rc, v); err != nil {
+		return err
+	}
+	differing, err := pipeline.CompareFields(t, rc)
+	if err != nil {
+		return err
+	}
+	for i := range differing {
+		d, err := describeField(t, rc, &differing[i])
+		if err != nil {
+			return err
+		}
+		v.Differences = append(v.Differences, d)
+	}
+	return nil
+}
+
+// compareContent adds the differences of a record's fields and entries to v.
+func compareContent(t *txn.Txn, rc *record.Context, v *Verdict) error {
+	if err := compareFields(t, rc, v); err != nil {
+		return err
+	}
+	entries, err := entries.Compare(t, rc)
+	if err != nil {
+		return err
+	}
+	v.Differences = append(v.Differences, entries...)
+	if err := acceptLimitations(t, rc, v.Differences); err != nil {
+		return err
+	}
+	pending, err := t.PendingEntriesOf(rc.Key(""))
+	for _, e := range pending {
+		d := verified.Difference{Kind: verified.KindField, Field: e.Op.Key.Field, Reason: verified.Sending}
+		if !e.Acked && !d.Field.Reserved() && !slices.Contains(v.Differences, d) {
+			v.Differences = append(v.Differences, d)
+		}
+	}
+	return err
+}
+
+// acceptLimitations gives the reason Accepted to the differences in fields and collections that the system cannot store or
+// return, if an operator has acknowledged that.
+func acceptLimitations(t *txn.Txn, rc *record.Context, differences []verified.Difference) error {
+	for i, d := range differences {
+		if d.Field == "" || d.Reason != verified.Unread && d.Reason != verified.Unsupported {
+			continue
+		}
+		accepted, err := waits.IsLimitationAccepted(t.Tx, rc.System, rc.Pact.FieldOf(rc.Key(d.Field)))
+		if err != nil {
+			return err
+		}
+		if accepted {
+			differences[i].Reason = verified.Accepted
+		}
+	}
+	return nil
+}
+
+// addUnreadFields adds the mapped fields that the read lacks, unless neither side is known to have a value.
+func addUnreadFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
+	b := rc.Sys.Binding
+	for _, f := range b.Fields() {
+		if model.HasAll(rc.Rec.Fields, b.Locals(f)) {
+			continue
+		}
+		r, err := t.DesiredRegister(rc.Key(f))
+		if err != nil {
+			return err
+		}
+		if val, _ := txn.ReadableValue(t, rc.Pact, &r); (val.IsNull() || !b.Receives(f)) && rc.Shadow.Fields.Get(f).Observed == "" {
+			continue
+		}
+		d := verified.Difference{Kind: verified.KindField, Field: f, Reason: verified.Unread, Message: "the system does not return the field for this record"}
+		if slices.ContainsFunc(b.Locals(f), func(local string) bool { return slices.Contains(rc.Rec.Inapplicable, local) }) {
+			d.Message = "the record's type lacks the field, or the system computes it"
+		}
+		v.Differences = append(v.Differences, d)
+	}
+	return nil
+}
+
+func describeField(t *txn.Txn, rc *record.Context, from *plan.Difference) (verified.Difference, error) {
+	d := verified.Difference{Kind: verified.KindField, Field: from.Field, Reason: from.Reason, Code: from.Code, Outgoing: from.Outgoing}
+	if field, ok := rc.Pact.FieldForRegister(from.Field); ok && len(field.Refs()) > 0 {
+		d.Kind = verified.KindReference
+	}
+	if from.Reason != verified.Held {
+		return d, nil
+	}
+	h, open, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, from.Field)
+	if err != nil {
+		return d, err
+	}
+	if !open || h.Code != from.Hold.Code {
+		h = waits.HoldFromPlan(rc.System, rc.Shadow.ID, &from.Hold)
+	}
+	return waits.ExplainHold(t.Tx, d, &h)
+}
+
+// explainByHold returns d with the reason that the hold of a field or record gives. If there is none, it returns d.
+func explainByHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, d verified.Difference) (_ verified.Difference, held bool, err error) {
+	h, held, err := waits.LoadHold(t, system, id, f)
+	if err != nil || !held {
+		return d, false, err
+	}
+	d, err = waits.ExplainHold(t.Tx, d, &h)
+	return d, true, err
+}
+
+// ChangedSince reports whether the pact has a change of a record or its entries from sinceMillis on.
+func ChangedSince(t *txn.Txn, system string, id crdt.RecordID, sinceMillis int64) (bool, error) {
+	p := t.PactOf(system)
+	registers, err := txn.RegistersOf(t.Tx, p, id)
+	if err != nil {
+		return false, err
+	}
+	life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
+	return slices.ContainsFunc(append(registers, life), func(r crdt.Register) bool { return r.Op.Stamp.Millis() >= sinceMillis }), err
+}
+
+// workItem returns the item that syncs s.
+func workItem(s verified.Subject) waits.Item {
+	if s.Key == "" {
+		return waits.RecordItem(s.ID)
+	}
+	return waits.KeyItem(s.Key)
+}

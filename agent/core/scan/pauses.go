@@ -1,0 +1,102 @@
+package scan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Pause describes a paused system. None of its records is read or written. Local and remote changes
+// are queued, and are synced after the pause.
+type Pause = agentv1.Pause
+
+// GetPause returns the pause of a system. If it is not paused, ok is false and p is empty.
+func GetPause(tx store.Tx, system string) (p *Pause, ok bool, err error) {
+	return table.Pauses.At(system).Get(tx)
+}
+
+// PutPause pauses a system, or replaces its pause.
+func PutPause(t *txn.Txn, system string, p *Pause) error { return table.Pauses.At(system).Put(t.Tx, p) }
+
+// AllPauses returns the pauses of all systems, by name.
+func AllPauses(tx store.Tx) (map[string]*Pause, error) {
+	all := map[string]*Pause{}
+	return all, table.Pauses.Range().Scan(tx, func(key table.Key, p *Pause) error {
+		all[key.Text(0)] = p
+		return nil
+	})
+}
+
+// ReplacePauses replaces all pauses with the result of [AllPauses] for another store. It must be called before
+// event.Opened.
+func ReplacePauses(tx store.Tx, next map[string]*Pause) error {
+	old, err := AllPauses(tx)
+	if err != nil {
+		return err
+	}
+	for _, system := range slices.Sorted(maps.Keys(old)) {
+		if err := table.Pauses.At(system).Delete(tx); err != nil {
+			return err
+		}
+	}
+	for _, system := range slices.Sorted(maps.Keys(next)) {
+		if err := table.Pauses.At(system).Put(tx, next[system]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// EndPause ends the pause of a system, if it has one.
+func EndPause(t *txn.Txn, system string) error {
+	if err := table.Pauses.At(system).Delete(t.Tx); err != nil {
+		return err
+	}
+	return RestartJobClock(t, system)
+}
+
+// RefreshPause ends a system's pause if it has expired, and reports whether the system is still
+// paused.
+func RefreshPause(t *txn.Txn, system string) (bool, error) {
+	p, ok, err := GetPause(t.Tx, system)
+	if err != nil || !ok || p.UntilMillis == 0 {
+		return ok, err
+	}
+	if t.Now < p.UntilMillis {
+		t.AddEffect(effect.Wake{AtMillis: p.UntilMillis})
+		return true, nil
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeResumed, System: system})
+	return false, EndPause(t, system)
+}
+
+// DeferIfPaused rewrites the result of a call that returns to a paused system, so that the call
+// ends and its record is read again after the pause. Other events are returned unchanged.
+func DeferIfPaused(t *txn.Txn, ev event.Event) (event.Event, error) {
+	unavailable := model.Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
+	switch e := ev.(type) {
+	case event.Observed:
+		if paused, err := RefreshPause(t, e.System); err != nil || paused {
+			return event.ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: unavailable}, err
+		}
+	case event.Written:
+		if paused, err := RefreshPause(t, e.System); err != nil || paused {
+			e.Record = nil
+			return e, err
+		}
+	case event.Found:
+		if paused, err := RefreshPause(t, e.System); err != nil || paused {
+			e.Keys, e.Fault = nil, &unavailable
+			return e, err
+		}
+	}
+	return ev, nil
+}

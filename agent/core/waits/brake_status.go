@@ -1,0 +1,99 @@
+package waits
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+)
+
+// Brake is the status of one brake of a system.
+type Brake struct {
+	System string
+	Kind   model.BrakeKind
+	// SinceMillis is when the brake engaged. Waiting counts its holds, acknowledged or not, except
+	// those in Discarded, which stay open after an operator discarded the change.
+	SinceMillis        int64
+	Waiting, Discarded int
+	Example            Hold // the oldest hold; zero if there is none
+}
+
+// ListBrakes returns the brakes of the given systems that are engaged or have holds. It reads every
+// hold, unless no brake has ever stopped a change.
+func ListBrakes(tx store.Tx, systems []string) ([]Brake, error) {
+	var groups []RefusalGroup
+	braked, err := HasEverAlerted(tx, model.BrakePrefix)
+	if braked {
+		groups, err = RefusalGroups(tx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var out []Brake
+	for _, system := range systems {
+		for _, kind := range model.BrakeKinds() {
+			st, err := brakeRow(system, kind).Load(tx)
+			if err != nil {
+				return nil, err
+			}
+			b := Brake{System: system, Kind: kind, SinceMillis: st.SinceMillis}
+			for i := range groups {
+				c := &groups[i]
+				if c.System != system || c.Code != kind.Code() {
+					continue
+				}
+				if b.Waiting+b.Discarded == 0 || c.OldestMillis < b.Example.SinceMillis {
+					b.Example = c.Example
+				}
+				b.Waiting, b.Discarded = b.Waiting+c.Holds-c.Skipped-c.Quiet, b.Discarded+c.Skipped+c.Quiet
+			}
+			if !st.Engaged {
+				b.SinceMillis = b.Example.SinceMillis
+			}
+			if st.Engaged || b.Waiting+b.Discarded > 0 {
+				out = append(out, b)
+			}
+		}
+	}
+	return out, nil
+}
+
+// IsBraking reports whether a brake is engaged or has alerting holds. It does not read the holds.
+func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
+	st, err := brakeRow(system, kind).Load(tx)
+	if err != nil || st.Engaged {
+		return st.Engaged, err
+	}
+	n, err := CountAlerting(tx, system, kind.Code())
+	return n > 0, err
+}
+
+// Contents summarizes the holds of one brake, without the discarded ones.
+type Contents struct {
+	Digest string // identifies this exact set of holds and versions
+	Count  int
+	Sample []Hold // the first holds in key order
+	// NewestMillis is when the newest hold was opened.
+	NewestMillis int64
+}
+
+// ContentsOf returns the contents of a brake, with at most sample holds in Sample.
+func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (out Contents, err error) {
+	sum := sha256.New()
+	code := kind.Code()
+	err = EachResolved(tx, system, func(h Hold, r *Resolution) error {
+		if h.Code != code || r != nil && r.Skip {
+			return nil
+		}
+		if out.Count++; out.Count <= sample {
+			out.Sample = append(out.Sample, h)
+		}
+		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
+		sum.Write(table.Join(0, string(h.Cursor()), h.Version.String()))
+		return nil
+	})
+	out.Digest = hex.EncodeToString(sum.Sum(nil)[:6])
+	return out, err
+}

@@ -1,0 +1,425 @@
+package waits
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
+// a large transaction.
+const MaxStartsPerStep = 64
+
+// maxDelay limits how far ahead an item is scheduled; longer waits take several rounds. A later due
+// time means that the clock has stepped back, so the item counts as due.
+const maxDelay = 2 * time.Hour
+
+// WorkState is the queue state of one item.
+type WorkState struct {
+	DueMillis int64 // if Issued, when the read started
+	Issued    bool  // a Read is in flight
+	Requeue   bool  // enqueued again since it was issued
+	// Stale means that the Read in flight may return older data than was ingested since, so its
+	// result is ignored.
+	Stale     bool
+	Attempts  uint64
+	InBacklog bool // queued in the Backlog lane
+	Cause     WorkCause
+	// Missing means that the item backs off because the system did not return the record.
+	Missing bool
+	// Revision is set if the next read is needed only to see this revision.
+	Revision string
+	// fresh moves a recently created or changed record to the front of the backlog. It is stored
+	// only through its effect on DueMillis.
+	fresh bool
+}
+
+// WorkCause is the reason why an item is queued, if there is only one.
+type WorkCause uint64
+
+// Values of Cause.
+const (
+	CauseOther   WorkCause = iota // any other reason, or several
+	CauseListing                  // a listing carried the record
+	CauseSweep                    // a sweep checks the record
+	CauseHint                     // a webhook named the key, which may be outside the system's scope
+	CauseParked                   // a fresh item of the backlog waits in the live lane until it is due; see Unpark
+	CauseFeed                     // the feed has new values of a linked record's scalar fields
+)
+
+// SystemState is the stored state of one system.
+type SystemState = agentv1.SystemState
+
+var systemStates = table.SystemStates.Buffered()
+
+// LoadSystemState returns the state of a system, which is empty if none is stored. Only
+// UpdateSystemState may change it, which may also change the result of an earlier call.
+func LoadSystemState(tx store.Tx, system string) (*SystemState, error) {
+	return systemStates.At(system).Load(tx)
+}
+
+// UpdateSystemState applies change to the stored state of a system.
+func UpdateSystemState(t *txn.Txn, system string, change func(*SystemState)) error {
+	row := systemStates.At(system)
+	st, err := row.Load(t.Tx)
+	if err != nil {
+		return err
+	}
+	change(st)
+	requestScheduling(t, system)
+	return row.Put(t.Tx, st)
+}
+
+// AddInFlight adds n to a system's count of calls in flight.
+func AddInFlight(t *txn.Txn, system string, n int) error {
+	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight = max(0, st.InFlight+int64(n)) })
+}
+
+// LoadWork returns the state of an item, and whether it is queued.
+func LoadWork(t *txn.Txn, system string, it Item) (WorkState, bool, error) {
+	return work.At(system, it.String()).Get(t.Tx)
+}
+
+// Lane is one of a system's two lists of waiting items. Each is ordered by due time.
+type Lane bool
+
+// Values of Lane.
+const (
+	Live    Lane = false
+	Backlog Lane = true
+)
+
+func (l Lane) table() *table.Table[*agentv1.Marker] {
+	if l == Backlog {
+		return table.BacklogQueue
+	}
+	return table.LiveQueue
+}
+
+func dueRow(system string, state *WorkState, it Item) table.Row[*agentv1.Marker] {
+	return Lane(state.InBacklog).table().At(system, table.Number(uint64(max(state.DueMillis, 0))), it.String())
+}
+
+// put stores state as the state of an item, or deletes the item if state is nil. old is its
+// previous state, or nil.
+func put(t *txn.Txn, system string, it Item, old, state *WorkState) error {
+	requestScheduling(t, system)
+	if old != nil && !old.Issued {
+		if err := dueRow(system, old, it).Delete(t.Tx); err != nil {
+			return err
+		}
+	}
+	if old == nil || state == nil {
+		added := int64(1)
+		if state == nil {
+			added = -1
+		}
+		if err := UpdateSystemState(t, system, func(st *SystemState) { st.Items += added }); err != nil {
+			return err
+		}
+	}
+	if state == nil {
+		return work.At(system, it.String()).Delete(t.Tx)
+	}
+	if !state.Issued {
+		var err error
+		if state.InBacklog, err = belongsInBacklog(t, system, it); err != nil {
+			return err
+		}
+		if state.InBacklog && state.fresh && state.DueMillis > t.Now {
+			state.InBacklog, state.Cause = false, CauseParked
+		} else if state.InBacklog && state.fresh {
+			state.DueMillis = min(state.DueMillis, t.Now-freshHeadStart.Milliseconds())
+		}
+		if err := dueRow(system, state, it).Put(t.Tx, nil); err != nil {
+			return err
+		}
+	}
+	return work.At(system, it.String()).Put(t.Tx, *state)
+}
+
+// RemoveWork deletes a queued item, whose current state is old.
+func RemoveWork(t *txn.Txn, system string, it Item, old WorkState) error {
+	return put(t, system, it, &old, nil)
+}
+
+// Postpone moves a queued item, whose current state is old, to after the minimum retry delay.
+func Postpone(t *txn.Txn, system string, it Item, old WorkState) error {
+	state := old
+	state.DueMillis = t.Now + model.MinRetryDelay.Milliseconds()
+	return put(t, system, it, &old, &state)
+}
+
+// StartRead marks an item as issued and counts its call as in flight, until FinishRead. old is the
+// item's current state, or nil if it is not queued.
+func StartRead(t *txn.Txn, system string, it Item, old *WorkState) error {
+	var state WorkState
+	if old != nil {
+		state = *old
+	}
+	state.Issued, state.Requeue, state.Stale, state.DueMillis, state.Revision = true, false, false, t.Now, ""
+	if err := AddInFlight(t, system, t.Config.Cost(system, model.CallRead)); err != nil {
+		return err
+	}
+	return put(t, system, it, old, &state)
+}
+
+// FinishRead removes an item whose Read has returned, or makes it due now if it is stale or was
+// enqueued again. It returns the item's previous state.
+func FinishRead(t *txn.Txn, system string, it Item) (WorkState, error) {
+	state, ok, err := LoadWork(t, system, it)
+	if err != nil || !ok || !state.Issued {
+		return state, err
+	}
+	if err := AddInFlight(t, system, -t.Config.Cost(system, model.CallRead)); err != nil {
+		return state, err
+	}
+	old := state
+	switch {
+	case state.Stale:
+		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now})
+	case state.Requeue:
+		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.next()})
+	}
+	return state, put(t, system, it, &old, nil)
+}
+
+// InvalidateRead marks a record's Read in flight as stale, because newer data was ingested.
+func InvalidateRead(t *txn.Txn, system string, key connectors.Key) error {
+	state, ok, err := LoadWork(t, system, KeyItem(key))
+	if err != nil || !ok || !state.Issued {
+		return err
+	}
+	old := state
+	state.Stale = true
+	return put(t, system, KeyItem(key), &old, &state)
+}
+
+// latestDueTime returns the latest time for which an item is scheduled; see maxDelay.
+func latestDueTime(t *txn.Txn) int64 { return t.Now + maxDelay.Milliseconds() }
+
+// IsNotYetDue reports whether an item with this due time must still wait.
+func IsNotYetDue(t *txn.Txn, dueMillis int64) bool {
+	return dueMillis > t.Now && dueMillis <= latestDueTime(t)
+}
+
+// NextItem returns a due item of a lane, or else the one that is due next. Items beyond
+// latestDueTime sort last but are due, and earlier items may depend on them.
+func NextItem(t *txn.Txn, lane Lane, system string) (it Item, due int64, ok bool, err error) {
+	rows := lane.table().Range(system)
+	if it, due, ok, err = firstItem(t, rows); err != nil || !ok || !IsNotYetDue(t, due) {
+		return it, due, ok, err
+	}
+	beyond := lane.table().At(system, table.Number(uint64(latestDueTime(t)+1))).Key()
+	if late, lateDue, found, err := firstItem(t, rows.From(beyond)); err != nil || found {
+		return late, lateDue, found, err
+	}
+	return it, due, true, nil
+}
+
+func firstItem(t *txn.Txn, rows table.Range[*agentv1.Marker]) (it Item, due int64, ok bool, err error) {
+	err = rows.Keys(t.Tx, func(key table.Key) (err error) {
+		if it, err = ParseItem(key.Text(2)); err != nil {
+			return err
+		}
+		due, ok = int64(key.Number(1)), true
+		return store.ErrStop
+	})
+	return it, due, ok, err
+}
+
+// Priority returns the priority of an item's call. A fresh item in the backlog, recognized by its
+// backdated due time, is a user's new record and has live priority.
+func (state *WorkState) Priority(nowMillis int64) connectors.Priority {
+	switch {
+	case state.Cause == CauseSweep:
+		return connectors.PrioritySweep
+	case state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
+		return connectors.PriorityBackfill
+	}
+	return connectors.PriorityLive
+}
+
+// RequeueIssued makes all items that were in flight due again, and recounts the queue.
+func RequeueIssued(t *txn.Txn, system string) error {
+	all := 0
+	issued, err := listWorkItems(t, system, func(_ Item, state WorkState) bool { all++; return state.Issued })
+	if err != nil {
+		return err
+	}
+	for _, it := range issued {
+		if err := put(t, system, it, &WorkState{Issued: true}, &WorkState{DueMillis: t.Now}); err != nil {
+			return err
+		}
+	}
+	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight, st.Items = 0, int64(all) })
+}
+
+// listWorkItems returns a system's items for which wanted returns true.
+func listWorkItems(t *txn.Txn, system string, wanted func(Item, WorkState) bool) ([]Item, error) {
+	var out []Item
+	err := work.Range(system).Scan(t.Tx, func(key table.Key, state WorkState) error {
+		it, err := ParseItem(key.Text(1))
+		if err == nil && wanted(it, state) {
+			out = append(out, it)
+		}
+		return err
+	})
+	return out, err
+}
+
+// ReadPending reports whether a read of a local record is queued or in progress.
+func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
+	return work.At(system, KeyItem(key).String()).Exists(tx)
+}
+
+// Unqueued returns those of keys for which no read is pending.
+func Unqueued(tx store.Tx, system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
+	if st, err := LoadSystemState(tx, system); err != nil || st.Items == 0 {
+		return keys, err
+	}
+	for _, key := range keys {
+		if pending, err := ReadPending(tx, system, key); err != nil {
+			return nil, err
+		} else if !pending {
+			unqueued = append(unqueued, key)
+		}
+	}
+	return unqueued, nil
+}
+
+// SharedRecords returns the shared records, linked or not, among the first limit items of a system, except for
+// those that only a sweep checks. more means that there are further items.
+func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, more bool, err error) {
+	var keys []connectors.Key
+	err = work.Range(system).Scan(tx, func(key table.Key, state WorkState) error {
+		if more = limit == 0; more {
+			return store.ErrStop
+		}
+		limit--
+		switch it, err := ParseItem(key.Text(1)); {
+		case err != nil:
+			return err
+		case it.Kind == ItemRecord:
+			ids = append(ids, crdt.RecordID([]byte(it.Name)))
+		case it.Kind == itemKey && state.Cause != CauseSweep:
+			keys = append(keys, connectors.Key(it.Name))
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, false, err
+	}
+	linked, err := shadow.LinkedRecords(tx, system, keys)
+	return append(linked, ids...), more, err
+}
+
+// HasUnreadUnlinked reports whether the read of an unlinked local record is queued, or may still be
+// queued by the listing of the past.
+func HasUnreadUnlinked(t *txn.Txn, system string) (found bool, err error) {
+	if st, err := LoadSystemState(t.Tx, system); err != nil || st.Past != nil {
+		return err == nil, err
+	}
+	err = forEachKeyItem(t, system, func(key connectors.Key) error {
+		if _, known, err := t.RecordByKey(system, key); err != nil || known {
+			return err
+		}
+		found = true
+		return store.ErrStop
+	})
+	return found, err
+}
+
+// HasUnreadLinked reports whether a linked record awaits a read for a local change. A record that is only retried, or
+// is queued for a change of another site, does not count.
+func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
+	err = forEachKeyItem(t, system, func(key connectors.Key) error {
+		if _, linked, err := t.RecordByKey(system, key); err != nil || !linked {
+			return err
+		}
+		state, _, err := LoadWork(t, system, KeyItem(key))
+		if err != nil {
+			return err
+		}
+		if found = state.Cause == CauseListing || state.Attempts == 0 && state.Cause != CauseFeed; found {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return found, err
+}
+
+// forEachKeyItem calls f for the queued local records of a system, until f returns store.ErrStop. Items are sorted by
+// length, so those of shared records lie between short and long keys. It skips them, because each of them may call
+// this while it waits for a first listing.
+func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) error {
+	atRecords := false
+	visit := func(key table.Key) error {
+		switch it, err := ParseItem(key.Text(1)); {
+		case err != nil:
+			return err
+		case it.Kind == ItemRecord:
+			atRecords = true
+			return store.ErrStop
+		case it.Kind == itemKey:
+			return f(connectors.Key(it.Name))
+		}
+		return nil
+	}
+	if err := work.Range(system).Keys(t.Tx, visit); err != nil || !atRecords {
+		return err
+	}
+	last := RecordItem(crdt.RecordID(bytes.Repeat([]byte{0xff}, len(crdt.RecordID{}))))
+	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
+}
+
+// next returns the cause of a read that repeats one with cause c. Only CauseHint is kept.
+func (c WorkCause) next() WorkCause {
+	if c == CauseHint {
+		return CauseHint
+	}
+	return CauseOther
+}
+
+var work = table.Convert(table.Work, encodeWork, decodeWork)
+
+func encodeWork(state WorkState) *agentv1.WorkState {
+	return &agentv1.WorkState{
+		DueMillis: state.DueMillis, Issued: state.Issued, Requeue: state.Requeue, Stale: state.Stale, Attempts: state.Attempts,
+		InBacklog: state.InBacklog, Cause: uint64(state.Cause), Missing: state.Missing, Revision: state.Revision,
+	}
+}
+
+func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
+	return WorkState{
+		DueMillis: m.DueMillis, Issued: m.Issued, Requeue: m.Requeue, Stale: m.Stale, Attempts: m.Attempts,
+		InBacklog: m.InBacklog, Cause: WorkCause(m.Cause), Missing: m.Missing, Revision: m.Revision,
+	}
+}
+
+// IsWaiting reports whether an item is in progress, due, or backing off after a failure of the
+// system. An item that is only scheduled for later is not waiting.
+func IsWaiting(tx store.Tx, system string, it Item, nowMillis int64) (bool, error) {
+	state, ok, err := work.At(system, it.String()).Get(tx)
+	return ok && !state.Missing && state.Cause != CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
+}
+
+// FirstLiveItems returns at most n items from the front of a system's live lane.
+func FirstLiveItems(tx store.Tx, system string, n int) (items []Item, err error) {
+	err = Live.table().Range(system).Keys(tx, func(key table.Key) error {
+		it, err := ParseItem(key.Text(2))
+		if items = append(items, it); err == nil && len(items) >= n {
+			return store.ErrStop
+		}
+		return err
+	})
+	return items, err
+}

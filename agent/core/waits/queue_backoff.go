@@ -1,0 +1,169 @@
+package waits
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the
+// system does not return.
+const MaxUnlinkedReads = 10
+
+// RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
+// the number of its earlier failures.
+func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.Duration) error {
+	state, ok, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	var old *WorkState
+	if ok {
+		old = &state
+	}
+	backoff := min(model.MinRetryDelay<<min(attempts, 20), t.Config.MaxRetryDelay())
+	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
+	return put(t, system, it, old, &WorkState{DueMillis: due, Attempts: attempts + 1})
+}
+
+// ResetBackoff forgets the failed attempts of a queued item and makes it due now.
+func ResetBackoff(t *txn.Txn, system string, it Item) error {
+	state, queued, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	if !queued || state.Attempts == 0 {
+		return nil
+	}
+	old := state
+	state.Attempts, state.Missing = 0, false
+	if !state.Issued {
+		state.DueMillis = t.Now
+	}
+	return put(t, system, it, &old, &state)
+}
+
+// maxEndedBackoffs limits the waiting items of a lane that EndBackoffs inspects. A system needs longer for
+// that many than the others have to wait.
+const maxEndedBackoffs = 500
+
+// EndBackoffs makes up to limit items due now that wait after a failed call. It keeps their count of attempts.
+func EndBackoffs(t *txn.Txn, system string, limit int) error {
+	for _, lane := range []Lane{Live, Backlog} {
+		var waiting []Item
+		future := lane.table().At(system, table.Number(uint64(max(t.Now+1, 0)))).Key()
+		if err := lane.table().Range(system).From(future).Keys(t.Tx, func(key table.Key) error {
+			it, err := ParseItem(key.Text(2))
+			if waiting = append(waiting, it); err == nil && len(waiting) == maxEndedBackoffs {
+				return store.ErrStop
+			}
+			return err
+		}); err != nil {
+			return err
+		}
+		for _, it := range waiting {
+			old, _, err := LoadWork(t, system, it)
+			if err != nil {
+				return err
+			}
+			if old.Attempts == 0 || old.Missing && old.Attempts > 1 { // an outage may have hidden a record just now
+				continue
+			}
+			state := old
+			state.DueMillis = t.Now
+			if err := put(t, system, it, &old, &state); err != nil {
+				return err
+			}
+			if limit--; limit == 0 {
+				return nil
+			}
+		}
+	}
+	return nil
+}
+
+// BackOffMissing schedules the next read of a record that the system did not return. before is the
+// work state of the failed read.
+func BackOffMissing(t *txn.Txn, system string, it Item, before WorkState, wait time.Duration) error {
+	if before.Requeue { // the record may have come back while it was read
+		wait = 0
+	}
+	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
+		return err
+	}
+	state, _, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	state.Missing = true
+	return work.At(system, it.String()).Put(t.Tx, state)
+}
+
+// WakeMissing makes the read of a missing record due now, because a listing or a webhook
+// suggests that it is back. Reads that back off for another reason keep waiting.
+func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
+	state, _, err := LoadWork(t, system, KeyItem(key))
+	if err != nil {
+		return err
+	}
+	if !state.Missing || state.Issued {
+		return nil
+	}
+	old := state
+	state.Missing, state.DueMillis = false, t.Now
+	return put(t, system, KeyItem(key), &old, &state)
+}
+
+// RetryNow makes an item due at once, and counts one failed attempt.
+func RetryNow(t *txn.Txn, system string, it Item) error {
+	if err := EnqueueNow(t, system, it); err != nil {
+		return err
+	}
+	old, _, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	state := old
+	state.Attempts = max(state.Attempts, 1)
+	return put(t, system, it, &old, &state)
+}
+
+// RetryRead schedules the next attempt of a read whose failure leaves open whether the record
+// exists. before is the work state of that read.
+func RetryRead(t *txn.Txn, system string, it Item, before WorkState, wait time.Duration) error {
+	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
+		return err
+	}
+	state, _, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	state.Cause = before.Cause.next()
+	return work.At(system, it.String()).Put(t.Tx, state)
+}
+
+// Unfinished returns those of the first limit items of a queue that are in flight, or wait for another attempt although
+// their record is not missing.
+func Unfinished(tx store.Tx, system string, limit int) (map[Item]WorkState, error) {
+	found := map[Item]WorkState{}
+	return found, work.Range(system).Scan(tx, func(key table.Key, state WorkState) error {
+		if limit--; limit < 0 {
+			return store.ErrStop
+		}
+		it, err := ParseItem(key.Text(1))
+		if !state.Missing && (state.Issued || state.Attempts > 0) {
+			found[it] = state
+		}
+		return err
+	})
+}
+
+// IsBulk reports whether a system has as much work as a bulk load causes, or older records to list.
+func IsBulk(tx store.Tx, system string) (bool, error) {
+	st, err := LoadSystemState(tx, system)
+	return err == nil && (st.Items > backlogMin || st.Past != nil), err
+}

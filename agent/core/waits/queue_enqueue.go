@@ -1,0 +1,124 @@
+package waits
+
+import (
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// EnqueueNow queues an item as due now, unless it is backing off.
+func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, system, it, t.Now) }
+
+// EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
+func EnqueueSoon(t *txn.Txn, system string, it Item) error {
+	return EnqueueAt(t, system, it, t.Now+model.MinRetryDelay.Milliseconds())
+}
+
+// EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
+func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
+	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
+}
+
+// EnqueueItem is EnqueueAt with the fresh flag and the cause of [WorkState]. An item that is queued
+// already loses its Revision, and also its Cause if that differs, because it now has several
+// reasons.
+func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool, cause WorkCause) error {
+	dueMillis = min(dueMillis, latestDueTime(t))
+	state, ok, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	if mixed := state.Cause != CauseOther && state.Cause != cause; ok && (mixed || state.Revision != "") {
+		if state.Revision = ""; mixed {
+			state.Cause = CauseOther
+		}
+		if err := work.At(system, it.String()).Put(t.Tx, state); err != nil {
+			return err
+		}
+	}
+	switch {
+	case !ok:
+		return put(t, system, it, nil, &WorkState{DueMillis: dueMillis, fresh: fresh, Cause: cause})
+	case state.Issued:
+		old := state
+		state.Requeue = true
+		return put(t, system, it, &old, &state)
+	case state.Attempts > 0 || state.DueMillis <= dueMillis:
+		if !state.InBacklog || it.Kind != itemKey && !fresh {
+			return nil
+		}
+		dueMillis = state.DueMillis // keep the time, but store it again: it may have been linked, and then leaves the backlog
+	}
+	old := state
+	state.DueMillis, state.fresh = dueMillis, fresh && state.Attempts == 0
+	return put(t, system, it, &old, &state)
+}
+
+// EnqueueRevision queues a read of a record. If nothing else asks for that read, it
+// is dropped when a read or a write in progress returns the revision first. An empty
+// revision is always read.
+func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause WorkCause) error {
+	it := KeyItem(key)
+	before, queued, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	if err := EnqueueItem(t, system, it, t.Now, fresh, cause); err != nil {
+		return err
+	}
+	needsRead := queued && (!before.Issued || before.Requeue)
+	if revision == "" || needsRead && before.Revision != revision {
+		return nil
+	}
+	state, _, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	state.Revision = revision
+	return work.At(system, it.String()).Put(t.Tx, state)
+}
+
+// EnqueueNamed enqueues a read of a key that a webhook or an operator named.
+func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string, cause WorkCause) error {
+	if err := WakeMissing(t, system, key); err != nil {
+		return err
+	}
+	return EnqueueRevision(t, system, key, revision, true, cause)
+}
+
+// EnqueueInOtherSystems enqueues a record of type p.Record in all its systems except from, which may be "".
+func EnqueueInOtherSystems(t *txn.Txn, from string, p *pact.Pact, record crdt.RecordID) error {
+	for _, system := range t.SystemsFor(p.Name, p.Record) {
+		if system == from {
+			continue
+		}
+		sh, err := t.LoadShadow(system, record)
+		if err != nil {
+			return err
+		}
+		it := RecordItem(record)
+		if sh != nil {
+			it = KeyItem(sh.Key)
+		}
+		if err := EnqueueNow(t, system, it); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// EnqueueInAllSystems enqueues a read of a record in every system where it is linked.
+func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
+	for _, system := range t.SystemsFor(key.Pact, key.Type) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err == nil && sh != nil {
+			err = EnqueueNow(t, system, KeyItem(sh.Key))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,69 @@
+package waits
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Item identifies a queued task: a local record to read, a shared record without a local key,
+// or an attachment to transfer.
+type Item struct {
+	Kind byte
+	Name string
+}
+
+// Values of Item.Kind.
+const (
+	itemKey       = 'K'
+	ItemRecord    = 'R'
+	ItemReadFile  = 'T'
+	itemFetchFile = 'C'
+)
+
+// KeyItem returns the item that reads and syncs a local record.
+func KeyItem(key connectors.Key) Item { return Item{Kind: itemKey, Name: string(key)} }
+
+// RecordItem returns the item that links or creates a shared record.
+func RecordItem(id crdt.RecordID) Item { return Item{Kind: ItemRecord, Name: string(id[:])} }
+
+// ReadFileItem returns the transfer that reads and hashes a local attachment.
+func ReadFileItem(key connectors.Key, attachment string) Item {
+	return Item{Kind: ItemReadFile, Name: string(table.Join(0, string(key), attachment))}
+}
+
+// FetchFileItem returns the transfer that fetches the content of a remote attachment.
+func FetchFileItem(parent, child crdt.RecordID) Item {
+	return Item{Kind: itemFetchFile, Name: string(parent[:]) + string(child[:])}
+}
+
+func (i Item) String() string { return string(i.Kind) + i.Name }
+
+// ParseItem is the inverse of Item.String. Its error wraps table.ErrCorrupt.
+func ParseItem(s string) (Item, error) {
+	const idBytes = len(crdt.RecordID{})
+	if s != "" {
+		switch it := (Item{Kind: s[0], Name: s[1:]}); {
+		case it.Kind == itemKey, it.Kind == ItemReadFile,
+			it.Kind == ItemRecord && len(it.Name) == idBytes,
+			it.Kind == itemFetchFile && len(it.Name) == 2*idBytes:
+			return it, nil
+		}
+	}
+	return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
+}
+
+// TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue
+// of a separate system, and has its own concurrency limit.
+func TransferQueue(system string) string { return system + transferSuffix }
+
+const transferSuffix = "\x00files"
+
+// requestScheduling requests it for the system that owns a work queue or a queue of transfers.
+func requestScheduling(t *txn.Txn, queue string) {
+	t.RequestScheduling(strings.TrimSuffix(queue, transferSuffix))
+}

@@ -1,0 +1,50 @@
+package waits
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+)
+
+// maxUnreadWait limits the wait for unread listed records, since one of them may never be readable.
+const maxUnreadWait = time.Hour
+
+// PollListingProcessed reports whether a listing that started at or after sinceMillis is complete
+// and all its unlinked records have been read. Thousands of records may call it, so it caches the
+// result and scans the queue at most once per minimum backoff.
+func PollListingProcessed(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
+	st, err := LoadSystemState(t.Tx, system)
+	since := func(from, at int64) bool { return from <= at && at <= t.Now }
+	switch {
+	case err != nil || !since(sinceMillis, st.ListedMillis):
+		return false, err
+	case since(sinceMillis, st.ProcessedMillis) || t.Now-sinceMillis > maxUnreadWait.Milliseconds():
+		return true, nil
+	case since(t.Now-model.MinRetryDelay.Milliseconds(), st.CheckedMillis):
+		return false, nil
+	}
+	unread, err := HasUnreadUnlinked(t, system)
+	if err != nil {
+		return false, err
+	}
+	return !unread, UpdateSystemState(t, system, func(st *SystemState) {
+		if st.CheckedMillis = t.Now; !unread {
+			st.ProcessedMillis = st.ListedMillis
+		}
+	})
+}
+
+// HasUntriedRecord reports whether a shared record is queued in a system, and no attempt to create it has failed.
+func HasUntriedRecord(t *txn.Txn, system string) (found bool, err error) {
+	first := work.At(system, Item{Kind: ItemRecord}.String()).Key()
+	err = work.Range(system).From(first).Scan(t.Tx, func(key table.Key, state WorkState) error {
+		if found = key.Text(1)[0] == ItemRecord && state.Attempts == 0; found {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return found, err
+}

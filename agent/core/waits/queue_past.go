@@ -1,0 +1,85 @@
+package waits
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// If a system can list by time, its change stream starts near the present. The records that were last
+// changed earlier are listed in periods, from the most recent one to one that has no lower bound.
+
+const day = 24 * time.Hour
+
+// pastBounds are the ages at which the periods begin.
+var pastBounds = [...]time.Duration{0, 7 * day, 90 * day, 365 * day}
+
+// StartPast records that a system's change stream leaves out the records from before since.
+func StartPast(st *SystemState, since time.Time) {
+	st.Past = &agentv1.PastListing{StartMillis: since.UnixMilli()}
+}
+
+// PastQuery returns the cursor and the times of the next page of the past. ok is false if there is none.
+func PastQuery(st *SystemState) (q connectors.Query, ok bool) {
+	if st.Past == nil {
+		return q, false
+	}
+	start, period := time.UnixMilli(st.Past.StartMillis).UTC(), min(int(st.Past.Period), len(pastBounds)-1)
+	q = connectors.Query{Cursor: st.Past.Cursor, Until: start.Add(-pastBounds[period])}
+	if period+1 < len(pastBounds) {
+		q.Since = start.Add(-pastBounds[period+1])
+	}
+	return q, true
+}
+
+// AdvancePast moves past a page of the period that ends at until. It ignores a page of a listing that
+// has been replaced since.
+func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more bool) {
+	switch q, ok := PastQuery(st); {
+	case !ok || !q.Until.Equal(until):
+	case more:
+		st.Past.Cursor = next
+	case q.Since.IsZero():
+		st.Past = nil
+	default:
+		st.Past.Period, st.Past.Cursor = st.Past.Period+1, nil
+	}
+}
+
+// EnqueuePast is EnqueueRevision for a record from the past. The backlog takes such records in the order of
+// updated, the most recent one first.
+func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string, updated time.Time, cause WorkCause) error {
+	it := KeyItem(key)
+	_, queued, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	backlog, err := belongsInBacklog(t, system, it)
+	if err != nil {
+		return err
+	}
+	st, err := LoadSystemState(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	if queued || !backlog || st.Past == nil {
+		return EnqueueRevision(t, system, key, revision, false, cause)
+	}
+	// The backlog is ordered by due time. Each 20 seconds of age take one millisecond of the day before the start.
+	const millisPerStep = 20_000
+	steps := min((st.Past.StartMillis-updated.UnixMilli())/millisPerStep, day.Milliseconds())
+	due := min(st.Past.StartMillis-day.Milliseconds()+steps, t.Now)
+	return put(t, system, it, nil, &WorkState{DueMillis: max(due, t.Now-freshHeadStart.Milliseconds()/2), Cause: cause, Revision: revision})
+}
+
+// LastListing returns the time and the clock offset of a system's last poll.
+func LastListing(st *SystemState) (last model.Listing) {
+	if st.ListedMillis != 0 {
+		last.At = time.UnixMilli(st.ListedMillis)
+	}
+	last.ClockAhead = time.Duration(st.ClockAheadMillis) * time.Millisecond
+	return last
+}

@@ -1,0 +1,13 @@
+package waits
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store/storetest"
+)
+
+func TestQueueRowsRoundTrip(t *testing.T) {
+	storetest.CheckRows(t, work, WorkState{
+		DueMillis: 1, Issued: true, Requeue: true, Stale: true, Attempts: 2, InBacklog: true, Cause: CauseSweep, Missing: true, Revision: "r1",
+	})
+}

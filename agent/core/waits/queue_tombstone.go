@@ -1,0 +1,112 @@
+package waits
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// A system that deletes records for good reports the deletion only once, in its
+// change stream. The tombstone is therefore stored in the same transaction as the
+// cursor. It takes effect when the next read of the key finds nothing, so a record
+// that was created again in the meantime is not deleted.
+
+// unlinkedTombstoneTTL is the age from which a sweep removes the tombstone of an unlinked key.
+const unlinkedTombstoneTTL = 24 * time.Hour
+
+// SaveTombstone stores a listed deletion and makes the key due for a read, even if
+// earlier reads failed and it is backing off.
+func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
+	tombstone := &agentv1.Tombstone{AtMillis: model.Millis(listed.Deleted.At)}
+	if err := table.Tombstones.At(system, string(listed.Key)).Put(t.Tx, tombstone); err != nil {
+		return err
+	}
+	it := KeyItem(listed.Key)
+	state, queued, err := LoadWork(t, system, it)
+	if err != nil {
+		return err
+	}
+	if !queued || state.Issued {
+		return EnqueueNow(t, system, it)
+	}
+	return put(t, system, it, &state, &WorkState{DueMillis: t.Now})
+}
+
+// HasTombstone reports whether a deletion of the key was listed.
+func HasTombstone(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	return table.Tombstones.At(system, string(key)).Exists(t.Tx)
+}
+
+// WithoutTombstone returns those of keys that have no tombstone.
+func WithoutTombstone(tx store.Tx, system string, keys []connectors.Key) (rest []connectors.Key, err error) {
+	for _, key := range keys {
+		deleted, err := table.Tombstones.At(system, string(key)).Exists(tx)
+		if err != nil {
+			return nil, err
+		}
+		if !deleted {
+			rest = append(rest, key)
+		}
+	}
+	return rest, nil
+}
+
+// TombstoneKeys calls fn for each key after the given one that has a tombstone, in the order of the store.
+func TombstoneKeys(t *txn.Txn, system string, after connectors.Key, fn func(connectors.Key) error) error {
+	rows := table.Tombstones.Range(system).After(table.Tombstones.At(system, string(after)).Key())
+	return rows.Keys(t.Tx, func(key table.Key) error { return fn(connectors.Key(key.Text(1))) })
+}
+
+// ExpireTombstone removes the tombstone of an unlinked key, unless it is recent or has a pending read.
+func ExpireTombstone(t *txn.Txn, system string, key connectors.Key) error {
+	tombstone, ok, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
+	if err != nil || !ok || t.Now-tombstone.AtMillis < unlinkedTombstoneTTL.Milliseconds() {
+		return err
+	}
+	if _, queued, err := LoadWork(t, system, KeyItem(key)); err != nil || queued {
+		return err
+	}
+	return DropTombstone(t, system, key)
+}
+
+// DropTombstone removes the tombstone of a key, if there is one.
+func DropTombstone(t *txn.Txn, system string, key connectors.Key) error {
+	_, err := table.Tombstones.At(system, string(key)).Remove(t.Tx)
+	return err
+}
+
+// DeletedRecord returns a deleted record for a key with a tombstone, or nil if the key has none.
+func DeletedRecord(t *txn.Txn, system string, key connectors.Key) (*connectors.Record, error) {
+	tombstone, ok, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
+	if err != nil {
+		return nil, err
+	}
+	if !ok {
+		return nil, nil
+	}
+	id, linked, err := t.RecordByKey(system, key)
+	if err != nil {
+		return nil, err
+	}
+	rec := &connectors.Record{Key: key, Deleted: true}
+	if !linked {
+		// The tombstone stays until it expires. The key may be read again because a record refers to it,
+		// or be linked once the result of the agent's create is known.
+		return rec, nil
+	}
+	sh, err := t.LoadShadow(system, id)
+	if err != nil {
+		return nil, err
+	}
+	if tombstone.AtMillis != 0 && sh != nil {
+		// The read proved that the record is gone now, so the deletion is not older
+		// than the last state that was seen.
+		rec.Updated = time.UnixMilli(max(tombstone.AtMillis, sh.Updated)).UTC()
+	}
+	return rec, nil
+}

@@ -1,0 +1,288 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// This compiles only if the hub reports as many incarnations in a handshake as the core expects.
+var _ = [1]struct{}{}[event.MaxHandshakeAuthors-wire.MaxReportedAuthors]
+
+// Queries implements the drivers' queries of the store.
+type Queries struct{ DB store.Store }
+
+// Incarnation implements uplink.Store.
+func (r Queries) Incarnation() (n uint64, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		n, err = txn.Incarnation(tx)
+		return err
+	})
+	return n, err
+}
+
+// FeedCursor implements uplink.Store.
+func (r Queries) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		feed, err := inbox.GetFeed(tx, pact)
+		at = feed.Cursor()
+		return err
+	})
+	return at, err
+}
+
+// Outbox implements uplink.Store. Only one goroutine at a time may call Pending.
+type Outbox struct {
+	Queries
+	view func(func(store.Tx) error) error
+	// ahead holds the ops of each pact that follow the last batch. A call of view may wait for a
+	// transaction that adds many batches.
+	ahead map[crdt.Pact]readAhead
+}
+
+// NewOutbox returns the uplink's queries of db. view is usually [Engine.ViewRecent].
+func NewOutbox(db store.Store, view func(func(store.Tx) error) error) *Outbox {
+	return &Outbox{Queries{db}, view, map[crdt.Pact]readAhead{}}
+}
+
+type readAhead struct {
+	outbox.Run // starts at the position after the last batch
+	// sent is the position after all batches so far. An entry before it is always read again, because a
+	// late refusal may have removed it.
+	sent uint64
+}
+
+const readAheadBatches = 8
+
+// Pending implements uplink.Store. It returns only consecutive ops, because a batch
+// names a single predecessor.
+func (r *Outbox) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
+	ahead := r.ahead[pact]
+	run := ahead.Run
+	switch {
+	case from < ahead.sent:
+		run, err = r.readUnacked(pact, from, maxOps, maxBytes)
+	case len(run.Ops) == 0 || run.Position != from:
+		run, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes)
+	default:
+		err = r.DB.View(func(tx store.Tx) error {
+			allowed, err := maySend(tx, pact)
+			if !allowed {
+				run = outbox.Run{}
+			}
+			return err
+		})
+	}
+	if err != nil || len(run.Ops) == 0 {
+		r.ahead[pact] = readAhead{sent: ahead.sent}
+		return after, nil, 0, err
+	}
+	n := 1
+	for bytes := wire.OpBytes(&run.Ops[0]); n < min(len(run.Ops), maxOps); n++ {
+		if bytes += wire.OpBytes(&run.Ops[n]); bytes > maxBytes {
+			break
+		}
+	}
+	next = run.Position + uint64(n)
+	ahead = readAhead{sent: max(ahead.sent, next)}
+	if n < len(run.Ops) {
+		ahead.Run = outbox.Run{Position: next, After: run.Ops[n-1].ID(), Ops: run.Ops[n:]}
+	}
+	r.ahead[pact] = ahead
+	return run.After, run.Ops[:n:n], next, nil
+}
+
+func (r *Outbox) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (run outbox.Run, err error) {
+	err = r.view(func(tx store.Tx) error {
+		if allowed, err := maySend(tx, pact); err != nil || !allowed {
+			return err
+		}
+		run, err = outbox.UnackedRun(tx, pact, from, maxOps, maxBytes)
+		return err
+	})
+	return run, err
+}
+
+// maySend reports false during a reseed, which precedes all new ops, and in a superseded agent.
+func maySend(tx store.Tx, pact crdt.Pact) (bool, error) {
+	reseeding, err := feed.ReseedOpen(tx, pact)
+	if err != nil {
+		return false, err
+	}
+	supersededBy, err := txn.SupersededBy(tx)
+	return !reseeding && supersededBy == 0, err
+}
+
+// NextReseed implements uplink.Store.
+func (r Queries) NextReseed(pact crdt.Pact) (part feed.ReseedPart, open bool, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		part, open, err = feed.NextReseedPart(tx, pact, wire.MaxBatchOps, wire.MaxBatchBytes, wire.OpBytes)
+		return err
+	})
+	return part, open, err
+}
+
+// Cursor implements systemio.Cursors.
+func (r Queries) Cursor(system string) (c connectors.Cursor, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		c, err = core.SourceCursor(tx, system)
+		return err
+	})
+	return c, err
+}
+
+// LastListing implements systemio.Cursors.
+func (r Queries) LastListing(system string) (last model.Listing, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		st, err := waits.LoadSystemState(tx, system)
+		last = waits.LastListing(st)
+		return err
+	})
+	return last, err
+}
+
+// LinkedKeys implements systemio.Links.
+func (r Queries) LinkedKeys(system string, after connectors.Key, limit int) (keys []connectors.Key, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		return shadow.Keys(tx, system, &after, func(key connectors.Key) error {
+			if keys = append(keys, key); len(keys) == limit {
+				return store.ErrStop
+			}
+			return nil
+		})
+	})
+	return keys, err
+}
+
+// Synced implements systemio.Links.
+func (r Queries) Synced(system string, keys []connectors.Key) (synced []connectors.Key, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		synced, err = core.SyncedKeys(tx, system, keys)
+		return err
+	})
+	return synced, err
+}
+
+// Unqueued implements systemio.Cursors.
+func (r Queries) Unqueued(system string, keys []connectors.Key) (unqueued []connectors.Key, err error) {
+	err = r.DB.View(func(tx store.Tx) error {
+		unqueued, err = waits.Unqueued(tx, system, keys)
+		return err
+	})
+	return unqueued, err
+}
+
+// Shadows implements systemio.Shadows for one system.
+type Shadows struct {
+	Engine *Engine
+	System string
+}
+
+// ActiveKeys implements systemio.Shadows.
+func (r Shadows) ActiveKeys(after connectors.Key, limit int) (keys []connectors.Key, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		return shadow.ActiveKeys(tx, r.System, after, func(key connectors.Key) error {
+			if keys = append(keys, key); len(keys) == limit {
+				return store.ErrStop
+			}
+			return nil
+		})
+	})
+	return keys, err
+}
+
+// WithoutTombstone implements systemio.Shadows.
+func (r Shadows) WithoutTombstone(keys []connectors.Key) (rest []connectors.Key, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		rest, err = waits.WithoutTombstone(tx, r.System, keys)
+		return err
+	})
+	return rest, err
+}
+
+// SampleKeys implements systemio.Shadows.
+func (r Shadows) SampleKeys() (keys []connectors.Key, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		keys, err = shadow.Sample(tx, r.System, model.SampleSize)
+		return err
+	})
+	return keys, err
+}
+
+// Compare implements systemio.Shadows.
+func (r Shadows) Compare(keys []connectors.Key, results []connectors.ReadResult) (s model.Sample, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		s, err = core.CompareSample(tx, r.Engine.Core(), r.System, keys, results)
+		return err
+	})
+	return s, err
+}
+
+// IsCheckingRestore implements systemio.Shadows.
+func (r Shadows) IsCheckingRestore() (checking bool, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		since, err := waits.RestoreCheckStart(tx, r.System)
+		checking = since != 0
+		return err
+	})
+	return checking, err
+}
+
+// Attachments looks up attachments under the active bindings.
+type Attachments struct{ Engine *Engine }
+
+// LookupAttachment implements transfer.Store.
+func (r Attachments) LookupAttachment(entry crdt.Key, site crdt.Site) (at entries.AttachmentLocation, ok bool, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		at, ok, err = entries.LocateAttachment(tx, r.Engine.Core(), entry, site)
+		return err
+	})
+	return at, ok, err
+}
+
+// LookupValue implements transfer.Store.
+func (r Attachments) LookupValue(key crdt.Key, site crdt.Site) (at core.LargeValue, ok bool, err error) {
+	err = r.Engine.View(func(tx store.Tx) error {
+		at, ok, err = core.LocateLargeValue(tx, r.Engine.Core(), key, site)
+		return err
+	})
+	return at, ok, err
+}
+
+// LargeValues implements transfer.Store.
+func (r Attachments) LargeValues(system string) binding.LargeValues {
+	b, _ := r.Engine.Core().Systems[system].Binding.(*binding.Binding) // an agent has no other kind
+	return binding.LargeValues{Binding: b}
+}
+
+// ReadFullText implements transfer.Store.
+func (r Attachments) ReadFullText(ctx context.Context, system string, from connectors.Source, key connectors.Key, attachment string) (string, error) {
+	cfg := r.Engine.Core()
+	var sel connectors.Selection // as for the read that found the text, because its images depend on that
+	if b, ok := cfg.Systems[system].Binding.(*binding.Binding); ok {
+		sel = b.Selection()
+	}
+	rec, err := connectors.ReadOne(ctx, from, key, sel)
+	if err != nil {
+		return "", err
+	}
+	text, ok := entries.FullText(cfg, system, &rec, attachment)
+	if !ok {
+		return "", &connectors.Error{Class: connectors.ClassNotFound, System: system, Op: "read a long text", Message: "the text has changed"}
+	}
+	return text, nil
+}

@@ -1,0 +1,71 @@
+package notes
+
+import (
+	"context"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/notemark"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/markup"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// TakesCommands reports whether staff can write commands in a system with these settings. Without internal
+// notes, nothing would tell their text from a customer's.
+func TakesCommands(caps connectors.Capabilities, settings binding.Notes) bool {
+	c := caps.Collections[connectors.Comments]
+	return settings.Commands && c.Add && c.Internal
+}
+
+// scanCommands enqueues the tickets that have a pending command.
+func (w *Writer) scanCommands(tx store.Tx) error {
+	return pipeline.EachPendingTask(tx, w.config.System, "", func(ticket connectors.Key, _ string, _ *agentv1.NoteTask) {
+		w.enqueue(item{kind: kindCommands, key: ticket})
+	})
+}
+
+// planCommand returns the task for the oldest pending command of a ticket.
+func (p *planner) planCommand(tx store.Tx, it item) (oldest *task, err error) {
+	err = pipeline.EachPendingTask(tx, p.config.System, it.key, func(_ connectors.Key, comment string, row *agentv1.NoteTask) {
+		if oldest == nil || row.Digest < oldest.row.Digest {
+			oldest = &task{key: it.key, command: comment, row: row}
+		}
+	})
+	if oldest != nil {
+		oldest.compose = func(*connectors.Record) (*note, error) { return answerNote(oldest), nil }
+	}
+	return oldest, err
+}
+
+// answerNote returns nil if the command has not run.
+func answerNote(t *task) *note {
+	if t.row.Answer == "" {
+		return nil
+	}
+	return &note{notemark.AnswerTo(t.command), []block{paragraph("%s", markup.Literal(t.row.Answer))}}
+}
+
+// runCommand runs the command of t and stores its answer, unless it has run already or was changed since it was
+// found. A crash may repeat a command, but only before the ticket's next one. The results are as for perform.
+func (w *Writer) runCommand(ctx context.Context, t *task, rec *connectors.Record) (failure, err error) {
+	comments := rec.Comments()
+	i := slices.IndexFunc(comments, func(c connectors.Entry) bool { return c.Key == t.command })
+	answered := slices.ContainsFunc(comments, func(c connectors.Entry) bool { return notemark.Of(&c) == notemark.AnswerTo(t.command) })
+	if i < 0 || answered || t.row.Answer != "" || rec.Deleted || w.config.Now().Sub(comments[i].At) > pipeline.MaxCommandAge {
+		return nil, nil
+	}
+	command, ok := notemark.ParseCommand(&comments[i])
+	if !ok || !notemark.MayRun(&comments[i]) {
+		return nil, nil
+	}
+	if err := w.config.Gate.Check(); err != nil {
+		return nil, err
+	}
+	if t.row.Answer, failure = w.config.RunCommand(ctx, w.config.System, rec, &comments[i], command); failure != nil {
+		return failure, nil
+	}
+	return nil, w.saveRows(t)
+}

@@ -1,0 +1,516 @@
+package systemio
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// Engine is the part of the agent's engine that the loop uses. StepAll blocks until
+// its events are on stable storage.
+type Engine interface {
+	StepAll(builds ...func(nowMillis int64) event.Event) error
+}
+
+// Cursors reads the committed state of a system's listing.
+type Cursors interface {
+	// Unqueued returns those of keys for which no read is pending.
+	Unqueued(system string, keys []connectors.Key) ([]connectors.Key, error)
+	// Cursor returns the cursor of the change stream.
+	Cursor(system string) (connectors.Cursor, error)
+	// LastListing returns when the change stream was last read to its end.
+	LastListing(system string) (model.Listing, error)
+}
+
+// PollDefault is the default of Config.Poll.
+const PollDefault = 5 * time.Second
+
+const (
+	// idleFraction sets how fast polling slows: the pause is this fraction of the
+	// time since the last change, within Poll and IdlePoll.
+	idleFraction = 10
+	// maxItemsPerStep keeps a large page within the limits of one transaction.
+	maxItemsPerStep = 500
+	// maxRecordsPerStep is the limit if the core syncs the records in that step.
+	maxRecordsPerStep = 125
+	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
+	// between, which must keep up with the ops.
+	stepsPerTurn = 2
+)
+
+// PollerConfig configures the loop of one system.
+type PollerConfig struct {
+	System    string
+	Connector connectors.Source
+	// ReadBatch is Capabilities.ReadBatch.
+	ReadBatch int
+	// Select returns the parts of a record that the core needs now. Nil selects all.
+	Select func() connectors.Selection
+	// PageSize is Capabilities.PageSize.
+	PageSize int
+	// Summarize returns the fields by which the core can exclude a listed record without a read. It returns nil
+	// if every record is read, as does a nil function.
+	Summarize func() []string
+	// Past is core.PastQuery. It is nil unless the connector has Capabilities.TimeRanges.
+	Past func() (q *connectors.Query, ready bool, err error)
+	// Poll is the pause after a listing that reached the end; 0 means 5 s. While
+	// nothing changes, the pause grows up to IdlePoll.
+	Poll, IdlePoll time.Duration
+
+	Engine  Engine
+	Cursors Cursors
+	Now     func() time.Time
+	Log     *slog.Logger
+
+	// The following are shared with the system's write loop, and may be nil.
+	Failures *Failures
+	Gate     *AuthGate
+	Listed   *ListedRecords
+	Reach    *Reachability
+	// Slots limits the calls in progress by its capacity.
+	Slots chan struct{}
+	// Pace, unless it is nil, is called before the parts of a large page. It may block briefly.
+	Pace func()
+	// AwaitRun, unless it is nil, is called before each periodic call. It blocks between the runs of a schedule.
+	AwaitRun func(context.Context)
+	// Inspect, unless it is nil, is called with each record before the core gets it. It may call the system.
+	Inspect func(context.Context, *connectors.Record)
+	// Shadows is nil unless the connector has Capabilities.Table.
+	Shadows Shadows
+}
+
+// Poller reads one system. Its methods are safe for concurrent use.
+type Poller struct {
+	recent     recentKeys // for WatchScope
+	keySpaces  keySpaces
+	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
+	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
+	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
+	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
+	config     PollerConfig
+	listedUnix atomic.Int64 // when the listing last reached the end
+	// listFailure is why the last listing failed; nil if it succeeded.
+	listFailure   atomic.Pointer[connectors.Error]
+	bulkThrottled atomic.Bool              // listFailure is a rate limit during a full listing
+	missing       atomic.Pointer[[]string] // see MissingFields
+	pollNow       chan struct{}
+	checkNow      chan struct{} // wakes WatchDeletes
+	health        health
+	reads         [connectors.PrioritySweep + 1]Batcher[effect.Read] // by priority
+	cached        Batcher[*connectors.Record]                        // the reads that config.Listed answers
+
+	caughtUp chan struct{} // signaled when a listing from an empty cursor, or the first one of Run, has reached the end
+	// The sizes of the pages of polls, of the pages of the past and of scans, and of batches of reads.
+	pollLimit, bulkLimit, readLimit BatchLimit
+}
+
+// NewPoller returns a loop that is not running yet.
+func NewPoller(c PollerConfig) *Poller {
+	if c.Poll <= 0 {
+		c.Poll = PollDefault
+	}
+	c.IdlePoll = max(c.IdlePoll, c.Poll)
+	if c.Select == nil {
+		c.Select = func() connectors.Selection { return connectors.Selection{} }
+	}
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Listed == nil {
+		c.Listed = &ListedRecords{}
+	}
+	if c.AwaitRun == nil {
+		c.AwaitRun = func(context.Context) {}
+	}
+	if c.Summarize == nil {
+		c.Summarize = func() []string { return nil }
+	}
+	c.PageSize = cmp.Or(c.PageSize, defaultPageSize)
+	l := &Poller{config: c, pollNow: make(chan struct{}, 1), checkNow: make(chan struct{}, 1), caughtUp: make(chan struct{}, 1)}
+	l.cached.Size = maxListedRecords
+	for priority := range l.reads {
+		b := &l.reads[priority]
+		b.Size, b.Limit, b.Slots, b.MaxWait = c.ReadBatch, &l.readLimit, c.Slots, MaxBatchWait(connectors.Priority(priority))
+	}
+	return l
+}
+
+// MaxBatchWait returns how long a call of the given priority may wait for a batch
+// to fill while another batch is running.
+func MaxBatchWait(p connectors.Priority) time.Duration {
+	if p == connectors.PriorityLive {
+		return 50 * time.Millisecond
+	}
+	return 2 * time.Second
+}
+
+// progress is the state of Run between two pages.
+type progress struct {
+	rescan      bool      // the committed cursor expired
+	fullListing bool      // a listing from an empty cursor has not reached the end yet
+	more        bool      // another page is available now
+	signaled    bool      // Loop.caughtUp was signaled since Run or the last full listing began
+	started     bool      // a page was listed since Run began
+	sampled     bulk      // what the table was sampled for since the last page without More
+	changedAt   time.Time // when a listing last reported a change
+	failedAt    time.Time // when polls began to fail
+}
+
+// Run polls until ctx ends, and then returns nil. It returns an error only if a
+// step fails. A failing system is retried.
+func (l *Poller) Run(ctx context.Context) error {
+	if err := l.resumeRestoreCheck(); err != nil {
+		return err
+	}
+	p := progress{changedAt: l.config.Now()}
+	for ctx.Err() == nil {
+		l.config.AwaitRun(ctx)
+		err := l.list(ctx, &p)
+		failure, failed := errors.AsType[*connectors.Error](err)
+		if failed && failure.Restored {
+			l.restored.Store(true)
+		}
+		if _, ok := errors.AsType[rewrittenError](err); ok {
+			l.rewritten.Store(true)
+		}
+		switch {
+		case ctx.Err() != nil:
+		case err == nil:
+			l.listFailure.Store(nil)
+			if !p.more {
+				l.listedUnix.Store(l.config.Now().Unix())
+				idle := l.config.Now().Sub(p.changedAt)
+				l.pause(ctx, min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll))
+			}
+		case !failed:
+			return err
+		case failure.Class == connectors.ClassCursorExpired && !p.fullListing:
+			l.config.Failures.Record(err)
+			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
+			p.rescan = true
+		default:
+			p.rescan = p.rescan || failure.Class == connectors.ClassCursorExpired
+			l.bulkThrottled.Store(p.fullListing && failure.Class == connectors.ClassThrottled)
+			if l.ListFailure() == nil {
+				p.failedAt = l.config.Now()
+			}
+			l.backOff(ctx, failure, outagePause(l.config.Poll, l.config.Now().Sub(p.failedAt)))
+		}
+	}
+	return nil
+}
+
+// AwaitsBulkQuota reports whether ListFailure is the rate limit of a listing of all records, which
+// gets only a part of the quota and may wait for hours.
+func (l *Poller) AwaitsBulkQuota() bool { return l.bulkThrottled.Load() }
+
+// backOff records a failed listing and waits before the next attempt.
+func (l *Poller) backOff(ctx context.Context, failure *connectors.Error, wait time.Duration) {
+	l.listFailure.Store(failure)
+	l.config.Failures.Record(failure)
+	if failure.Class == connectors.ClassUnauthenticated && l.config.Gate != nil {
+		l.config.Log.Warn("authentication failed; the connection is paused until the credentials work",
+			"system", l.config.System, "error", failure)
+		return // the gate spaces the attempts
+	}
+	l.config.Log.Warn("polling failed; trying again, nothing is lost", "system", l.config.System,
+		"class", failure.Class, "error", failure, "wait", max(wait, failure.RetryAfter))
+	retry.Sleep(ctx, failure.RetryAfter) // PollNow must not shorten the wait that the system asked for
+	l.pause(ctx, wait-failure.RetryAfter)
+}
+
+// list processes one page of changes. Only the connector's errors are *connectors.Error.
+func (l *Poller) list(ctx context.Context, p *progress) error {
+	cursor, err := l.config.Cursors.Cursor(l.config.System)
+	if err != nil {
+		return err
+	}
+	if l.relist.Load() {
+		l.relisting.Store(true)
+		l.relist.Store(false)
+		p.rescan = true
+	}
+	if p.rescan {
+		cursor = nil
+	}
+	p.fullListing = p.fullListing || len(cursor) == 0
+	if p.more || l.config.Past == nil { // a poll must not wait for the records of the past
+		l.waitForRoom(ctx)
+	}
+	l.config.Gate.Wait(ctx)
+	if p.fullListing {
+		ctx, p.signaled = connectors.WithPriority(ctx, connectors.PriorityBackfill), false
+	}
+	began := l.config.Now()
+	q := connectors.Query{Cursor: cursor, Select: l.config.Select(), Summarize: l.config.Summarize()}
+	page, err := l.poll(ctx, &q)
+	if err != nil {
+		return asConnectorError(l.config.System, err)
+	}
+	base := event.Listed{Rescan: p.rescan, Since: q.Since}
+	if len(cursor) > 0 && l.config.Past != nil {
+		if restarted, err := l.restartIfSetBack(ctx, q, &page, &base); err != nil {
+			return err
+		} else if restarted {
+			cursor = nil
+		}
+	}
+	if err := l.detectRestore(ctx); err != nil {
+		return err
+	}
+	if err := l.screenPage(ctx, p, &page); err != nil {
+		return err
+	}
+	if err := l.commit(base, cursor, &page, began); err != nil {
+		return err
+	}
+	l.markSynced(ctx, len(page.Items) > 0)
+	if !page.More {
+		l.relisting.Store(false)
+	}
+	if page.UnlistedDeletes || p.rescan || !p.started {
+		p.started = true
+		signal(l.checkNow)
+	}
+	if !page.More && !p.signaled {
+		p.signaled = true
+		signal(l.caughtUp)
+	}
+	if len(page.Items) > 0 && !bytes.Equal(page.Next, cursor) {
+		p.changedAt = l.config.Now()
+		l.recent.add(page.Items)
+	}
+	p.rescan, p.fullListing, p.more = false, p.fullListing && page.More, page.More
+	if acker, ok := l.config.Connector.(connectors.Acker); ok {
+		if err := acker.Ack(ctx, page.Next); err != nil {
+			return asConnectorError(l.config.System, err)
+		}
+	}
+	return nil
+}
+
+// restartIfSetBack replaces page with the first one of a new change stream if the system's clock was set back since
+// the last poll. Changes after such a correction have times that the cursor has already passed.
+func (l *Poller) restartIfSetBack(ctx context.Context, q connectors.Query, page *connectors.Page, base *event.Listed) (bool, error) {
+	last, err := l.config.Cursors.LastListing(l.config.System)
+	if err != nil {
+		return false, err
+	}
+	back := last.SetBack(ClockOffset(l.config.Connector))
+	if back == 0 {
+		return false, nil
+	}
+	l.config.Log.Warn("the system's clock was set back; listing the recent changes again", "system", l.config.System, "by", back.Round(time.Second))
+	q.Cursor = nil
+	if *page, err = l.poll(ctx, &q); err != nil {
+		return false, asConnectorError(l.config.System, err)
+	}
+	if l.config.Now().Sub(last.At) > recentTime/2 {
+		base.Since = q.Since // the correction may be older than the new stream, so the past is listed again too
+	}
+	return true, nil
+}
+
+// poll returns the next page of the change stream. For its first page, it sets q.Since if the connector can use that.
+func (l *Poller) poll(ctx context.Context, q *connectors.Query) (connectors.Page, error) {
+	if len(q.Cursor) > 0 || l.config.Past == nil {
+		return l.changes(ctx, *q, &l.pollLimit)
+	}
+	q.Since, _ = l.streamStart()
+	page, err := l.changes(ctx, *q, &l.pollLimit)
+	if err != nil {
+		return page, err
+	}
+	// The first response shows the system's clock. A start in its future would lose changes.
+	switch start, known := l.streamStart(); {
+	case !known:
+		q.Since = time.Time{}
+	case start.Sub(q.Since).Abs() > recentTime/2:
+		q.Since = start
+	default:
+		return page, nil
+	}
+	return l.changes(ctx, *q, &l.pollLimit)
+}
+
+// changes calls Changes and caches the records that the page carries.
+func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLimit) (connectors.Page, error) {
+	listing := l.config.Listed.beginListing()
+	polling := !q.ListsPast() // a slow page of the past does not show that the system is down
+	if polling {
+		l.config.Reach.Begin()
+		l.health.begin()
+	}
+	page, err := l.fetchPage(ctx, recording.Source(l.config.Connector).Changes, q, limit)
+	if polling {
+		l.config.Reach.End(cmp.Or(ctx.Err(), err))
+		l.health.end(err)
+	}
+	for i := range page.Items {
+		l.inspect(ctx, page.Items[i].Record)
+	}
+	l.config.Listed.endListing(listing, page.Items, l.config.Now())
+	return page, err
+}
+
+// commit passes a page to the core, in events that extend base. The cursor advances with the last of them.
+func (l *Poller) commit(base event.Listed, cursor connectors.Cursor, page *connectors.Page, began time.Time) error {
+	// A deletion is queued before any record is synced, because that record may replace the deleted one.
+	current := len(page.Items) > 0 && !slices.ContainsFunc(page.Items, func(item connectors.Item) bool { return item.Record == nil || item.Deleted != nil })
+	limit := maxItemsPerStep
+	if current {
+		limit = maxRecordsPerStep
+		l.noteMissingFields(page.Items[len(page.Items)-1].Record, l.config.Select())
+	}
+	var parts []*event.Listed
+	for rest, last := page.Items, false; !last; {
+		e := new(base)
+		e.System, e.Items, e.Next, e.More, e.ClockAhead = l.config.System, rest, page.Next, page.More, ClockOffset(l.config.Connector)
+		if last = len(rest) <= limit; !last {
+			e.Items, e.Next, e.More, rest = slices.Clip(rest[:limit]), cursor, true, rest[limit:]
+		}
+		parts = append(parts, e)
+	}
+	if base.Until.IsZero() {
+		parts[0].Recovered, parts[0].Probe = l.health.takeRecovery(l.config.Now())
+	}
+	for turn := range slices.Chunk(parts, stepsPerTurn) {
+		if l.config.Pace != nil && len(parts) > 1 {
+			l.config.Pace()
+		}
+		if err := l.commitParts(turn, began, current); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// commitParts passes parts of a page to the core. current means that all its items have records.
+func (l *Poller) commitParts(parts []*event.Listed, began time.Time, current bool) error {
+	steps := make([]func(int64) event.Event, len(parts))
+	for i, e := range parts {
+		steps[i] = func(now int64) event.Event {
+			e.NowMillis, e.Elapsed, e.Current = now, l.config.Now().Sub(began), current && l.config.Listed.holdsAll(e.Items)
+			return *e
+		}
+	}
+	if err := l.config.Engine.StepAll(steps...); err != nil {
+		return err
+	}
+	for _, e := range parts {
+		if !e.Current {
+			continue
+		}
+		if err := l.forgetSynced(e.Items); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forgetSynced removes the records from the cache that the core will not ask for.
+func (l *Poller) forgetSynced(items []connectors.Item) error {
+	keys := make([]connectors.Key, len(items))
+	for i, item := range items {
+		keys[i] = item.Key
+	}
+	synced, err := l.config.Cursors.Unqueued(l.config.System, keys)
+	for _, key := range synced {
+		l.config.Listed.take(key)
+	}
+	return err
+}
+
+// waitForRoom delays the next page while the core works through a full cache. If
+// the core stops taking records, the cache is emptied: a record that is needed
+// later is then read again.
+func (l *Poller) waitForRoom(ctx context.Context) {
+	const step, maxStall = 20 * time.Millisecond, time.Second
+	stalled := time.Duration(0)
+	for size := l.config.Listed.len(); size >= maxListedRecords && retry.Sleep(ctx, step); {
+		before := size
+		if size = l.config.Listed.len(); size < before {
+			stalled = 0
+		} else if stalled += step; stalled >= maxStall {
+			l.config.Listed.clear()
+			return
+		}
+	}
+}
+
+// Watch polls whenever the connector signals a change, until ctx ends. It returns
+// at once if the connector is not a Watcher.
+func (l *Poller) Watch(ctx context.Context) {
+	watcher, ok := l.config.Connector.(connectors.Watcher)
+	if !ok {
+		return
+	}
+	var backoff retry.Backoff
+	for ctx.Err() == nil {
+		began := l.config.Now()
+		err := watcher.Watch(ctx, l.PollNow)
+		if l.config.Now().Sub(began) > time.Minute {
+			backoff.Reset()
+		}
+		l.config.Log.Debug("watching for changes stopped; polling continues", "system", l.config.System, "error", err)
+		retry.Sleep(ctx, backoff.Next())
+	}
+}
+
+// PollNow makes the loop poll immediately.
+func (l *Poller) PollNow() { signal(l.pollNow) }
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+// ListedUnix returns when the listing last reached the end, in Unix seconds, or 0.
+func (l *Poller) ListedUnix() int64 { return l.listedUnix.Load() }
+
+// ListFailure returns why the last listing failed, or nil if it succeeded.
+func (l *Poller) ListFailure() *connectors.Error { return l.listFailure.Load() }
+
+func (l *Poller) pause(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	case <-l.pollNow:
+	}
+}
+
+// ClockOffset returns how far the clock of an object's system is ahead of the local one, or 0 if
+// that is unknown.
+func ClockOffset(object any) time.Duration {
+	if clocked, ok := object.(connectors.Clocked); ok {
+		if offset, known := clocked.ClockOffset(); known {
+			return offset
+		}
+	}
+	return 0
+}
+
+// asConnectorError wraps other errors, so that a failing connector never stops the agent.
+func asConnectorError(system string, err error) error {
+	var e *connectors.Error
+	if errors.As(err, &e) {
+		return err
+	}
+	return &connectors.Error{Class: connectors.ClassUnavailable, System: system, Op: "list", Err: err}
+}

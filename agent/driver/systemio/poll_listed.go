@@ -1,0 +1,113 @@
+package systemio
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+const (
+	// maxListedRecords is the number of cached records at which listing waits for
+	// the core to catch up.
+	maxListedRecords = 1000
+	// maxListedAge is how long an unused record stays cached. Some are never used, because the core
+	// does not ask for a record whose revision it already has.
+	maxListedAge = time.Minute
+)
+
+// ListedRecords caches the full records that some connectors include in a listing, which saves a
+// read when the core asks for them. A record is never returned if its key was read or written after
+// its listing started, because the core may then have seen a newer state.
+//
+// The zero value is ready to use, and a nil pointer holds nothing. It is safe for concurrent use.
+type ListedRecords struct {
+	mu       sync.Mutex
+	records  map[connectors.Key]listedRecord
+	listings []*listing // in progress
+}
+
+// listing is one call of Changes.
+type listing struct {
+	touched map[connectors.Key]bool // the keys that were read, written or otherwise listed during the call
+}
+
+type listedRecord struct {
+	record *connectors.Record
+	at     time.Time
+}
+
+// Invalidate must be called after a key was read or written, before the core gets
+// the result.
+func (l *ListedRecords) Invalidate(key connectors.Key) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.invalidate(key)
+}
+
+func (l *ListedRecords) invalidate(key connectors.Key) {
+	delete(l.records, key)
+	for _, call := range l.listings {
+		call.touched[key] = true
+	}
+}
+
+func (l *ListedRecords) beginListing() *listing {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	call := &listing{touched: map[connectors.Key]bool{}}
+	l.listings = append(l.listings, call)
+	return call
+}
+
+func (l *ListedRecords) endListing(call *listing, items []connectors.Item, now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.listings = slices.DeleteFunc(l.listings, func(other *listing) bool { return other == call })
+	if l.records == nil {
+		l.records = map[connectors.Key]listedRecord{}
+	}
+	for key, r := range l.records {
+		if now.Sub(r.at) > maxListedAge {
+			delete(l.records, key)
+		}
+	}
+	for _, item := range items {
+		l.invalidate(item.Key) // of two listings that overlap, either may have the newer record
+		if item.Record != nil && item.Record.Key == item.Key && item.Deleted == nil && !call.touched[item.Key] {
+			l.records[item.Key] = listedRecord{item.Record, now}
+		}
+	}
+}
+
+// holdsAll reports whether the records of all items are cached, and thus current.
+func (l *ListedRecords) holdsAll(items []connectors.Item) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return !slices.ContainsFunc(items, func(item connectors.Item) bool { return l.records[item.Key].record != item.Record })
+}
+
+// take removes and returns the record of a key, or returns nil.
+func (l *ListedRecords) take(key connectors.Key) *connectors.Record {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := l.records[key]
+	delete(l.records, key)
+	return r.record
+}
+
+func (l *ListedRecords) len() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.records)
+}
+
+func (l *ListedRecords) clear() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	clear(l.records)
+}

@@ -1,0 +1,171 @@
+package systemio
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+)
+
+const (
+	// maxProbeWait limits how long a failed call waits for the poll that shows whether the system is down.
+	maxProbeWait = 5 * time.Second
+	// While polls fail, the pause is 1/outageFraction of the time since the first failure, within
+	// Config.Poll and maxOutagePause.
+	outageFraction = 4
+	maxOutagePause = 30 * time.Second
+	// While only writes fail, the polls start one retry per writeProbeInterval, until no write has failed for
+	// writeProbeTime. That exceeds the longest backoff.
+	writeProbeInterval = 15 * time.Second
+	writeProbeTime     = 6 * time.Minute
+	// maxIsolatingReads limits the extra calls that look for the records that make a batch fail.
+	maxIsolatingReads = 32
+)
+
+// health records the results of the polls, which show whether a failed call was about one record or
+// about the whole system.
+type health struct {
+	mu                sync.Mutex
+	started, finished uint64            // numbers of polls
+	failure           *connectors.Error // of the last poll, unless that was a rate limit or an expired cursor
+	interrupted       bool              // see takeRecovery
+	// writeFailed is when the system was last unavailable for a write, and writeWorked whether one has worked since.
+	writeFailed, probed time.Time
+	writeWorked         bool
+	changed             chan struct{} // closed when a poll finishes; nil unless a caller waits
+}
+
+func (h *health) begin() {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.started++
+}
+
+func (h *health) end(err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.finished, h.failure = h.started, nil
+	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class != connectors.ClassThrottled && e.Class != connectors.ClassCursorExpired {
+		h.failure, h.interrupted = e, true
+	}
+	if h.changed != nil {
+		close(h.changed)
+		h.changed = nil
+	}
+}
+
+// takeRecovery returns the Recovered and Probe of event.Listed for a poll that has succeeded.
+func (h *health) takeRecovery(now time.Time) (recovered, probe bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	isDue := now.Sub(h.writeFailed) < writeProbeTime && now.Sub(h.probed) >= writeProbeInterval
+	recovered = h.interrupted || isDue && h.writeWorked
+	if h.interrupted = false; recovered {
+		h.writeFailed = time.Time{}
+	}
+	if isDue {
+		h.probed = now
+	}
+	return recovered, isDue && !recovered
+}
+
+// ReportWrite records the result of a write that was sent. The polls may miss an outage of writes, such as a locked or
+// read-only database.
+func (l *Poller) ReportWrite(err error) {
+	h := &l.health
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	switch {
+	case connectors.ClassOf(err) == connectors.ClassUnavailable:
+		h.writeFailed, h.writeWorked = l.config.Now(), false
+	case err == nil && !h.writeWorked && !h.writeFailed.IsZero():
+		h.writeWorked = true
+		l.PollNow()
+	}
+}
+
+// outagePause returns the pause after a failed poll, if polls have been failing for the given time.
+func outagePause(poll, failing time.Duration) time.Duration {
+	return max(poll, min(failing/outageFraction, maxOutagePause))
+}
+
+// Outage returns the error of the last poll, or nil if that worked. If it worked and probe is set, Outage
+// polls again and waits up to five seconds for the result. Concurrent calls share a poll.
+func (l *Poller) Outage(ctx context.Context, probe bool) *connectors.Error {
+	h := &l.health
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.failure != nil || !probe || h.started == 0 {
+		return h.failure
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxProbeWait)
+	defer cancel()
+	l.PollNow()
+	for next := h.started + 1; h.finished < next && h.failure == nil && ctx.Err() == nil; {
+		if h.changed == nil {
+			h.changed = make(chan struct{})
+		}
+		changed := h.changed
+		h.mu.Unlock()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+		h.mu.Lock()
+	}
+	return h.failure
+}
+
+// ExcuseByOutage turns a missing record or a missing permission into ClassUnavailable, if outage is not nil.
+// A gateway that answers every request with 404 or 403 shows nothing about a record. fault may be nil.
+func ExcuseByOutage(fault *model.Fault, outage *connectors.Error) {
+	if fault == nil || outage == nil || fault.MergedInto != "" || fault.Moved {
+		return
+	}
+	switch fault.Class {
+	case connectors.ClassNotFound, connectors.ClassDenied:
+		*fault = model.Fault{Class: connectors.ClassUnavailable, Message: "the system also refuses to list changes", RetryAfter: fault.RetryAfter}
+	case connectors.ClassUnavailable:
+		fault.Status = 0 // it is not this content that a firewall blocks
+	}
+}
+
+// isAbsence reports whether err claims that a record is gone or hidden.
+func isAbsence(err error) bool {
+	class := connectors.ClassOf(err)
+	return class == connectors.ClassNotFound || class == connectors.ClassDenied
+}
+
+// mayBeCausedByOne reports whether one record of a batch can cause err for all of them.
+func mayBeCausedByOne(err error) bool {
+	e, ok := errors.AsType[*connectors.Error](err)
+	return ok && (e.Class == connectors.ClassMalformed || e.Class == connectors.ClassInvalid && e.Field == "" ||
+		e.Class == connectors.ClassDenied || e.Class == connectors.ClassUnavailable && e.Status == http.StatusInternalServerError)
+}
+
+// isolateFailures reads the halves of a batch that has failed as a whole, and so on, so that a record
+// that the system cannot return does not take the others with it. It replaces results in place. budget is
+// the number of calls that it may still make.
+func isolateFailures(keys []connectors.Key, results []connectors.ReadResult, budget *int, read func([]connectors.Key) []connectors.ReadResult) {
+	if !failedAsWhole(results) {
+		return
+	}
+	for _, half := range [][2]int{{0, len(keys) / 2}, {len(keys) / 2, len(keys)}} {
+		if *budget == 0 {
+			return
+		}
+		*budget--
+		part := results[half[0]:half[1]]
+		copy(part, read(keys[half[0]:half[1]]))
+		isolateFailures(keys[half[0]:half[1]], part, budget, read)
+	}
+}
+
+func failedAsWhole(results []connectors.ReadResult) bool {
+	return len(results) > 1 && !slices.ContainsFunc(results, func(r connectors.ReadResult) bool { return !mayBeCausedByOne(r.Err) })
+}

@@ -1,0 +1,170 @@
+package systemio_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// A gateway starts to answer every path with 404 between two polls.
+func TestMissingRecordDuringOutage(t *testing.T) {
+	var down atomic.Bool
+	notFound := &connectors.Error{Class: connectors.ClassNotFound, Status: 404}
+	d := &fake{
+		changes: func(string) (connectors.Page, error) {
+			if down.Load() {
+				return connectors.Page{}, notFound
+			}
+			return connectors.Page{Next: connectors.Cursor("end")}, nil
+		},
+		read: func(context.Context) (connectors.Record, error) { return connectors.Record{}, notFound },
+	}
+	withLoop(t, d, func(t *testing.T, l *systemio.Poller, _ chan error) {
+		wantRead := func(want connectors.Class) {
+			t.Helper()
+			synctest.Wait()
+			if err := l.Read(t.Context(), effect.Read{Key: "7", Expected: true})(); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			var got connectors.Class
+			for _, e := range d.received() {
+				if failed, ok := e.(event.ReadFailed); ok {
+					got = failed.Fault.Class
+				}
+			}
+			if got != want {
+				t.Errorf("the read failed with %q, want %q", got, want)
+			}
+		}
+		recoveries := func() int {
+			return len(slices.DeleteFunc(d.received(), func(e event.Event) bool {
+				listed, _ := e.(event.Listed)
+				return !listed.Recovered
+			}))
+		}
+		wantRead(connectors.ClassNotFound)
+		down.Store(true)
+		wantRead(connectors.ClassUnavailable)
+		time.Sleep(21 * time.Second)
+		down.Store(false)
+		time.Sleep(systemio.PollDefault)
+		if n := recoveries(); n != 1 {
+			t.Errorf("%d recoveries one poll after the outage", n)
+		}
+		wantRead(connectors.ClassNotFound)
+		if n := recoveries(); n != 1 {
+			t.Errorf("%d recoveries", n)
+		}
+	})
+}
+
+// listed counts the pages that were marked as Recovered, and as Probe.
+func listed(d *fake) (recoveries, probes int) {
+	for _, e := range d.received() {
+		if e, _ := e.(event.Listed); e.Recovered {
+			recoveries++
+		} else if e.Probe {
+			probes++
+		}
+	}
+	return recoveries, probes
+}
+
+func TestEndOfALongOutageIsNoticedSoon(t *testing.T) {
+	var failures atomic.Int32
+	d := &fake{changes: func(string) (connectors.Page, error) {
+		if failures.Add(1) <= 100 {
+			return connectors.Page{}, &connectors.Error{Class: connectors.ClassUnavailable}
+		}
+		return connectors.Page{Next: connectors.Cursor("end")}, nil
+	}}
+	withLoop(t, d, func(t *testing.T, _ *systemio.Poller, _ chan error) {
+		for failures.Load() < 100 {
+			time.Sleep(time.Second)
+		}
+		time.Sleep(systemio.PollDefault + 30*time.Second)
+		if recoveries, _ := listed(d); recoveries != 1 {
+			t.Errorf("%d recoveries after one poll and 30 seconds", recoveries)
+		}
+	})
+}
+
+func TestOutageOfWritesIsProbed(t *testing.T) {
+	d := &fake{changes: func(string) (connectors.Page, error) { return connectors.Page{Next: connectors.Cursor("end")}, nil }}
+	withLoop(t, d, func(t *testing.T, l *systemio.Poller, _ chan error) {
+		l.ReportWrite(&connectors.Error{Class: connectors.ClassUnavailable})
+		time.Sleep(time.Minute)
+		if recoveries, probes := listed(d); recoveries != 0 || probes < 2 || probes > 4 {
+			t.Errorf("while writes fail: %d recoveries and %d probes in a minute", recoveries, probes)
+		}
+		l.ReportWrite(nil)
+		time.Sleep(30 * time.Second)
+		recoveries, before := listed(d)
+		time.Sleep(time.Hour)
+		if later, probes := listed(d); recoveries != 1 || later != 1 || probes != before {
+			t.Errorf("after a write has worked: %d and then %d recoveries, and %d more probes", recoveries, later, probes-before)
+		}
+	})
+}
+
+// poisoned fails every batch that has one of the bad keys.
+type poisoned struct {
+	*fake
+	bad   []connectors.Key
+	err   error
+	calls int
+}
+
+func (p *poisoned) Read(_ context.Context, keys []connectors.Key, _ connectors.Selection) []connectors.ReadResult {
+	p.calls++
+	results := make([]connectors.ReadResult, len(keys))
+	for i, key := range keys {
+		if results[i].Record.Key = key; slices.ContainsFunc(keys, func(k connectors.Key) bool { return slices.Contains(p.bad, k) }) {
+			results[i].Err = p.err
+		}
+	}
+	return results
+}
+
+func TestOneRecordDoesNotFailItsBatch(t *testing.T) {
+	for _, c := range []struct {
+		err              connectors.Error
+		failed, maxCalls int
+	}{
+		{connectors.Error{Class: connectors.ClassMalformed}, 2, 25},
+		{connectors.Error{Class: connectors.ClassUnavailable, Status: 500}, 2, 25},
+		{connectors.Error{Class: connectors.ClassUnavailable, Status: 503}, 64, 1},
+	} {
+		d := &poisoned{fake: &fake{}, bad: []connectors.Key{"3", "50"}, err: &c.err}
+		l := systemio.NewPoller(systemio.PollerConfig{Connector: d, ReadBatch: 64, Engine: d, Cursors: d, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+		run := l.Read(t.Context(), effect.Read{Key: "0"})
+		for i := 1; i < 64; i++ {
+			l.Read(t.Context(), effect.Read{Key: connectors.Key(fmt.Sprint(i))})
+		}
+		if err := run(); err != nil {
+			t.Fatal(err)
+		}
+		failed := 0
+		for _, e := range d.received() {
+			for _, result := range e.(event.Results).Events {
+				if _, ok := result.(event.ReadFailed); ok {
+					failed++
+				}
+			}
+		}
+		if failed != c.failed || d.calls > c.maxCalls {
+			t.Errorf("%v: %d reads failed in %d calls", &c.err, failed, d.calls)
+		}
+	}
+}

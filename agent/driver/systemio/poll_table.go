@@ -1,0 +1,265 @@
+package systemio
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+const (
+	// reloadWait is how long rows must stay absent, with none coming back, to count as deleted. A table that is
+	// emptied and loaded again within that time loses nothing.
+	reloadWait = 5 * time.Second
+	// A check for absent rows is repeated once a record that was listed before it has been linked, and then hourly.
+	recheckDelay, checkInterval = maxListedAge + reloadWait, time.Hour
+	// checkPauseFactor keeps the checks of a large table from taking more than a fifth of the time.
+	checkPauseFactor = 4
+	// A page with this many deleted or other items may belong to an accident.
+	minBulkDeletes, minBulkChanges = 10, 100
+)
+
+// A rewrittenError is the cause of an expired cursor if a statement such as TRUNCATE may have replaced the rows.
+type rewrittenError interface {
+	error
+	TableRewritten()
+}
+
+// Shadows reads the linked records of a table.
+type Shadows interface {
+	// ActiveKeys returns up to limit keys of synced records that follow after, in the store's order. "" precedes
+	// all keys.
+	ActiveKeys(after connectors.Key, limit int) ([]connectors.Key, error)
+	// WithoutTombstone returns those of keys whose deletion the core has not received.
+	WithoutTombstone(keys []connectors.Key) ([]connectors.Key, error)
+	// SampleKeys returns the keys for a model.Sample.
+	SampleKeys() ([]connectors.Key, error)
+	// Compare is core.CompareSample.
+	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
+	// IsCheckingRestore reports whether the core waits for event.RestoreChecked.
+	IsCheckingRestore() (bool, error)
+}
+
+// sample reads a random sample of the table. Only the connector's errors are *connectors.Error.
+func (l *Poller) sample(ctx context.Context) (model.Sample, error) {
+	keys, err := l.config.Shadows.SampleKeys()
+	if err != nil {
+		return model.Sample{}, err
+	}
+	if len(keys) == 0 {
+		return model.Sample{}, nil
+	}
+	l.config.Gate.Wait(ctx)
+	results := ReadAll(ctx, l.config.Connector, keys, l.config.Select())
+	for _, r := range results {
+		if class := connectors.ClassOf(r.Err); class != "" && class != connectors.ClassNotFound && class != connectors.ClassInvalid {
+			return model.Sample{}, asConnectorError(l.config.System, r.Err)
+		}
+	}
+	return l.config.Shadows.Compare(keys, results)
+}
+
+// mayBeAccident reports whether so many rows were deleted that the table must be sampled. In a small table, that
+// takes all rows.
+func (l *Poller) mayBeAccident(deleted int) (bool, error) {
+	if deleted == 0 || deleted >= minBulkDeletes {
+		return deleted > 0, nil
+	}
+	keys, err := l.config.Shadows.SampleKeys()
+	return deleted >= len(keys), err
+}
+
+func (l *Poller) reportSample(s model.Sample) error {
+	if s.Missing+s.Changed == 0 {
+		return nil
+	}
+	return l.config.Engine.StepAll(func(now int64) event.Event { return event.Sampled{NowMillis: now, System: l.config.System, Sample: s} })
+}
+
+// bulk is a set of kinds of changes.
+type bulk struct{ deletes, changes bool }
+
+// screenPage passes the core a sample of the table before the first large page of a run of pages, so that a brake
+// can engage before any of those changes is sent.
+func (l *Poller) screenPage(ctx context.Context, p *progress, page *connectors.Page) error {
+	if l.config.Shadows == nil {
+		return nil
+	}
+	deleted := 0
+	for _, item := range page.Items {
+		if item.Deleted != nil {
+			deleted++
+		}
+	}
+	many, err := l.mayBeAccident(deleted)
+	if err != nil {
+		return err
+	}
+	seen := bulk{deletes: p.sampled.deletes || many, changes: p.sampled.changes || len(page.Items)-deleted >= minBulkChanges}
+	if seen != p.sampled {
+		s, err := l.sample(ctx)
+		if err == nil && s.Size >= model.FewRows && 2*s.Missing > s.Size && retry.Sleep(ctx, reloadWait) {
+			s, err = l.sample(ctx)
+		}
+		if err != nil {
+			return err
+		}
+		if err := l.reportSample(s); err != nil {
+			return err
+		}
+	}
+	if p.sampled = seen; !page.More {
+		p.sampled = bulk{}
+	}
+	return nil
+}
+
+// keySpaces caches model.Sample.KeepsKeys by key space.
+type keySpaces struct {
+	mu   sync.Mutex
+	kept map[string]bool
+}
+
+// keepsKeys returns connectors.Record.KeysKept. It samples the table before the core gets the first record of a
+// key space.
+func (l *Poller) keepsKeys(ctx context.Context, space string) bool {
+	if l.config.Shadows == nil || space == "" {
+		return false
+	}
+	const maxCached = 4096
+	k := &l.keySpaces
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if kept, known := k.kept[space]; known {
+		return kept
+	}
+	s, err := l.sample(ctx)
+	if err != nil {
+		return false // the record is held if it has changed, until it is read again
+	}
+	if k.kept == nil || len(k.kept) == maxCached {
+		k.kept = map[string]bool{}
+	}
+	k.kept[space] = s.KeepsKeys(space)
+	return k.kept[space]
+}
+
+// WatchDeletes finds the deleted rows that polls do not list, until ctx ends. It returns at once unless the connector
+// is a table and a connectors.AbsenceChecker. It returns an error only if the store fails.
+func (l *Poller) WatchDeletes(ctx context.Context) error {
+	checker, ok := l.config.Connector.(connectors.AbsenceChecker)
+	if !ok || l.config.Shadows == nil {
+		return nil
+	}
+	for wait := checkInterval; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-l.checkNow:
+			wait = recheckDelay
+		case <-time.After(wait):
+			wait = checkInterval
+		}
+		l.config.AwaitRun(ctx)
+		if l.ListFailure() != nil { // the next poll may show that the database was restored
+			signal(l.checkNow)
+			retry.Sleep(ctx, l.config.Poll)
+			continue
+		}
+		began, restored, rewritten := l.config.Now(), l.restored.Swap(false), l.rewritten.Swap(false)
+		absent, err := l.findAbsent(ctx, checker)
+		pause := checkPauseFactor * l.config.Now().Sub(began)
+		if err == nil && len(absent) > 0 {
+			err = l.reportAbsent(ctx, checker, absent, restored, rewritten)
+		}
+		if err == nil {
+			err = l.endRestoreCheck(ctx, began.UnixMilli())
+		}
+		if _, failed := errors.AsType[*connectors.Error](err); failed {
+			l.config.Log.Debug("looking for deleted rows failed; trying again", "system", l.config.System, "error", err)
+			pause = l.config.Poll
+			l.restored.CompareAndSwap(false, restored)
+			l.rewritten.CompareAndSwap(false, rewritten)
+			signal(l.checkNow)
+		} else if err != nil && ctx.Err() == nil {
+			return err
+		}
+		retry.Sleep(ctx, pause)
+	}
+}
+
+// findAbsent returns the synced keys that have no row and no tombstone.
+func (l *Poller) findAbsent(ctx context.Context, checker connectors.AbsenceChecker) (all []connectors.Key, err error) {
+	for after := connectors.Key(""); ; {
+		keys, err := l.config.Shadows.ActiveKeys(after, max(l.config.ReadBatch, 1))
+		if err != nil {
+			return nil, err
+		}
+		if len(keys) == 0 {
+			return all, nil
+		}
+		after = keys[len(keys)-1]
+		if keys, err = l.absent(ctx, checker, keys); err != nil {
+			return nil, err
+		}
+		if keys, err = l.config.Shadows.WithoutTombstone(keys); err != nil {
+			return nil, err
+		}
+		all = append(all, keys...)
+	}
+}
+
+func (l *Poller) absent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key) (all []connectors.Key, err error) {
+	for chunk := range slices.Chunk(keys, max(l.config.ReadBatch, 1)) {
+		l.config.Gate.Wait(ctx)
+		absent, err := checker.Absent(connectors.WithPriority(ctx, connectors.PriorityBackfill), chunk)
+		if err != nil {
+			return nil, asConnectorError(l.config.System, err)
+		}
+		all = append(all, absent...)
+	}
+	return all, nil
+}
+
+// reportAbsent waits until no more of the keys come back, and passes the core the rest.
+func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChecker, keys []connectors.Key, restored, rewritten bool) (err error) {
+	for before := 0; len(keys) != before; {
+		if before = len(keys); !retry.Sleep(ctx, reloadWait) {
+			return nil
+		}
+		if keys, err = l.absent(ctx, checker, keys); err != nil {
+			return err
+		}
+	}
+	if err := l.detectRestore(ctx); err != nil {
+		return err
+	}
+	if many, err := l.mayBeAccident(len(keys)); err != nil {
+		return err
+	} else if many {
+		s, err := l.sample(ctx)
+		if err != nil {
+			return err
+		}
+		s.Truncated = rewritten || l.rewritten.Load()
+		if err := l.reportSample(s); err != nil {
+			return err
+		}
+	}
+	for chunk := range slices.Chunk(keys, maxItemsPerStep) {
+		err := l.config.Engine.StepAll(func(now int64) event.Event {
+			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk, Restored: restored || l.restored.Load()}
+		})
+		if err != nil {
+			return err
+		}
+	}
+	l.markSynced(ctx, len(keys) > 0)
+	return nil
+}

@@ -1,0 +1,80 @@
+package systemio_test
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// reloadedTable has the linked keys 1, 2 and 3. It starts empty, and each row is back after its delay.
+type reloadedTable struct {
+	*fake
+	start time.Time
+	back  map[connectors.Key]time.Duration
+}
+
+func (r reloadedTable) Absent(_ context.Context, keys []connectors.Key) ([]connectors.Key, error) {
+	return slices.DeleteFunc(slices.Clone(keys), func(key connectors.Key) bool { return r.back[key] != 0 && time.Since(r.start) >= r.back[key] }), nil
+}
+
+func (reloadedTable) ActiveKeys(after connectors.Key, _ int) ([]connectors.Key, error) {
+	return slices.DeleteFunc([]connectors.Key{"1", "2", "3"}, func(key connectors.Key) bool { return key <= after }), nil
+}
+
+func (reloadedTable) WithoutTombstone(keys []connectors.Key) ([]connectors.Key, error) {
+	return keys, nil
+}
+
+func (reloadedTable) IsCheckingRestore() (bool, error) { return false, nil }
+
+func (reloadedTable) SampleKeys() ([]connectors.Key, error) { return nil, nil }
+
+func (reloadedTable) Compare([]connectors.Key, []connectors.ReadResult) (model.Sample, error) {
+	return model.Sample{}, nil
+}
+
+func TestRowsVanishOnceTheReloadHasEnded(t *testing.T) {
+	for _, restored := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &fake{cursor: connectors.Cursor("old"), changes: func(cursor string) (connectors.Page, error) {
+				if cursor == "old" {
+					return connectors.Page{}, &connectors.Error{Class: connectors.ClassCursorExpired, Restored: restored}
+				}
+				return page("new", false), nil
+			}}
+			table := reloadedTable{d, time.Now(), map[connectors.Key]time.Duration{"1": 4 * time.Second, "2": 9 * time.Second}}
+			l := systemio.NewPoller(systemio.PollerConfig{
+				System: "table", Connector: table, Shadows: table, Engine: d, Cursors: d, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+			})
+			ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			defer cancel()
+			var loops sync.WaitGroup
+			for _, run := range []func(context.Context) error{l.Run, l.WatchDeletes} {
+				loops.Go(func() {
+					if err := run(ctx); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			loops.Wait()
+			var keys []connectors.Key
+			for _, e := range d.received() {
+				if v, ok := e.(event.Vanished); ok && v.Restored == restored {
+					keys = append(keys, v.Keys...)
+				}
+			}
+			if !slices.Equal(keys, []connectors.Key{"3"}) {
+				t.Errorf("restored %t: the keys %v vanished, want only 3", restored, keys)
+			}
+		})
+	}
+}

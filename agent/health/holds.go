@@ -1,0 +1,117 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+const brakePrefix = "brake."
+
+// addHolds lists one problem for each brake and each cause of holds, however many records it affects.
+func (l *list) addHolds() {
+	var restored []*adminv1.SystemStatus
+	for _, s := range l.Status.Systems {
+		for _, kind := range s.ActiveBrakes {
+			if kind == string(model.BrakeRestored) {
+				restored = append(restored, s)
+			} else {
+				l.add(aboutSystem(s, l.brake(s, kind)))
+			}
+		}
+	}
+	l.addRestored(restored)
+	for _, h := range l.Holds {
+		p := &adminv1.Problem{
+			Code: h.Code, Severity: problem.Warning, Since: timestamppb.New(h.Since), Subject: h.System, Instance: h.Cause, Detail: h.Message,
+			Command: []string{"holds", "show", "--system", h.System, "--code", h.Code},
+		}
+		var system *adminv1.SystemStatus // nil if it does not run
+		if i := slices.IndexFunc(l.Status.Systems, func(s *adminv1.SystemStatus) bool { return s.System == h.System }); i >= 0 {
+			system = l.Status.Systems[i]
+			p.Pacts = []string{system.Pact}
+		}
+		switch {
+		case strings.HasPrefix(h.Code, brakePrefix):
+			continue
+		case h.Alerting > 0:
+			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "hold")
+			p.Remedy = "These changes wait until you fix their cause. Everything else keeps syncing."
+		case h.Pending > 0 && system != nil && l.isOverdue(l.waitOf(&h, system)):
+			p.Count, p.Since, p.Detail = uint32(h.Pending), timestamppb.New(h.PendingSince), ""
+			p.Message = fmt.Sprintf("system %s: %s waiting, the oldest for %s: %s",
+				h.System, count(h.Pending, "change"), l.Now.Sub(h.PendingSince).Round(time.Minute), h.PendingMessage)
+			p.Remedy = "Fix the cause, or acknowledge the holds to go without these changes. Everything else keeps syncing."
+			l.add(p)
+			continue
+		case h.Pending > 0 && h.Code == waits.CodeRefWaiting:
+			p.Severity, p.Count, p.Message = problem.Info, uint32(h.Pending), count(h.Pending, "record")+" waiting for a related record"
+			p.Remedy, p.Command = "Each syncs after the record that it refers to.", nil
+		default:
+			continue
+		}
+		if p.Message = "system " + h.System + ": " + p.Message; h.Field != "" && !crdt.Field(h.Field).Reserved() {
+			p.Message += " of field " + h.Field
+		}
+		if h.Code == waits.CodeDenied || h.Code == "system."+string(connectors.ClassDenied) { // a missing permission is not about a value
+			p.Message, p.Detail = p.Message+": "+p.Detail, ""
+		}
+		l.add(p)
+	}
+}
+
+// waitOf returns the wait of the pending holds in h. Only those that wait for other records can be behind a load.
+func (l *list) waitOf(h *Holds, s *adminv1.SystemStatus) wait {
+	w := wait{since: h.PendingSince, system: s}
+	switch h.Code {
+	case waits.CodeExisting: // the load is another site's
+		w.behind = l.Systems[s.System].Linked
+	case waits.CodeRefWaiting, waits.CodeReferenced, waits.CodeMaybeMoved, waits.CodeDeferred, waits.CodeConflictMerge, waits.CodeInvalid, waits.CodeCreateRefused:
+		w.behind = l.loadOf(s.Pact)
+	}
+	return w
+}
+
+func (l *list) brake(s *adminv1.SystemStatus, kind string) *adminv1.Problem {
+	p := &adminv1.Problem{
+		Code: brakePrefix + kind, Severity: problem.Warning, Command: []string{"brakes", "show", s.System, kind},
+		Remedy: "There were more than usual. They wait until you release or discard them.",
+	}
+	for _, h := range l.Holds {
+		if h.System == s.System && h.Code == p.Code && h.Alerting > 0 {
+			p.Count, p.Since = p.Count+uint32(h.Alerting), timestamppb.New(h.Since)
+		}
+	}
+	p.Message = fmt.Sprintf("the brake %s is engaged, and holds %s (%d so far)", kind, cmp.Or(admin.DescribeBrake(kind).Changes, "changes"), p.Count)
+	return p
+}
+
+// addRestored lists the systems whose brake "restored" is engaged as one problem, because a restore affects all tables of a database.
+func (l *list) addRestored(systems []*adminv1.SystemStatus) {
+	if len(systems) == 0 {
+		return
+	}
+	p := aboutSystem(systems[0], l.brake(systems[0], string(model.BrakeRestored)))
+	var names []string
+	for _, s := range systems {
+		if names = append(names, s.System); !slices.Contains(p.Pacts, s.Pact) {
+			p.Pacts = append(p.Pacts, s.Pact)
+		}
+	}
+	p.Message = "records went back to an older state, as after a restore from a backup, in: " + strings.Join(names, ", ") + "; the brake restored holds them"
+	p.Remedy = "To bring them up to date from the partners, run entente brakes discard --all restored. " +
+		"To share their present state, so that the partners lose the newer changes too, run entente brakes release --all restored."
+	l.add(p)
+}

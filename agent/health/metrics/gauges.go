@@ -1,0 +1,270 @@
+package metrics
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/model"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const prefix = "entente_agent_"
+
+func desc(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc(prefix+name, help, labels, nil)
+}
+
+// gauge is a metric whose value is computed from a part of the agent's status.
+type gauge[T any] struct {
+	name  string
+	value func(T) float64
+	help  string
+}
+
+// gauges are metrics with the same labels.
+type gauges[T any] struct {
+	descs  []*prometheus.Desc
+	values []func(T) float64
+}
+
+func newGauges[T any](labels []string, all []gauge[T]) (g gauges[T]) {
+	for _, one := range all {
+		g.descs, g.values = append(g.descs, desc(one.name, one.help, labels...)), append(g.values, one.value)
+	}
+	return g
+}
+
+func (g gauges[T]) collect(out sink, status T, labels ...string) {
+	for i, d := range g.descs {
+		out.gauge(d, g.values[i](status), labels...)
+	}
+}
+
+// sink receives the metrics of a scrape.
+type sink chan<- prometheus.Metric
+
+func (s sink) gauge(d *prometheus.Desc, value float64, labels ...string) {
+	s <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
+}
+
+func (s sink) counter(d *prometheus.Desc, value uint64, labels ...string) {
+	s <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), labels...)
+}
+
+type (
+	agentStatus   = *adminv1.AgentStatus
+	hubStatus     = *adminv1.UplinkStatus
+	pactStatus    = *adminv1.PactStatus
+	partnerStatus = *adminv1.PartnerStatus
+	memberStatus  = *adminv1.MemberStorage
+	systemStatus  = *adminv1.SystemStatus
+)
+
+// Label values come from the agent's configuration, from pacts that its site has signed, and from
+// constants, so nobody else can add series.
+var (
+	agentGauges = newGauges(nil, []gauge[agentStatus]{
+		{"ready", func(s agentStatus) float64 { return flag(s.Ready) }, "1 while /readyz passes."},
+		{"holds", func(s agentStatus) float64 { return float64(s.Holds) }, "Holds that need an operator."},
+		{
+			"hub_connected", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubConnected)) },
+			"1 while the agent has a session with the hub, or with each if it has several.",
+		},
+		{
+			"hub_last_contact_timestamp_seconds", func(s agentStatus) float64 { return slices.Min(ofHubs(s, hubLastContact)) },
+			"Time of the last message from the hub, or 0. With several hubs, the earliest of these times.",
+		},
+	})
+	hubGauges = newGauges([]string{"hub"}, []gauge[hubStatus]{
+		{"joined_hub_connected", hubConnected, "1 while the agent has a session with this hub. The first hub is named default."},
+	})
+	pactGauges = newGauges([]string{"pact"}, []gauge[pactStatus]{
+		{"conflicts_open", func(p pactStatus) float64 { return float64(p.Conflicts) }, "Open conflicts."},
+		{"feed_alarms", func(p pactStatus) float64 { return float64(len(p.Alarms)) }, "Findings that the hub withholds changes or shows members different histories."},
+		{
+			"head_matched_timestamp_seconds", oldestMatch,
+			"Time of the last matching head of the partner for which that is longest ago, or 0. It does not advance in an idle pact.",
+		},
+		{"inbox_bytes", inboxBytes, "Size of the current versions that the agent has received from the hub, including its own."},
+		{"outbox_ops", func(p pactStatus) float64 { return float64(p.Outbox) }, "Local ops that the feed does not include yet."},
+		{
+			"outbox_oldest_age_seconds", func(p pactStatus) float64 { return p.Lag.AsDuration().Seconds() },
+			"How long the oldest local op has waited for the hub's acknowledgment, or 0.",
+		},
+		{
+			"feed_behind_offsets", func(p pactStatus) float64 { return float64(p.Head - min(p.Head, p.Cursor)) },
+			"Distance from the agent's cursor to the last known head of the feed.",
+		},
+		{"reseeding", func(p pactStatus) float64 { return flag(p.Reseeding) }, "1 while the agent uploads its state to a hub that lost data. Edits wait meanwhile."},
+		{"reseed_accepted_registers", func(p pactStatus) float64 { return float64(p.ReseedAccepted) }, "Registers that the hub accepted in the reseed of this epoch."},
+		{
+			"reseed_refused_registers", func(p pactStatus) float64 { return float64(p.ReseedRefused) },
+			"Registers that the hub refused in the reseed of this epoch. The agent keeps them.",
+		},
+		{
+			"reseed_remaining_registers", func(p pactStatus) float64 { return float64(p.ReseedRemaining) },
+			"Upper bound of the registers that the reseed still has to upload.",
+		},
+	})
+	partnerGauges = newGauges([]string{"pact", "partner"}, []gauge[partnerStatus]{
+		{
+			"partner_connected", func(p partnerStatus) float64 { return flag(p.Connected) },
+			"0 if no agent of the partner has reported to the hub for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
+		},
+		{
+			"partner_syncing", func(p partnerStatus) float64 { return flag(p.Syncing) },
+			"0 if no agent of the partner has been able to sync for 30 seconds, else 1. Absent while this agent cannot ask the hub.",
+		},
+		{
+			"partner_last_seen_timestamp_seconds", func(p partnerStatus) float64 { return unix(p.LastSeen) },
+			"Time of the partner's last report to the hub, or 0 if none is known. Absent while this agent cannot ask the hub.",
+		},
+	})
+	memberGauges = newGauges([]string{"pact", "site"}, []gauge[memberStatus]{
+		{"member_stored_bytes", func(m memberStatus) float64 { return float64(m.Bytes) }, "Size of the site's current versions in this agent's store."},
+		{"member_dropping", func(m memberStatus) float64 { return flag(m.Dropping) }, "1 while this agent drops the site's ops because of its own storage limit."},
+	})
+	systemGauges = newGauges([]string{"pact", "system"}, []gauge[systemStatus]{
+		{"system_up", func(s systemStatus) float64 { return flag(s.Up) }, "0 while the system refuses connections, hangs or reports server errors, else 1."},
+		{"system_paused", func(s systemStatus) float64 { return flag(s.Pause != nil) }, "1 while an operator has paused the system."},
+		{
+			"pending_oldest_age_seconds", func(s systemStatus) float64 { return s.PendingAge.AsDuration().Seconds() },
+			"How long the oldest change has waited to be applied, or 0. Held changes, bulk loads and paused systems do not count.",
+		},
+		{"linked_records", func(s systemStatus) float64 { return float64(s.Linked) }, "Shared records that are linked to a local record."},
+		{"detached_records", func(s systemStatus) float64 { return float64(s.Detached) }, "Linked records that no longer sync."},
+		{"reads_waiting", func(s systemStatus) float64 { return float64(s.PendingReads) }, "Records that wait to be read or created."},
+		{"writes_waiting", func(s systemStatus) float64 { return float64(s.PendingWrites) }, "Writes that are not confirmed yet."},
+		{"writes_in_doubt", func(s systemStatus) float64 { return float64(s.InDoubt) }, "Writes whose outcome is unknown."},
+		{
+			"last_poll_timestamp_seconds", func(s systemStatus) float64 { return unix(s.LastPoll) },
+			"Time at which a poll of the system last completed, or 0. For a write-only system, it does not show that the system is up.",
+		},
+		{"last_write_timestamp_seconds", func(s systemStatus) float64 { return unix(s.LastWrite) }, "Time of the last confirmed write to the system, or 0."},
+		{"backfill_running", func(s systemStatus) float64 { return flag(s.Job.GetRunning()) }, "1 while a backfill, resync or rebind runs and is not paused."},
+	})
+
+	stepsDesc         = desc("steps_total", "Events that the sync engine has committed.")
+	holdsByCodeDesc   = desc("holds_by_code", "Holds that need an operator, for each error code that has any.", "code")
+	partnerPausedDesc = desc("partner_paused", "1 while the partner has announced a pause.", "pact", "partner")
+	memberLimitDesc   = desc("member_limit_bytes", "This agent's storage limit for another site.", "pact", "site")
+	brakeDesc         = desc("brake_engaged", "1 while a brake is engaged or has waiting changes.", "pact", "system", "kind")
+	backfillDesc      = desc("backfill_records", "Records of the newest backfill, resync or rebind, by state: listed, and of these done or waiting.", "pact", "system", "state")
+	authFailedDesc    = desc("connection_auth_failed", "1 while a connection is paused because its credentials are rejected.", "connection")
+	deliveriesDesc    = desc("webhook_deliveries_total",
+		"Webhook deliveries by result: accepted, signature, oversized, incomplete, malformed, rate_limited or unavailable.", "connection", "result")
+	registeredDesc = desc("webhook_registered", "1 if the last attempt to register a system's webhook succeeded. Only with register: true.", "system")
+)
+
+func hubConnected(h hubStatus) float64   { return flag(h.GetConnected()) }
+func hubLastContact(h hubStatus) float64 { return unix(h.GetLastContact()) }
+
+// ofHubs returns a value for each hub. There is at least one.
+func ofHubs(s agentStatus, value func(hubStatus) float64) (all []float64) {
+	for _, h := range admin.Hubs(s) {
+		all = append(all, value(h))
+	}
+	return all
+}
+
+// statusDescs returns the descriptions of all metrics that collectStatus sends.
+func statusDescs() []*prometheus.Desc {
+	return slices.Concat(agentGauges.descs, hubGauges.descs, pactGauges.descs, partnerGauges.descs, memberGauges.descs, systemGauges.descs, []*prometheus.Desc{
+		stepsDesc, holdsByCodeDesc, partnerPausedDesc, memberLimitDesc, brakeDesc, backfillDesc,
+		authFailedDesc, deliveriesDesc, registeredDesc,
+	})
+}
+
+func collectStatus(out sink, s agentStatus) {
+	out.counter(stepsDesc, s.Steps)
+	agentGauges.collect(out, s)
+	for _, h := range admin.Hubs(s) {
+		hubGauges.collect(out, h, cmp.Or(h.GetName(), admin.FirstHub))
+	}
+	for code, n := range s.HoldsByCode {
+		out.gauge(holdsByCodeDesc, float64(n), code)
+	}
+	for _, p := range s.Pacts {
+		collectPact(out, p, s.Site)
+	}
+	for _, system := range s.Systems {
+		collectSystem(out, system)
+	}
+	for _, c := range s.Connections {
+		collectConnection(out, c)
+	}
+}
+
+func collectPact(out sink, p pactStatus, ownSite string) {
+	pactGauges.collect(out, p, p.Pact)
+	for _, partner := range p.Partners {
+		partnerGauges.collect(out, partner, p.Pact, partner.Site)
+	}
+	for _, m := range p.Storage {
+		memberGauges.collect(out, m, p.Pact, m.Site)
+		if m.Site != ownSite {
+			paused := slices.ContainsFunc(p.PartnerPauses, func(pause *adminv1.Pause) bool { return pause.Site == m.Site })
+			out.gauge(partnerPausedDesc, flag(paused), p.Pact, m.Site)
+			out.gauge(memberLimitDesc, float64(m.LimitBytes), p.Pact, m.Site)
+		}
+	}
+}
+
+func collectSystem(out sink, s systemStatus) {
+	systemGauges.collect(out, s, s.Pact, s.System)
+	for state, n := range map[string]uint64{"listed": s.Job.GetListed(), "done": s.Job.GetDone(), "waiting": s.Job.GetWaiting()} {
+		out.gauge(backfillDesc, float64(n), s.Pact, s.System, state)
+	}
+	for _, kind := range model.BrakeKinds() {
+		out.gauge(brakeDesc, flag(slices.Contains(s.ActiveBrakes, string(kind))), s.Pact, s.System, string(kind))
+	}
+}
+
+func collectConnection(out sink, c *adminv1.ConnectionStatus) {
+	out.gauge(authFailedDesc, flag(c.AuthFailure != nil), c.Connection)
+	if c.Webhooks == nil {
+		return
+	}
+	out.counter(deliveriesDesc, c.Webhooks.Accepted, c.Connection, "accepted")
+	for _, cause := range []string{"signature", "oversized", "incomplete", "malformed", "rate_limited", "unavailable"} {
+		if _, counted := c.Webhooks.Rejected[cause]; !counted {
+			out.counter(deliveriesDesc, 0, c.Connection, cause)
+		}
+	}
+	for cause, n := range c.Webhooks.Rejected {
+		out.counter(deliveriesDesc, n, c.Connection, cause)
+	}
+	for _, r := range c.Webhooks.Registrations {
+		out.gauge(registeredDesc, flag(r.State == adminv1.WebhookRegistration_STATE_REGISTERED), r.System)
+	}
+}
+
+func oldestMatch(p pactStatus) float64 {
+	var oldest int64
+	for i, partner := range p.PartnerHeads {
+		if at := partner.Matched.GetSeconds(); i == 0 || at < oldest {
+			oldest = at
+		}
+	}
+	return float64(oldest)
+}
+
+func inboxBytes(p pactStatus) (sum float64) {
+	for _, m := range p.Storage {
+		sum += float64(m.Bytes)
+	}
+	return sum
+}
+
+func unix(t *timestamppb.Timestamp) float64 { return float64(t.GetSeconds()) }
+
+func flag(set bool) float64 {
+	if set {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,168 @@
+// Package notify sends the warnings and critical entries of an agent's list of problems to administrators
+// by Slack, webhook or email. Run sends one message when a problem appears and one when it is gone.
+//
+// The package only reads the agent's admin API, so a slow or failing destination cannot delay
+// syncing. Each destination has its own goroutine and state file.
+//
+// Within agent, it may import admin/...
+package notify
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// DefaultInterval is the default of Config.Interval.
+const DefaultInterval = 30 * time.Second
+
+// Timeout limits one check of the agent, and one delivery.
+const Timeout = 30 * time.Second
+
+// Sender delivers messages to one destination.
+type Sender interface {
+	// Send returns nil once the destination has accepted m. Errors contain no secrets.
+	Send(ctx context.Context, m Message) error
+}
+
+// Config configures the notifications of one agent.
+type Config struct {
+	// Agent is "site/name", and Socket the path of its admin socket.
+	Agent, Socket string
+	// Dir is the agent's data directory, which gets the files notifications-NAME.json.
+	Dir string
+	// Interval is the time between checks, and between attempts to deliver a message.
+	Interval time.Duration
+	// Destinations are keyed by names that are safe in a file name.
+	Destinations map[string]Sender
+	// Meanings has a sentence for each hold code.
+	Meanings map[string]string
+	// Log receives failed deliveries. Nil discards.
+	Log *slog.Logger
+}
+
+// agentAPI is the part of admin.API that a watcher uses.
+type agentAPI interface {
+	Status(context.Context) (*adminv1.AgentStatus, error)
+	ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error)
+}
+
+// Run sends notifications until ctx ends. It logs failures and tries again.
+func Run(ctx context.Context, c Config) {
+	var group sync.WaitGroup
+	for name := range c.Destinations {
+		group.Go(func() {
+			w := newWatcher(c, name, admin.NewClient(c.Socket))
+			for {
+				retry.Sleep(ctx, cmp.Or(c.Interval, DefaultInterval))
+				err := w.check(ctx, time.Now())
+				if ctx.Err() != nil {
+					return
+				}
+				if err != nil {
+					w.log.Warn("notification failed; it is retried", "error", err)
+				}
+			}
+		})
+	}
+	group.Wait()
+}
+
+// watcher serves one destination.
+type watcher struct {
+	config  Config
+	agent   agentAPI
+	sender  Sender
+	log     *slog.Logger
+	file    string
+	entries []entry
+	// saved is the content of file.
+	saved []byte
+}
+
+func newWatcher(c Config, name string, agent agentAPI) *watcher {
+	w := &watcher{
+		config: c, agent: agent, sender: c.Destinations[name], file: filepath.Join(c.Dir, "notifications-"+name+".json"),
+		log: cmp.Or(c.Log, slog.New(slog.DiscardHandler)).With("destination", name),
+	}
+	var err error
+	if w.saved, err = os.ReadFile(w.file); err == nil {
+		err = json.Unmarshal(w.saved, &w.entries)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		w.entries = nil
+		w.log.Warn("cannot read the list of sent notifications; open problems are reported again", "file", w.file, "error", err)
+	}
+	return w
+}
+
+// check observes the agent once and delivers the messages that are due.
+func (w *watcher) check(ctx context.Context, now time.Time) error {
+	o, err := w.observe(ctx, now)
+	if err != nil {
+		return err
+	}
+	w.entries = track(w.entries, o)
+	w.save()
+	for _, e := range slices.Clone(w.entries) {
+		if !e.needsMessage() {
+			continue
+		}
+		if err := w.deliver(ctx, e); err != nil {
+			return err // the destination is probably down or rate limited
+		}
+		w.entries = delivered(w.entries, e.Cause)
+		w.save()
+	}
+	return nil
+}
+
+// observe reads the agent's state.
+func (w *watcher) observe(ctx context.Context, now time.Time) (*observation, error) {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	status, err := w.agent.Status(ctx)
+	return &observation{now, status}, err
+}
+
+func (w *watcher) deliver(ctx context.Context, e entry) error {
+	ctx, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	var records []string
+	if e.hasHolds() && !e.cleared() {
+		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code, Cause: e.Instance}})
+		if err != nil { // the system may have been removed since, or the disk is full
+			w.log.Debug("cannot list examples for a notification", "error", err)
+		}
+		records = examples(page.GetHolds())
+	}
+	return w.sender.Send(ctx, w.config.message(e, records))
+}
+
+// save stores the entries if they changed. A failure only risks a repeated message
+// after a restart, so it does not stop deliveries.
+func (w *watcher) save() {
+	content, err := json.Marshal(w.entries)
+	if err == nil && !slices.Equal(content, w.saved) {
+		err = atomicfile.WriteFile(w.file, content)
+	}
+	if err != nil {
+		w.log.Warn("cannot store the list of sent notifications", "file", w.file, "error", err)
+		return
+	}
+	w.saved = content
+}

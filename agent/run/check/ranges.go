@@ -1,0 +1,109 @@
+package check
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// ownDatabase is one of a site's databases in a pact.
+type ownDatabase struct {
+	sqlschema.Database
+	systems []int // indexes in spec.Config.Systems
+}
+
+// collisionsBySystem has the collisions of tables, by the index of their system.
+type collisionsBySystem map[int][]tables.Collision
+
+// checkOwnRanges checks that the databases of a pact without partners generate different ids.
+func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results []Result) {
+	databases := ownDatabases(c, p, results)
+	if len(p.Members) != 1 || len(databases) < 2 {
+		return
+	}
+	if len(databases) > 2 {
+		r := &results[databases[2].systems[0]]
+		r.Warnings = append(r.Warnings, "only two databases of a site get separate ranges of ids, so let applications insert rows in at most those two")
+		return
+	}
+	found, err := ownCollisions(ctx, c, p, databases)
+	if err != nil {
+		r := &results[databases[0].systems[0]]
+		r.Warnings = append(r.Warnings, "the ranges of ids were not checked: "+err.Error())
+	}
+	for i, collisions := range found {
+		for _, collision := range collisions {
+			if strings.HasPrefix(collision.Problem, tables.Inseparable) { // nobody could clear a warning
+				results[i].Notes = append(results[i].Notes, "its ids "+collision.Problem)
+				continue
+			}
+			text := "the ids of " + collision.Column + " " + strings.Replace(collision.Problem, "another site", "the other database", 1)
+			if len(collision.Statements) > 0 {
+				text += "; run: " + strings.Join(collision.Statements, "; ")
+			}
+			results[i].Warnings = append(results[i].Warnings, text)
+		}
+	}
+}
+
+// ownDatabases returns the databases that have tables in p, with the systems that have passed their checks.
+func ownDatabases(c *spec.Config, p *pact.Pact, results []Result) (all []ownDatabase) {
+	for _, conn := range c.Connections {
+		db, ok := conn.Connection.(sqlschema.Database)
+		own := ownDatabase{Database: db}
+		for i := range c.Systems {
+			if s := &c.Systems[i]; ok && s.Connection == conn.Name && results[i].OK && isCopy(c, s.Binding) && s.Binding.Pact() == p.Name {
+				own.systems = append(own.systems, i)
+			}
+		}
+		if len(own.systems) > 0 {
+			all = append(all, own)
+		}
+	}
+	return all
+}
+
+// ownCollisions checks two databases as if the second were a partner's, as their setup did. Nothing records which of
+// them that was, so it returns the result of the order that needs fewer changes.
+func ownCollisions(ctx context.Context, c *spec.Config, p *pact.Pact, databases []ownDatabase) (best collisionsBySystem, err error) {
+	withPartner := *p
+	withPartner.Members = []crdt.Site{c.Site, c.Site + "-2"}
+	schemas := make([]*sqlschema.Schema, len(databases))
+	for i, db := range databases {
+		if schemas[i], err = db.Inspect(ctx); err != nil {
+			return nil, err
+		}
+	}
+	isSource := func(s *sqlschema.Schema) bool { return p.Table == nil || p.Table.Dialect == string(s.Dialect) }
+	for source := range databases {
+		if !isSource(schemas[source]) && slices.ContainsFunc(schemas, isSource) {
+			continue
+		}
+		found := collisionsBySystem{}
+		for i, db := range databases {
+			role := tables.Role{Site: withPartner.Members[1], Other: schemas[1-i]}
+			if i == source {
+				role.Site = c.Site
+			}
+			for _, system := range db.systems {
+				collisions, err := findCollisions(ctx, db.Database, schemas[i], &withPartner, c.Systems[system].Binding, role)
+				if err != nil {
+					return nil, err
+				}
+				if len(collisions) > 0 {
+					found[system] = collisions
+				}
+			}
+		}
+		if best == nil || len(found) < len(best) {
+			best = found
+		}
+	}
+	return best, nil
+}

@@ -1,0 +1,225 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const (
+	// sampleSize and sampleTime limit the sample, which may cost a call for each record.
+	sampleSize = 50
+	sampleTime = 10 * time.Second
+	// sampleAge is how far back a system that can list by time is searched first.
+	sampleAge = 30 * 24 * time.Hour
+	// minRecent is the fewest recent records that make a sample.
+	minRecent = 10
+	// maxReported limits the different problems that are reported for a sample.
+	maxReported = 20
+)
+
+// checkSample tries a system's binding on some of its records.
+func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema connectors.Schema, out *Result) {
+	source, ok := s.Object.(connectors.Source)
+	if !ok {
+		return
+	}
+	b := s.Binding.ForSystem(schema, s.Capabilities())
+	selection := b.Selection()
+	selection.Abbreviate = binding.LargeValues{Binding: b}.Abbreviated(schema)
+	records, err := readSample(ctx, recording.Source(source), selection, now(c), s.Capabilities())
+	out.addError(err)
+	if len(records) == 0 {
+		reason := "no record could be sampled"
+		if ctx.Err() != nil {
+			reason = "the system responded too slowly"
+		}
+		out.Sample = append(out.Sample, Item{Unchecked, "not checked: values and transitions, because " + reason, trialAdvice(s)})
+		return
+	}
+	_, err = os.Stat(filepath.Join(c.Dir, "store"))
+	out.Access = append(out.Access, checkAccount(records, s.Capabilities(), errors.Is(err, os.ErrNotExist))...)
+	out.Sample = append(out.Sample, checkValues(b, records)...)
+	for _, f := range b.Fields() {
+		if b.Receives(f) && b.UsesTransitions(f) {
+			out.Sample = append(out.Sample, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s))...)
+		}
+	}
+}
+
+// readSample reads up to sampleSize live records, recent ones if the system can list those. After an error it
+// returns the records that it has read.
+func readSample(ctx context.Context, source connectors.Source, sel connectors.Selection, now time.Time, caps connectors.Capabilities) (records []connectors.Record, err error) {
+	deadline := time.Now().Add(sampleTime)
+	var page connectors.Page
+	if caps.TimeRanges {
+		page, err = source.Changes(ctx, connectors.Query{Limit: sampleSize, Select: sel, Since: now.Add(-sampleAge), Until: now.Add(time.Minute)})
+	}
+	if err != nil || len(page.Items) < minRecent {
+		page, err = source.Scan(ctx, connectors.Query{Limit: sampleSize, Select: sel})
+	}
+	var unread []connectors.Key
+	for _, item := range page.Items {
+		if item.Record != nil {
+			records = append(records, *item.Record)
+		} else if item.Deleted == nil {
+			unread = append(unread, item.Key)
+		}
+	}
+	for keys := range slices.Chunk(unread, max(caps.ReadBatch, 1)) {
+		for _, r := range readRecords(ctx, source, keys, sel) {
+			if r.Err == nil {
+				records = append(records, r.Record)
+			} else if connectors.ClassOf(r.Err) != connectors.ClassNotFound {
+				err = r.Err
+			}
+		}
+		if err != nil || time.Now().After(deadline) {
+			break
+		}
+	}
+	if ctx.Err() != nil { // a slow system only gets a smaller sample
+		err = nil
+	}
+	return slices.DeleteFunc(records, func(r connectors.Record) bool { return r.Deleted || r.IsTrial() }), err
+}
+
+// readRecords reads as the agent does, which does without optional comments if they are denied.
+func readRecords(ctx context.Context, source connectors.Source, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	results := source.Read(ctx, keys, sel)
+	if !sel.OptionalComments || !slices.ContainsFunc(results, func(r connectors.ReadResult) bool { return connectors.ClassOf(r.Err) == connectors.ClassDenied }) {
+		return results
+	}
+	sel.Collections = slices.DeleteFunc(slices.Clone(sel.Collections), func(c connectors.Collection) bool { return c == connectors.Comments })
+	return source.Read(ctx, keys, sel)
+}
+
+// checkAccount warns if the records show work under the connection's account that cannot be the agent's.
+func checkAccount(records []connectors.Record, caps connectors.Capabilities, neverStarted bool) []Item {
+	var touched []string
+	for i := range records {
+		r := &records[i]
+		created := r.CreatedBy.Self && r.Correlation == "" && (caps.Correlation || neverStarted)
+		edited := slices.ContainsFunc(r.History, func(c connectors.Change) bool { return c.Actor.Self }) ||
+			slices.ContainsFunc(r.Comments(), func(e connectors.Entry) bool { return e.Author.Self })
+		if created || edited && neverStarted {
+			touched = append(touched, nameOf(r))
+		}
+	}
+	if len(touched) == 0 {
+		return nil
+	}
+	return []Item{{
+		Warned, fmt.Sprintf("a person or another program seems to use the account: it has worked on %d of %d sampled records, such as %s", len(touched), len(records), touched[0]),
+		"give the agent an account of its own, or the partner's changes appear under that person's name",
+	}}
+}
+
+// checkValues reports the values of the records that the agent would hold, each once.
+func checkValues(b *binding.Binding, records []connectors.Record) []Item {
+	type problem struct{ message, next string }
+	affected, matched := map[problem][]string{}, 0
+	for i := range records {
+		rec := b.WithNumberAndURL(&records[i])
+		matches, p := b.InScope(rec.Fields)
+		if p != nil {
+			key := problem{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct match in "+b.File())}
+			affected[key] = append(affected[key], nameOf(rec))
+		}
+		if !matches || b.IsRestricted(rec) {
+			continue
+		}
+		matched++
+		forRecord := b.ForRecord(rec)
+		for _, f := range b.Fields() {
+			if _, p := forRecord.Get(f, rec.Fields); b.Sends(f) && p != nil && !p.Keep && !p.Transient && !p.UnknownPerson {
+				key := problem{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule") + " (" + b.RulePosition(f) + ")"}
+				affected[key] = append(affected[key], nameOf(rec))
+			}
+		}
+	}
+	if len(affected) == 0 && matched == 0 {
+		return []Item{{Unchecked, fmt.Sprintf("not checked: values, because none of %d sampled records would be shared", len(records)), "if some should be, check match in " + b.File()}}
+	}
+	if len(affected) == 0 {
+		return []Item{{Outcome: Passed, Message: fmt.Sprintf("all values of %d sampled records have a mapping", matched)}}
+	}
+	problems := slices.SortedFunc(maps.Keys(affected), func(a, b problem) int {
+		return cmp.Or(len(affected[b])-len(affected[a]), strings.Compare(a.message, b.message))
+	})
+	var items []Item
+	for _, p := range problems[:min(len(problems), maxReported)] {
+		items = append(items, Item{Warned, fmt.Sprintf("%d of %d sampled records, such as %s, would be held: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next})
+	}
+	if more := len(problems) - maxReported; more > 0 {
+		items = append(items, Item{Warned, fmt.Sprintf("%d more values would be held", more), "correct those above, and check again"})
+	}
+	return items
+}
+
+// checkStatuses reports the values of the status field f to which none of the records' transitions leads.
+func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) []Item {
+	local := b.Locals(f)[0]
+	workflow, sampled := connectors.Workflow{}, map[string]value.Value{}
+	for i := range records {
+		for from, next := range records[i].Workflows[local] {
+			workflow[from] = append(workflow[from], next...)
+		}
+		sampled = records[i].Fields
+	}
+	reached, complete := map[string]bool{}, len(workflow) > 0
+	for from, next := range workflow {
+		for _, status := range next {
+			_, known := workflow[status]
+			complete = complete && known
+			fields := map[string]value.Value{}
+			maps.Copy(fields, sampled)
+			fields[local] = value.Text(status)
+			if v, p := b.Get(f, fields); p == nil && status != from {
+				reached[v.AsText()] = true
+			}
+		}
+	}
+	missing := slices.DeleteFunc(slices.Clone(choices), func(choice string) bool {
+		goal, p := b.Put(f, value.Text(choice), nil)
+		// Several values of the pact may share a local status.
+		read, _ := b.Get(f, goal)
+		return reached[choice] || p == nil && reached[read.AsText()]
+	})
+	list := strings.Join(missing, ", ")
+	switch {
+	case len(missing) == 0:
+		return []Item{{Outcome: Passed, Message: fmt.Sprintf("transitions lead to every value of %s", f)}}
+	case complete:
+		return []Item{{
+			Warned, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would be held", f, list),
+			"allow the transitions for the account's role, or map other statuses (" + b.RulePosition(f) + ")",
+		}}
+	}
+	return []Item{{Unchecked, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice}}
+}
+
+// choicesOf returns the values of the pact's field f, if it is an enum.
+func choicesOf(c *spec.Config, b *binding.Binding, f crdt.Field) []string {
+	if field := pactField(c, b, f); field != nil {
+		return field.Values
+	}
+	return nil
+}
+
+// nameOf returns the name by which users know a record.
+func nameOf(r *connectors.Record) string { return cmp.Or(r.Number, string(r.Key)) }

@@ -1,0 +1,113 @@
+package check
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// TableWarnings inspects the database of a connection once, and returns warnings by the name of the system. It
+// returns nil for any other connection.
+func TableWarnings(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (map[string][]string, error) {
+	schema, bindings, err := inspect(ctx, c, conn, bindings)
+	if err != nil {
+		return nil, err
+	}
+	warnings := map[string][]string{}
+	for _, b := range bindings {
+		collisions, err := findCollisions(ctx, conn.Connection.(sqlschema.Database), schema, c.Pact(b.Pact()), b, tables.Role{Site: c.Site})
+		if err != nil {
+			return nil, err
+		}
+		for _, collision := range collisions {
+			text := "the ids of " + collision.Column + " " + collision.Problem
+			if len(collision.Statements) > 0 {
+				text += "; run entente binding prepare, or: " + strings.Join(collision.Statements, "; ")
+			}
+			warnings[b.System()] = append(warnings[b.System()], text)
+		}
+	}
+	for _, drift := range findDrift(c, schema, bindings) {
+		for system, lines := range drift.Warnings() {
+			warnings[system] = append(warnings[system], lines...)
+		}
+	}
+	return warnings, nil
+}
+
+// inspect returns the bindings that copy a table of a database, and if there are any, its schema.
+func inspect(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) (*sqlschema.Schema, []*binding.Binding, error) {
+	db, ok := conn.Connection.(sqlschema.Database)
+	bindings = slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return !isCopy(c, b) })
+	if !ok || len(bindings) == 0 {
+		return nil, nil, nil
+	}
+	schema, err := db.Inspect(ctx)
+	return schema, bindings, err
+}
+
+// isCopy reports whether b, which may be nil, binds a table with its primary key to an active pact.
+func isCopy(c *spec.Config, b *binding.Binding) bool {
+	return b != nil && c.Pact(b.Pact()) != nil && tables.IsCopy(c.Pact(b.Pact()).ViewFor(b.Record()))
+}
+
+// findCollisions checks the sequences of a binding's table, which has a role in p.
+func findCollisions(ctx context.Context, db sqlschema.Database, schema *sqlschema.Schema, p *pact.Pact, b *binding.Binding, role tables.Role) ([]tables.Collision, error) {
+	places, err := tables.Locate(p, schema, map[crdt.Type]tables.Choice{b.Record(): tables.ChoiceOf(b)})
+	if err != nil {
+		return nil, nil //nolint:nilerr // the table is missing, which the system's own check reports
+	}
+	return tables.Collisions(ctx, db, schema, places, role)
+}
+
+// TableDrift is like [TableWarnings], but returns the drift of the database from each of its pacts.
+func TableDrift(ctx context.Context, c *spec.Config, conn spec.Connection, bindings []*binding.Binding) ([]*tables.Drift, error) {
+	schema, bindings, err := inspect(ctx, c, conn, bindings)
+	if err != nil {
+		return nil, err
+	}
+	return findDrift(c, schema, bindings), nil
+}
+
+// findDrift finds the columns, enum values and tables that a database and its pacts do not both have.
+func findDrift(c *spec.Config, schema *sqlschema.Schema, bindings []*binding.Binding) (all []*tables.Drift) {
+	var headers []*binding.Header
+	for i := range c.Systems {
+		headers = append(headers, c.Systems[i].BindingHeader())
+	}
+	for _, p := range c.Pacts {
+		own := slices.DeleteFunc(slices.Clone(bindings), func(b *binding.Binding) bool { return b.Pact() != p.Name })
+		if len(own) == 0 {
+			continue
+		}
+		all = append(all, tables.FindDrift(p, schema, own, headers, c.Site))
+	}
+	return all
+}
+
+// checkTables adds the TableWarnings to the results of the systems that have passed, which come first in results.
+func checkTables(ctx context.Context, c *spec.Config, results []Result) {
+	for _, conn := range c.Connections {
+		bindings := make([]*binding.Binding, len(c.Systems))
+		for i := range c.Systems {
+			if c.Systems[i].Connection == conn.Name && results[i].OK {
+				bindings[i] = c.Systems[i].Binding
+			}
+		}
+		warnings, err := TableWarnings(ctx, c, conn, bindings)
+		for i, b := range bindings {
+			if b != nil && err != nil {
+				results[i].Warnings = append(results[i].Warnings, "its sequences and columns were not checked: "+err.Error())
+			} else if b != nil {
+				results[i].Warnings = append(results[i].Warnings, warnings[b.System()]...)
+			}
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package run
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// Codes of the reasons why a system is stopped.
+const (
+	codeMisfit    = "binding.misfit"
+	CodeOtherPact = "binding.other_pact"
+	CodeUnloaded  = "connector.not_started"
+)
+
+// loadBinding returns the active binding of a system: that of its file, which is stored as the next
+// version if it is new. Only an agent without files can have another, which an operator has
+// applied. If the system cannot run, loadBinding returns the reason instead.
+func (set *Systems) loadBinding(tx store.Tx, s *System) (b *binding.Binding, stopped string, err error) {
+	h, pacts := s.config.BindingHeader(), set.config.Pacts
+	if !h.HasPact(pacts) {
+		return nil, spec.DescribeWait(h, set.config.Pact(h.Pact())), nil
+	}
+	owner, err := pactrows.PactOf(tx, s.config.Name)
+	if err != nil {
+		return nil, "", err
+	}
+	if owner != "" && owner != h.Pact() {
+		return nil, fmt.Sprintf(CodeOtherPact+": its stored links belong to pact %s, but %s names pact %s; give the binding a new system.name",
+			owner, h.File(), h.Pact()), nil
+	}
+	state, err := journal.BindingStateOf(tx, s.config.Name)
+	if err != nil {
+		return nil, "", err
+	}
+	misfit := fmt.Sprintf("does not fit version %d of pact %s", set.config.Pact(h.Pact()).Version, h.Pact())
+	fileKnown := state.Number > 0 && state.File == h.Revision()
+	if state.Number > 0 {
+		v, err := journal.GetBinding(tx, s.config.Name, state.Number)
+		if err != nil {
+			return nil, "", err
+		}
+		p := set.config.Pact(h.Pact())
+		if last, _ := binding.LoadHeader(v.File, v.Source, binding.Sources{}); last != nil && last.Pact() == h.Pact() && last.RecordIn(p) != h.RecordIn(p) {
+			return nil, fmt.Sprintf(CodeOtherPact+": its stored links belong to records of type %s, but %s names the type %s; give the binding a new system.name",
+				last.RecordIn(p), h.File(), h.RecordIn(p)), nil
+		}
+		if fileKnown && v.Revision != h.Revision() {
+			applied, findings := s.config.Compile(set.config.Site, v.File, v.Source, pacts)
+			if applied == nil {
+				stopped = fmt.Sprintf(codeMisfit+": the applied binding (version %d) %s: %v; edit %s, which then replaces it", v.Number, misfit, findings[0], h.File())
+			}
+			return applied, stopped, nil
+		}
+	}
+	b, findings := s.config.FileBinding(set.config.Site, pacts)
+	if b == nil {
+		return nil, fmt.Sprintf(codeMisfit+": its binding %s: %v; the system starts when the file is corrected", misfit, yamlfile.Errors(findings)[0]), nil
+	}
+	if !fileKnown {
+		s.fileChanged = state.Number > 0
+		_, err = journal.PutBinding(tx, s.config.Name, set.newVersion(b), h.Revision())
+	}
+	return b, "", err
+}
+
+// stoppedSystem is a configured system that does not run.
+type stoppedSystem struct {
+	name, why string
+	header    *binding.Header
+}
+
+// Problems reports the stopped systems. A pact that is not active can end without the agent being
+// rebuilt, so that is checked on each call.
+func (set *Systems) Problems() (all []*adminv1.Problem) {
+	for _, s := range set.stopped {
+		if u := set.unloaded[s.name]; u != nil {
+			s.why = *u.why.Load()
+		}
+		code, _, _ := strings.Cut(s.why, ":")
+		if h := s.header; set.config.Hooks.IsOver != nil && set.config.Hooks.IsOver(h.Pact()) {
+			code, s.why = "", fmt.Sprintf(spec.CodeWaiting+": this agent no longer takes part in pact %s; remove %s", h.Pact(), h.File())
+		}
+		all = append(all, &adminv1.Problem{
+			Code: admin.CodeSystemStopped, Subject: s.name, Instance: code, Pacts: []string{string(s.header.Pact())}, Message: "system " + s.name + " is stopped: " + s.why,
+		})
+	}
+	return all
+}
+
+func (set *Systems) newVersion(b *binding.Binding) *journal.BindingVersion {
+	file, source := b.Source()
+	return &journal.BindingVersion{Revision: b.Revision(), AtMillis: set.config.Now().UnixMilli(), File: file, Source: source}
+}
+
+// startRebind starts a job that compares all records of a system under its active
+// binding. If the system has an unfinished job, the rebind follows it.
+func (set *Systems) startRebind(system, by string) error {
+	return set.drivers.Engine.Step(func(now int64) event.Event {
+		return event.StartJobCommand{NowMillis: now, System: system, Kind: model.JobRebind, By: by}
+	})
+}
+
+// Stopped returns the name and the pact of each configured system that does not run.
+func (set *Systems) Stopped() (all []*adminv1.SystemStatus) {
+	for _, s := range set.stopped {
+		all = append(all, &adminv1.SystemStatus{System: s.name, Pact: string(s.header.Pact())})
+	}
+	return all
+}

@@ -1,0 +1,229 @@
+package run
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// refusalGracePolls is for how many polls a refused write is retried before it alerts: a minute at most.
+const refusalGracePolls = 12
+
+// SetKeyring replaces the keyring, which must be for the same versions of the pacts. New ops are
+// sealed with its current keys, and received values that waited for its keys are processed.
+func (set *Systems) SetKeyring(k *keyring.Keyring) {
+	set.keyring.Store(k)
+	set.Reconfigure()
+}
+
+// HandOverKeys makes an agent that is about to be replaced seal only with the current keys of next. If
+// none fits, a step that would seal an op fails with keyring.ErrRetired. That stops the agent and, like
+// a crash, loses nothing.
+func (set *Systems) HandOverKeys(next *keyring.Keyring) {
+	set.keyring.Store(set.keyring.Load().WithKeysOf(next))
+	set.Reconfigure()
+}
+
+// Drain makes the core start no further work.
+func (set *Systems) Drain() {
+	set.draining.Store(true)
+	set.Reconfigure()
+}
+
+// IsDraining reports whether Drain has been called.
+func (set *Systems) IsDraining() bool { return set.draining.Load() }
+
+// Keyring returns the current keyring.
+func (set *Systems) Keyring() *keyring.Keyring { return set.keyring.Load() }
+
+// Reconfigure passes the current bindings and schemas to the core. Calls that wait together share one configuration,
+// because each table of a database calls it at the start.
+func (set *Systems) Reconfigure() {
+	call := set.configureCalls.Add(1)
+	set.configureMu.Lock()
+	defer set.configureMu.Unlock()
+	if set.configuredCalls >= call {
+		return
+	}
+	set.configuredCalls = set.configureCalls.Load()
+	set.drivers.Engine.Configure(set.CoreConfig(nil))
+	set.drivers.Wake(set.config.Now().UnixMilli()) // work may have become possible in any system
+}
+
+// CoreConfig returns a new configuration for the core. A candidate that is not nil
+// replaces the active binding of its system.
+func (set *Systems) CoreConfig(candidate *binding.Binding) *model.Config {
+	c := set.config
+	out := &model.Config{
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalRetention, JournalBytes: c.JournalBytes, MemberStoredBytes: c.MemberStoredBytes,
+		Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
+		Keyring: set.keyring.Load(), Seed: c.Recovery.Seed, Draining: set.draining.Load(),
+		HeadInterval: c.HeadInterval, Failover: c.Hooks.CheckLock != nil,
+	}
+	for _, p := range c.Pacts {
+		out.Pacts[p.Name] = p
+	}
+	active, byType := set.activeBindings(), set.configuredByType()
+	byObject := map[string][]*binding.Binding{}
+	for _, b := range active {
+		byObject[objectOf(b)] = append(byObject[objectOf(b)], b)
+	}
+	for name, s := range set.Running {
+		b := s.Binding()
+		if candidate != nil && candidate.System() == name {
+			b = candidate
+		}
+		b, schema := s.withSchema(b)
+		caps := s.Capabilities()
+		if schema != nil {
+			caps.Audience = connectors.AudienceOf(caps, *schema)
+		}
+		bound := set.neighborsOf(s)
+		b = binding.WithoutSharingLabels(b, bound)
+		limits := map[model.BrakeKind]int{}
+		for kind, limit := range b.Brakes() {
+			limits[model.BrakeKind(kind)] = limit
+		}
+		targets, _ := b.Targets(active) // checked by stopUnresolved, or for a candidate by its plan
+		var neighbors []model.Neighbor
+		for _, n := range bound {
+			if n.Apart == "" || caps.Has(connectors.Comments) { // only a ticket keeps its key in a move
+				neighbors = append(neighbors, model.Neighbor{System: n.System(), Pact: n.Pact(), Role: n.Role(), Apart: n.Apart != "", Passes: n.PassesTo(&b.Header)})
+			}
+		}
+		var excludes func(map[string]value.Value) bool
+		if schema != nil { // otherwise the match would see markup
+			excludes = b.Excludes
+		}
+		peers := peersOf(b, byType[b.Record()], c.Connections)
+		var intake model.Intake
+		if binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
+			intake = binding.NewIntake(b, len(peers) > 0)
+		}
+		onExisting, linkBy := binding.OnExisting(b)
+		_, mirrored := s.Source.(*systemio.Mirror)
+		out.Systems[name] = model.System{
+			IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
+			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
+			Record: b.Record(), Targets: targets, Siblings: b.Siblings(byObject[objectOf(b)]), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
+			Capabilities: caps, Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
+			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
+			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
+			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
+			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
+			Commands: notes.TakesCommands(caps, b.Notes()),
+			Role:     b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
+		}
+	}
+	return out
+}
+
+// CountCreates returns the number of shared records that a running system would create now.
+func (set *Systems) CountCreates(system string) (n int, err error) {
+	cfg := set.CoreConfig(nil)
+	err = set.store.View(func(tx store.Tx) (err error) {
+		n, err = scan.CountCreates(tx, cfg, set.config.Now().UnixMilli(), system)
+		return err
+	})
+	return n, err
+}
+
+// neighborsOf returns the current bindings of a system's neighbors. One that does not run yet counts too,
+// because it will share the records that match when it starts.
+func (set *Systems) neighborsOf(s *System) (all []binding.Neighbor) {
+	for _, n := range s.config.Neighbors {
+		if running := set.Running[n.System()]; running != nil {
+			n.Header = &running.Binding().Header
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// addresseesOf returns model.System.Addressees. Only a desk has any, because no internal text is meant for a customer.
+func addresseesOf(b *binding.Binding, neighbors []model.Neighbor, self crdt.Site, p *pact.Pact, systems []spec.System) []string {
+	if b.Role() != model.RoleDesk || !b.Notes().Commands {
+		return nil
+	}
+	names := []string{string(p.Name)}
+	for _, site := range p.Members {
+		if site != self {
+			names = append(names, string(site))
+		}
+	}
+	for _, other := range systems {
+		if len(p.Members) == 1 && other.BindingHeader().Pact() == p.Name && other.Name != b.System() {
+			names = append(names, strings.ToLower(notes.SystemLabel(self, self, other.Name)))
+		}
+	}
+	if !slices.ContainsFunc(neighbors, func(n model.Neighbor) bool { return n.Role == model.RoleDesk && !n.Apart }) {
+		names = append(names, "")
+	}
+	return names
+}
+
+// objectOf returns a text that is equal for bindings of the same local records.
+func objectOf(b *binding.Binding) string { return fmt.Sprint(b.Connection(), b.Object(), b.Scope()) }
+
+// configuredByType returns the current bindings of all systems, by record type. It omits a system whose setup is not
+// finished, because that has no records and gets none.
+func (set *Systems) configuredByType() map[crdt.Type][]*binding.Header {
+	byType := map[crdt.Type][]*binding.Header{}
+	for _, c := range set.Configured {
+		h := c.BindingHeader()
+		if running := set.Running[c.Name]; running != nil {
+			h = &running.Binding().Header
+		}
+		if p := set.config.Pact(h.Pact()); p != nil && !c.AwaitStart {
+			byType[h.RecordIn(p)] = append(byType[h.RecordIn(p)], h)
+		}
+	}
+	return byType
+}
+
+// peersOf returns model.System.Peers for the binding b, from the bindings of its record type. Two connections with the
+// same address count as one account.
+func peersOf(b *binding.Binding, sameType []*binding.Header, connections []spec.Connection) (peers []string) {
+	addresses := map[string]string{}
+	for _, c := range connections {
+		addresses[c.Name] = strings.TrimRight(c.Address, "/")
+	}
+	for _, h := range sameType {
+		address := addresses[b.Connection()]
+		sameAccount := h.Connection() == b.Connection() || address != "" && address == addresses[h.Connection()] && h.Connector() == b.Connector()
+		if sameAccount && b.IsPeer(h) {
+			peers = append(peers, h.System())
+		}
+	}
+	slices.Sort(peers)
+	return peers
+}
+
+// newJobFilter returns an evaluator of job filters that caches the last compiled filter.
+func newJobFilter(b *binding.Binding) model.Filter {
+	var compiledSource string
+	var compiled *binding.Filter
+	return func(source string, local map[string]value.Value) (bool, *model.Problem) {
+		if compiled == nil || compiledSource != source {
+			f, err := binding.NewFilter(source)
+			if err != nil {
+				return false, &model.Problem{Code: "job.filter", Message: err.Error()}
+			}
+			compiledSource, compiled = source, f
+		}
+		return compiled.Passes(b, local)
+	}
+}

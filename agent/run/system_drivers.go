@@ -1,0 +1,211 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/driver/transfer"
+	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// Drivers are the parts of an agent that its systems use.
+type Drivers struct {
+	Engine *engine.Engine
+	Spool  *transfer.Spool
+	// Wake makes the core run at a time. It must not block.
+	Wake func(atMillis int64)
+	// Transfers returns the transfer service of a pact's hub, and Connected reports whether that hub is connected.
+	Transfers func(crdt.Pact) systemio.LargeValues
+	Connected func(crdt.Pact) bool
+	// Context returns a context that ends when the agent stops. It is called only while the agent runs.
+	Context func() context.Context
+	// RunCommand is called only while the agent runs.
+	RunCommand notes.CommandRunner
+}
+
+// Connect creates the drivers of the running systems.
+func (set *Systems) Connect(d Drivers) {
+	set.drivers = d
+	for _, s := range set.Running {
+		set.buildDrivers(s)
+	}
+}
+
+// buildDrivers creates the poller, the writer and the note writer of a system.
+func (set *Systems) buildDrivers(s *System) {
+	c := set.config
+	listed, slots := &systemio.ListedRecords{}, make(chan struct{}, s.config.Concurrency)
+	selection := func() connectors.Selection { return set.readSelection(s) }
+	_, mirrored := s.Source.(*systemio.Mirror)
+	s.Reach, s.Lag = systemio.NewReachability(c.Now, mirrored || s.AwaitStart), health.NewLag(s.Name, c.Now)
+	readGate, readReach, writeReach := s.Gate, s.Reach, (*systemio.Reachability)(nil)
+	if mirrored { // reading the mirror does not show that the system is up or that the credentials work
+		readGate, readReach, writeReach = nil, nil, s.Reach
+	}
+	s.Failures, s.Streak = &systemio.Failures{Now: c.Now}, systemio.NewStreak(c.Now)
+	s.lookedUp.TTL, s.lookedUp.Now = schemaInterval, c.Now
+	var shadows systemio.Shadows
+	if s.Capabilities().Table {
+		shadows = engine.Shadows{Engine: set.drivers.Engine, System: s.Name}
+	}
+	s.Poller = systemio.NewPoller(systemio.PollerConfig{
+		System: s.Name, Connector: s.Source, ReadBatch: s.Capabilities().ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
+		Engine: set.drivers.Engine, Cursors: engine.Queries{DB: set.store}, Now: c.Now, Log: c.Log, Failures: s.Failures, Gate: readGate, Reach: readReach, Listed: listed, Slots: slots,
+		Pace: func() { set.paceListing(s.Pact.Name) }, AwaitRun: func(ctx context.Context) { set.awaitRun(ctx, s) },
+		Inspect: func(ctx context.Context, rec *connectors.Record) {
+			set.noteIncomplete(s, rec)
+			set.learnValues(ctx, s, rec)
+		},
+		PageSize: s.Capabilities().PageSize, Summarize: s.summaryFields, Past: set.pastOf(s), Shadows: shadows,
+	})
+	s.Writer = systemio.NewWriter(systemio.WriterConfig{
+		System: s.Name, Pact: s.Pact, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: set.drivers.Engine, Spool: set.drivers.Spool,
+		Streak: s.Streak, Failures: s.Failures, Gate: s.Gate, Reach: writeReach, Listed: listed, Slots: slots,
+		Large: func() (systemio.LargeValues, binding.LargeValues) {
+			return set.drivers.Transfers(s.Pact.Name), engine.Attachments{Engine: set.drivers.Engine}.LargeValues(s.Name)
+		},
+		CreateMissing: func() []string { return binding.CreateMissing(s.Binding()) },
+		Inspect:       func(ctx context.Context, rec *connectors.Record) { set.learnValues(ctx, s, rec) },
+		Outage:        s.Poller.Outage, Report: s.Poller.ReportWrite, AwaitRecord: func(key connectors.Key) { s.Notes.Wait(key) },
+	})
+	if object, ok := s.Object.(notes.Object); ok {
+		s.Notes = notes.New(notes.Config{
+			Core: set.drivers.Engine.Core, Site: c.Site, System: s.Name, Pact: s.Pact, Object: object, Store: set.store, Gate: s.Gate,
+			Keyring:  func() *keyring.Keyring { return txn.StoredKeys(set.store, set.keyring.Load()) },
+			Settings: func() binding.Notes { return s.Binding().Notes() },
+			OnChange: func() []binding.ChangeNote { return binding.OnChange(s.Binding()) },
+			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
+			Delay:    min(max(s.Poll, 100*time.Millisecond), spec.DefaultPoll), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
+			RunCommand: set.drivers.RunCommand, IsDown: func() bool { return s.Poller.ListFailure() != nil },
+		})
+	}
+}
+
+// summaryFields is systemio.PollerConfig.Summarize.
+func (s *System) summaryFields() []string {
+	b := s.Binding()
+	switch fields := b.MatchFields(); {
+	case len(s.Pact.Key) > 0: // every record is read, to index its natural key
+		return nil
+	case fields == nil && (b.Manual() || !s.config.BackfillBefore.IsZero()):
+		return []string{}
+	default:
+		return fields
+	}
+}
+
+// pastOf returns systemio.PollerConfig.Past.
+func (set *Systems) pastOf(s *System) func() (*connectors.Query, bool, error) {
+	if !s.Capabilities().TimeRanges {
+		return nil
+	}
+	return func() (q *connectors.Query, ready bool, err error) {
+		err = set.store.View(func(tx store.Tx) (err error) {
+			q, ready, err = core.PastQuery(tx, set.drivers.Engine.Core(), s.Name)
+			return err
+		})
+		return q, ready, err
+	}
+}
+
+// PaceFeed delays a bulk of changes from a pact's feed while its systems are about to have room for them.
+func (set *Systems) PaceFeed(pact crdt.Pact) {
+	for _, s := range set.Running {
+		if s.Pact.Name == pact {
+			s.Writer.AwaitRoom(set.drivers.Context())
+		}
+	}
+}
+
+// paceListing delays a bulk of local changes while the hub is working off a pact's outbox. A long outbox
+// costs more per op, and delays the edits that follow.
+func (set *Systems) paceListing(pact crdt.Pact) {
+	const opsMax, interval, checksMax = 6000, 5 * time.Millisecond, 40
+	for range checksMax {
+		var state outbox.State
+		err := set.store.View(func(tx store.Tx) (err error) {
+			state, err = outbox.GetState(tx, pact)
+			return err
+		})
+		if err != nil || state.Len <= opsMax || !set.drivers.Connected(pact) || !retry.Sleep(set.drivers.Context(), interval) {
+			return // the next step reports a failing store
+		}
+	}
+}
+
+// readSelection returns the parts of a record that the core needs. While a job has a filter, that
+// includes all fields, because the filter may use any.
+func (set *Systems) readSelection(s *System) connectors.Selection {
+	var job scan.Job
+	err := set.store.View(func(tx store.Tx) (err error) {
+		job, _, err = scan.GetJob(tx, s.Name)
+		return err
+	})
+	sel := s.Binding().Selection()
+	if schema := s.schema.Load(); schema != nil {
+		sel.Abbreviate = binding.LargeValues{Binding: s.Binding()}.Abbreviated(*schema)
+	}
+	if err != nil || job.Open() && job.Filter != "" {
+		sel.Fields = nil
+	}
+	return sel
+}
+
+// maxHintsPerStep keeps the queue rows of one step within a transaction.
+const maxHintsPerStep = 512
+
+// Hint makes the systems of a connection read the hinted records, or poll if a
+// hint names no record. It blocks until the hints are stored. Call it only while
+// the agent runs.
+func (set *Systems) Hint(connection string, hints []connectors.Hint) error {
+	for _, c := range set.config.Systems {
+		if c.Connection != connection {
+			continue
+		}
+		s := set.Running[c.Name]
+		partition := s.Capabilities().Partition
+		var keys []connectors.Key
+		revisions := map[connectors.Key]string{}
+		for _, h := range hints {
+			switch {
+			case h.Partition != "" && partition != "" && !strings.EqualFold(h.Partition, partition): // for another system
+			case h.Key == "":
+				s.Poller.PollNow()
+			case !slices.Contains(keys, h.Key):
+				keys, revisions[h.Key] = append(keys, h.Key), h.Revision
+			case revisions[h.Key] != h.Revision:
+				revisions[h.Key] = "" // the hints disagree, and revisions cannot be ordered
+			}
+		}
+		for part := range slices.Chunk(keys, maxHintsPerStep) {
+			if err := set.drivers.Engine.Step(func(now int64) event.Event {
+				return event.Hinted{NowMillis: now, System: s.Name, Keys: part, Revisions: revisions}
+			}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// RefreshNotes brings the notes on a record of a running system up to date.
+func (set *Systems) RefreshNotes(system string, record crdt.RecordID) error {
+	return set.Running[system].Notes.Refresh(record)
+}

@@ -1,0 +1,118 @@
+package run
+
+import (
+	"context"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// schemaInterval is how often the agent reloads the fields of a system.
+const schemaInterval = time.Hour
+
+// withSchema adapts b to the system's schema. If that is not loaded yet, it returns b and nil.
+func (s *System) withSchema(b *binding.Binding) (*binding.Binding, *connectors.Schema) {
+	schema := s.schema.Load()
+	if schema == nil {
+		return b, nil
+	}
+	return b.ForSystem(*schema, s.Capabilities()), schema
+}
+
+// watchSchema keeps the text formats and length limits of a system current until ctx
+// ends. The core does not read or write the system before the first success, because it
+// would misread texts.
+func (set *Systems) watchSchema(ctx context.Context, s *System) {
+	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: 30 * time.Second}
+	for {
+		s.Gate.Wait(ctx)
+		err := set.loadSchema(ctx, s)
+		if ctx.Err() != nil {
+			return
+		}
+		s.Gate.Report(err)
+		wait := schemaInterval
+		if fault := model.FaultOf(err); fault != nil {
+			s.Failures.Record(err)
+			set.config.Log.Warn("cannot load the system's fields; retrying", "system", s.Name, "error", err)
+			wait = max(backoff.Next(), fault.RetryAfter)
+		} else {
+			backoff.Reset()
+		}
+		if !retry.Sleep(ctx, wait) {
+			return
+		}
+		set.awaitRun(ctx, s)
+	}
+}
+
+// loadSchema discovers the fields of a system and applies them to its binding. It does
+// nothing for an object that is not a Discoverer.
+func (set *Systems) loadSchema(ctx context.Context, s *System) error {
+	d, ok := s.Object.(connectors.Discoverer)
+	if !ok {
+		return nil
+	}
+	schema, err := recording.Discover(ctx, d)
+	if err != nil {
+		return err
+	}
+	s.columns.Store(new(columnsOf(s)))
+	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
+		set.Reconfigure()
+	}
+	if !s.Capabilities().Table { // a database has checks of its own
+		s.Warnings.Store(new(schemaWarnings(s.Binding(), schema)))
+	}
+	return nil
+}
+
+// schemaWarnings lists what setup could not show: that the project has become public, or which fields the project of a
+// route does not take.
+func schemaWarnings(b *binding.Binding, schema connectors.Schema) (warnings []string) {
+	for _, f := range b.Checks().CheckAudience(schema) {
+		warnings = append(warnings, f.Code+": "+f.Message+"; "+f.Suggestion+" in "+b.File())
+	}
+	if !strings.Contains(b.System(), model.RouteSeparator) {
+		return warnings
+	}
+	for _, f := range b.Checks().CheckSchema(schema) {
+		if f.Code == binding.CodeNotOnScreen {
+			warnings = append(warnings, f.Code+": "+f.Message+"; ask an administrator to add it in this project")
+		}
+	}
+	return warnings
+}
+
+// learnValues reloads the schema if a record has a status or a priority that an administrator has added
+// since, so that the core maps it by its category, or a group that may be an excluded one
+// with a new name. It does so at most once a schemaInterval for each
+// value, because old records may have one that no longer exists.
+func (set *Systems) learnValues(ctx context.Context, s *System, rec *connectors.Record) {
+	schema := s.schema.Load()
+	if schema == nil {
+		return
+	}
+	for _, unknown := range s.Binding().UnknownValues(*schema, rec.Fields) {
+		if _, err := s.lookedUp.Get(ctx, unknown, func(ctx context.Context) (struct{}, error) { return struct{}{}, set.loadSchema(ctx, s) }); err != nil {
+			set.config.Log.Warn("cannot load the system's fields for a new status, priority or name", "system", s.Name, "error", err)
+		}
+	}
+}
+
+// LoadSchema loads the fields of a running system now.
+func (set *Systems) LoadSchema(ctx context.Context, system string) error {
+	return set.loadSchema(ctx, set.Running[system])
+}
+
+// BindingWithSchema returns the active binding of a running system, adapted to its fields.
+func (set *Systems) BindingWithSchema(system string) *binding.Binding {
+	b, _ := set.Running[system].withSchema(set.Running[system].Binding())
+	return b
+}

@@ -1,0 +1,115 @@
+package run
+
+import (
+	"context"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+)
+
+const reasonStartedPaused = "the agent was started paused"
+
+// InitialPauses returns the pauses with which the agent starts.
+func (set *Systems) InitialPauses() (all []event.PauseCommand) {
+	for _, s := range set.config.Systems {
+		if s.AwaitStart {
+			all = append(all, event.PauseCommand{System: s.Name, By: pausedBySetup, Reason: admin.ReasonAwaitStart})
+		} else if by := set.config.PausedBy; by != "" && !set.known[s.Name] {
+			all = append(all, event.PauseCommand{System: s.Name, By: by, Reason: reasonStartedPaused})
+		}
+	}
+	return all
+}
+
+// CatchUp applies the changes of the configuration since the systems last ran. Call it after the core's first step,
+// and before the uplinks start.
+func (set *Systems) CatchUp() error {
+	for _, c := range set.config.Systems {
+		if err := set.endSetupPause(&c); err != nil {
+			return err
+		}
+		set.known[c.Name] = set.known[c.Name] || !c.AwaitStart
+		if err := set.catchUp(set.Running[c.Name]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Start passes the background tasks of all systems to spawn.
+func (set *Systems) Start(spawn func(func(context.Context) error)) {
+	spawn(set.watchLag)
+	for _, s := range set.Running {
+		spawn(func(ctx context.Context) error { set.watchSchema(ctx, s); return nil })
+		if s.AwaitStart { // only a preview or a dry run reads its records; starting it replaces this agent
+			continue
+		}
+		spawn(func(ctx context.Context) error { return set.runSchedule(ctx, s) })
+		spawn(s.Poller.Run)
+		spawn(func(ctx context.Context) error { return s.Poller.WatchScope(ctx, engine.Queries{DB: set.store}) })
+		spawn(s.Poller.WatchDeletes)
+		spawn(s.Poller.RunPast)
+		if s.Notes != nil {
+			spawn(s.Notes.Run)
+		}
+		spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
+		spawn(func(ctx context.Context) error { set.probe(ctx, s); return nil })
+		spawn(func(ctx context.Context) error { set.watchHidden(ctx, s); return nil })
+	}
+	for _, conn := range set.config.Connections {
+		spawn(func(ctx context.Context) error { set.watchTables(ctx, conn); return nil })
+	}
+	for _, s := range set.unloaded {
+		spawn(func(ctx context.Context) error { set.awaitObject(ctx, s); return nil })
+	}
+}
+
+// catchUp starts the work that changes of the configuration require. It must run before the uplink
+// does. The feed is read again for a system that was not running, because the core queues a
+// received change only for the running ones.
+func (set *Systems) catchUp(s *System) error {
+	if s.behind {
+		if err := set.drivers.Engine.Step(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: s.Pact.Name} }); err != nil {
+			return err
+		}
+		if err := set.store.Update(func(tx store.Tx) error { return pactrows.MarkCurrent(tx, s.Name, s.Pact.Name) }); err != nil {
+			return err
+		}
+	}
+	if !s.fileChanged {
+		return nil
+	}
+	set.config.Log.Info("the binding file has changed; comparing all records under the new binding", "system", s.Name)
+	return set.startRebind(s.Name, "")
+}
+
+// pausedBySetup is the operator of the pause that System.AwaitStart causes.
+const pausedBySetup = "setup"
+
+// endSetupPause resumes a system that was paused by System.AwaitStart and no longer has it. If the
+// agent was started paused, that pause takes its place.
+func (set *Systems) endSetupPause(s *spec.System) error {
+	var by string
+	err := set.store.View(func(tx store.Tx) error {
+		p, _, err := scan.GetPause(tx, s.Name)
+		by = p.GetBy()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if s.AwaitStart || by != pausedBySetup {
+		return nil
+	}
+	return set.drivers.Engine.Step(func(now int64) event.Event {
+		if set.config.PausedBy != "" && !set.known[s.Name] {
+			return event.PauseCommand{NowMillis: now, System: s.Name, By: set.config.PausedBy, Reason: reasonStartedPaused}
+		}
+		return event.ResumeCommand{NowMillis: now, System: s.Name}
+	})
+}

@@ -1,0 +1,210 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/run/check"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// probesPerRetry is the number of probe intervals within which a failed write is retried.
+const probesPerRetry = 6
+
+// watchLag keeps the lag trackers current until ctx ends.
+func (set *Systems) watchLag(ctx context.Context) error {
+	for retry.Sleep(ctx, health.LagInterval) {
+		for _, s := range set.Running {
+			if err := s.Lag.Check(set.drivers.Engine.ViewRecent); err != nil {
+				set.config.Log.Debug("cannot measure the lag", "system", s.Name, "error", err)
+			}
+		}
+	}
+	return nil
+}
+
+// probe finds out whether a write-only system is up while nothing is written to it. Polls do that
+// for the other systems.
+func (set *Systems) probe(ctx context.Context, s *System) {
+	var call func(context.Context) error
+	switch object := s.Object.(type) {
+	case connectors.Source:
+		return
+	case connectors.Pinger:
+		call = object.Ping
+	case connectors.Checker:
+		call = func(ctx context.Context) error {
+			err := object.Check(ctx)
+			s.Gate.Report(err)
+			return err
+		}
+	default:
+		return
+	}
+	interval := set.config.ProbeInterval
+	var probed time.Time
+	for wait := interval / 6; retry.Sleep(ctx, wait); wait = interval {
+		// A system that answers probes but fails writes is down.
+		if last := s.Reach.LastResult(); !s.Reach.Up() && last.After(probed) && set.config.Now().Sub(last) < probesPerRetry*interval {
+			continue
+		}
+		s.Gate.Wait(ctx)
+		s.Reach.Begin()
+		s.Reach.End(call(connectors.WithPriority(ctx, connectors.PrioritySweep)))
+		probed = s.Reach.LastResult()
+	}
+}
+
+// awaitCredentials is Gate.Wait for a call whose result is not reported to the gate. Such a call must not become the
+// gate's probe, which would delay the end of the pause by up to a minute each time.
+func awaitCredentials(ctx context.Context, s *System) {
+	for s.Gate.Failure() != nil {
+		if !retry.Sleep(ctx, time.Second) {
+			return
+		}
+	}
+	s.Gate.Wait(ctx)
+}
+
+// noteIncomplete remembers that a record may lack entries of a collection that the binding syncs.
+func (set *Systems) noteIncomplete(s *System, rec *connectors.Record) {
+	if len(rec.Partial) > 0 && !s.incomplete.Load() && slices.ContainsFunc(rec.Partial, set.readSelection(s).HasCollection) {
+		s.incomplete.Store(true)
+	}
+}
+
+// watchHidden finds out whether the records of a system are incomplete because the account lacks a permission. They may
+// also be so by design, such as without internal notes, and only the connector's check can tell.
+func (set *Systems) watchHidden(ctx context.Context, s *System) {
+	checker, ok := s.Object.(connectors.Checker)
+	if !ok {
+		return
+	}
+	interval := set.config.ProbeInterval
+	for wait := interval / 6; retry.Sleep(ctx, wait); {
+		if wait = interval / 6; !s.incomplete.Swap(false) && s.Hidden.Load() == nil {
+			continue
+		}
+		awaitCredentials(ctx, s)
+		switch err := checker.Check(connectors.WithPriority(ctx, connectors.PrioritySweep)); connectors.ClassOf(err) {
+		case "":
+			s.Hidden.Store(nil)
+			wait = 3 * interval
+		case connectors.ClassDenied, connectors.ClassInvalid:
+			s.Hidden.Store(&err)
+			wait = interval
+		default:
+			s.incomplete.Store(true)
+			wait = interval
+		}
+	}
+}
+
+const (
+	// tablesInterval is the time between two inspections of a database that has no warnings.
+	tablesInterval = time.Minute
+	// columnsInterval is how often the agent looks whether a connector has noticed other columns.
+	columnsInterval = time.Second
+)
+
+// watchTables keeps the warnings about the tables of a connection's systems current until ctx ends. It looks more often while
+// there are any, so that they soon disappear once an administrator has acted.
+func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
+	if _, ok := conn.Connection.(sqlschema.Database); !ok {
+		return
+	}
+	backoff := retry.Backoff{Min: 2 * time.Second, Max: time.Minute}
+	for {
+		var systems []*System
+		var bindings []*binding.Binding
+		for _, s := range set.Running {
+			if s.config.Connection == conn.Name {
+				awaitCredentials(ctx, s)
+				systems, bindings = append(systems, s), append(bindings, s.binding.Load())
+			}
+		}
+		warnings, err := check.TableWarnings(ctx, set.config, conn, bindings)
+		if err != nil {
+			set.config.Log.Debug("cannot inspect the tables", "connection", conn.Name, "error", err)
+		} else {
+			for i, s := range systems {
+				s.Warnings.Store(new(warnings[bindings[i].System()]))
+			}
+		}
+		wait := tablesInterval
+		if err != nil || len(warnings) > 0 {
+			wait = backoff.Next()
+		}
+		for ; wait > 0 && !followColumns(ctx, set, systems); wait -= columnsInterval {
+			if !retry.Sleep(ctx, columnsInterval) {
+				return
+			}
+		}
+		if wait > 0 {
+			backoff.Reset()
+		}
+	}
+}
+
+// Uncompared inspects the databases, and returns a skipped verification for each that has tables or columns which are
+// not synced. name is a pact, a system, or "" for all.
+func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.Verification) {
+	for _, conn := range set.config.Connections {
+		var bindings []*binding.Binding
+		for _, configured := range set.Configured {
+			if s := set.Running[configured.Name]; s != nil && configured.Connection == conn.Name && (name == "" || name == s.Name || name == string(s.Pact.Name)) {
+				bindings = append(bindings, s.Binding())
+			}
+		}
+		v := &adminv1.Verification{Site: string(set.config.Site), System: conn.Name + " (other tables and columns)", State: adminv1.Verification_STATE_SKIPPED}
+		drifts, err := check.TableDrift(ctx, set.config, conn, bindings)
+		if err != nil {
+			v.Uncompared = []string{"the list of tables and columns: " + err.Error()}
+		}
+		for _, drift := range drifts {
+			if name != "" && name != string(drift.Pact.Name) { // only one table was asked for
+				drift = &tables.Drift{Pact: drift.Pact, Bound: drift.Bound}
+			}
+			problem, leftOut := drift.Uncompared()
+			if v.Pact, v.LeftOut = string(drift.Pact.Name), append(v.LeftOut, leftOut...); problem != "" {
+				v.Uncompared = append(v.Uncompared, problem)
+			}
+		}
+		if len(v.Uncompared)+len(v.LeftOut) > 0 {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// followColumns loads the schema of each table whose connector has noticed other columns, and reports whether there was one.
+func followColumns(ctx context.Context, set *Systems, systems []*System) (changed bool) {
+	for _, s := range systems {
+		loaded, now := s.columns.Load(), columnsOf(s)
+		if loaded == nil || now == "" || now == *loaded {
+			continue
+		}
+		if err := set.loadSchema(ctx, s); err != nil {
+			set.config.Log.Debug("cannot load the changed columns", "system", s.Name, "error", err)
+		} else {
+			changed = true
+		}
+	}
+	return changed
+}
+
+// columnsOf returns a text that changes when a table has noticed other columns, or "" if it has not loaded them.
+func columnsOf(s *System) string {
+	if table, ok := s.Object.(interface{ ColumnsDigest() string }); ok {
+		return table.ColumnsDigest()
+	}
+	return ""
+}

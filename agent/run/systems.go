@@ -1,0 +1,169 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/run/spec"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Systems is the systems of one agent. Create it with [LoadSystems], and then call [Systems.Connect]. Its exported fields do not
+// change afterward.
+type Systems struct {
+	Running    map[string]*System
+	Configured []spec.System                 // including the stopped ones
+	Gates      map[string]*systemio.AuthGate // by connection
+
+	config    *spec.Config
+	store     store.Store
+	checkLock func() error
+	drivers   Drivers
+	stopped   []stoppedSystem            // the configured systems that do not run
+	unloaded  map[string]*unloadedSystem // the stopped systems whose connector has not started
+	known     map[string]bool            // the systems that an agent of this process has started
+
+	keyring     atomic.Pointer[keyring.Keyring]
+	draining    atomic.Bool
+	configureMu sync.Mutex // keeps a stale core configuration from replacing a newer one
+	// configureCalls counts the calls of Reconfigure, and configuredCalls those that have taken effect.
+	configureCalls  atomic.Uint64
+	configuredCalls uint64
+}
+
+// LoadSystems returns the systems of c, and removes those that cannot run from c.Systems. c must be valid and have its
+// defaults. checkLock is called before every call to a system, and its error prevents that call.
+func LoadSystems(c *spec.Config, db store.Store, checkLock func() error) (*Systems, error) {
+	set := &Systems{config: c, store: db, checkLock: checkLock, known: map[string]bool{}}
+	set.keyring.Store(c.Keyring)
+	if err := set.loadSystems(); err != nil {
+		return nil, err
+	}
+	return set, nil
+}
+
+// loadSystems loads the active bindings, and creates the systems that can run and the
+// authentication gates of their connections. It removes the others from set.config.Systems.
+func (set *Systems) loadSystems() error {
+	set.Running, set.Gates = map[string]*System{}, map[string]*systemio.AuthGate{}
+	set.loadObjects()
+	set.Configured = slices.Clone(set.config.Systems)
+	if err := set.store.Update(set.selectSystems); err != nil {
+		return err
+	}
+	set.config.Systems = slices.DeleteFunc(set.config.Systems, func(c spec.System) bool { return set.Running[c.Name] == nil })
+	for _, conn := range set.config.Connections {
+		set.Gates[conn.Name] = systemio.NewAuthGate(conn.Secret)
+	}
+	for _, s := range set.Running {
+		c := s.config
+		if set.Gates[c.Connection] == nil {
+			set.Gates[c.Connection] = systemio.NewAuthGate(connectors.Secret{})
+		}
+		set.Gates[c.Connection].Guard = set.checkLock
+		s.Gate, s.Poll, s.IdlePoll = set.Gates[c.Connection], c.Poll, c.IdlePoll
+		s.SystemState.System = &service.System{
+			Name: c.Name, Connection: c.Connection, Pact: set.config.Pact(c.BindingHeader().Pact()).ViewFor(s.binding.Load().Record()),
+			Object: c.Object, Capabilities: c.Capabilities, Binding: s.binding.Load, AwaitStart: c.AwaitStart,
+		}
+		for _, n := range c.Neighbors {
+			if hasSameKeys(c.BindingHeader(), n.Header) {
+				s.Neighbors = append(s.Neighbors, n.System())
+			}
+		}
+		var readable bool
+		if s.Source, readable = c.Object.(connectors.Source); !readable {
+			sink := c.Object.(connectors.Sink) // Config.Validate requires one of the two
+			s.Source = systemio.NewMirror(c.Name, sink, c.Object.Capabilities(), set.store, func() []string { return s.Binding().Selection().Fields })
+		}
+		if _, discovers := c.Object.(connectors.Discoverer); !discovers {
+			s.schema.Store(&connectors.Schema{})
+		}
+	}
+	return nil
+}
+
+// selectSystems adds each configured system to set.Running or set.stopped.
+func (set *Systems) selectSystems(tx store.Tx) error {
+	for _, c := range set.config.Systems {
+		if c.IsDeferred() {
+			set.stopped = append(set.stopped, stoppedSystem{name: c.Name, header: c.BindingHeader()}) // set.unloaded has the reason
+			continue
+		}
+		s := &System{config: &c}
+		b, why, err := set.loadBinding(tx, s)
+		if err != nil {
+			return err
+		}
+		if b == nil {
+			level := slog.LevelWarn
+			if strings.HasPrefix(why, spec.CodeWaiting) { // as at every first start
+				level = slog.LevelInfo
+			}
+			set.config.Log.Log(context.Background(), level, "a system is stopped", "system", c.Name, "reason", why)
+			set.stopped = append(set.stopped, stoppedSystem{c.Name, why, c.BindingHeader()})
+			continue
+		}
+		s.binding.Store(b)
+		set.Running[c.Name] = s
+		if s.behind, err = pactrows.IsBehind(tx, c.Name); err != nil {
+			return err
+		}
+	}
+	set.stopUnresolved()
+	return pactrows.MarkBehind(tx, func(name string) bool { return set.Running[name] == nil })
+}
+
+// stopUnresolved stops the systems whose references no running system can resolve.
+func (set *Systems) stopUnresolved() {
+	for _, c := range set.config.Systems {
+		s := set.Running[c.Name]
+		if s == nil {
+			continue
+		}
+		if _, findings := s.binding.Load().Targets(set.activeBindings()); len(findings) > 0 {
+			why := fmt.Sprintf(codeMisfit+": %v; the system starts when that is corrected", findings[0])
+			set.config.Log.Warn("a system is stopped", "system", c.Name, "reason", why)
+			set.stopped = append(set.stopped, stoppedSystem{c.Name, why, c.BindingHeader()})
+			delete(set.Running, c.Name)
+			set.stopUnresolved() // earlier systems may refer to this one
+			return
+		}
+	}
+}
+
+// activeBindings returns the bindings of the running systems, sorted by system.
+func (set *Systems) activeBindings() (all []*binding.Binding) {
+	for _, name := range slices.Sorted(maps.Keys(set.Running)) {
+		all = append(all, set.Running[name].binding.Load())
+	}
+	return all
+}
+
+// hasSameKeys reports whether a local key means the same record in two bindings of one object. Two files or
+// tables, for example, may use the same keys for different records.
+func hasSameKeys(a, b *binding.Header) bool {
+	place := func(h *binding.Header) map[string]any {
+		scope := map[string]any{}
+		for key, v := range h.Scope() {
+			if !binding.IsQueryKey(key) {
+				scope[key] = v
+			}
+		}
+		return scope
+	}
+	return a.Connection() == b.Connection() && reflect.DeepEqual(place(a), place(b))
+}

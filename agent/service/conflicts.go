@@ -1,0 +1,405 @@
+package service
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"google.golang.org/protobuf/proto"
+)
+
+// ConflictService implements adminv1.ConflictServiceHandler.
+type ConflictService struct{ env *Env }
+
+// NewConflictService returns the service.
+func NewConflictService(env *Env) *ConflictService { return &ConflictService{env} }
+
+// ListConflicts returns the conflicts of the agent's pacts, or of one record.
+func (s *ConflictService) ListConflicts(ctx context.Context, req *adminv1.ListConflictsRequest) (*adminv1.ListConflictsResponse, error) {
+	return Read(s.env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
+		find := s.ofPacts
+		if req.Record != "" {
+			find = s.ofRecord
+		}
+		all, err := find(ctx, tx, req)
+		if err != nil {
+			return nil, err
+		}
+		items, err := s.overwrittenItems(ctx, tx, req)
+		if err != nil {
+			return nil, err
+		}
+		for i := range all {
+			items = append(items, item{sortKey(&all[i]), func() (*adminv1.Conflict, error) {
+				conflict, err := describeConflict(s.env, tx, &all[i])
+				if err != nil || req.Record == "" { // for a whole pact, the users would need too many journals
+					return conflict, err
+				}
+				return conflict, addUsers(tx, all[i].Loser.Key, conflict)
+			}})
+		}
+		page, next, err := adminrpc.Paginate(req, items, func(it item) string { return it.sortKey })
+		if err != nil {
+			return nil, err
+		}
+		resp := &adminv1.ListConflictsResponse{NextPageToken: next}
+		for _, it := range page {
+			conflict, err := it.describe()
+			if err != nil {
+				return nil, err
+			}
+			resp.Conflicts = append(resp.Conflicts, conflict)
+		}
+		return resp, nil
+	})
+}
+
+// item is an element of a listing, which is described only if it is on the requested page.
+type item struct {
+	sortKey  string
+	describe func() (*adminv1.Conflict, error)
+}
+
+func sortKey(c *fields.Conflict) string {
+	return fieldSortKey(c.Loser.Key) + c.Loser.ID().String()
+}
+
+func fieldSortKey(key crdt.Key) string {
+	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " "
+}
+
+// ListConflictGroups counts the open conflicts by field.
+func (s *ConflictService) ListConflictGroups(_ context.Context, req *adminv1.ListConflictGroupsRequest) (*adminv1.ListConflictGroupsResponse, error) {
+	var all []*adminv1.ConflictGroup
+	for _, p := range s.env.Pacts {
+		open, err := Read(s.env, func(tx store.Tx) ([]inbox.OpenConflict, error) { return inbox.ListConflicts(tx, p.Name) })
+		if err != nil {
+			return nil, err
+		}
+		groups := map[crdt.Field]*adminv1.ConflictGroup{}
+		for _, c := range open {
+			if !s.isVisible(c.Loser, "") {
+				continue
+			}
+			field := p.FieldOf(c.Loser)
+			g := groups[field]
+			if g == nil {
+				g = &adminv1.ConflictGroup{Pact: string(p.Name), Field: string(field), ByDecidingSite: map[string]uint32{}}
+				groups[field], all = g, append(all, g)
+			}
+			if g.Conflicts++; g.Since == nil || c.SinceMillis < Millis(g.Since) {
+				g.Since = Time(c.SinceMillis)
+			}
+			if site := fields.DecidingSite(p.ViewFor(c.Loser.Type), c.Loser.Field, c.LosingSite); site != "" {
+				g.ByDecidingSite[string(site)]++
+			}
+		}
+	}
+	page, next, err := adminrpc.Paginate(req, all, func(g *adminv1.ConflictGroup) string { return g.Pact + " " + g.Field })
+	return &adminv1.ListConflictGroupsResponse{Groups: page, NextPageToken: next}, err
+}
+
+// matches applies the filters of req.
+func (s *ConflictService) matches(req *adminv1.ListConflictsRequest, c *fields.Conflict) bool {
+	return (req.IncludeResolved || c.State == crdt.ConflictOpen) && s.isVisible(c.Loser.Key, crdt.Field(req.Field))
+}
+
+// isVisible reports whether this site may read a register, and field is empty or its name. The name
+// of a set or collection matches all of its registers.
+func (s *ConflictService) isVisible(key crdt.Key, field crdt.Field) bool {
+	f, ok := s.env.Pact(key.Pact).FieldForKey(key)
+	return (!ok || f.MayRead(s.env.Site)) && (field == "" || field == key.Field || ok && field == f.Name)
+}
+
+// scanOpenPage calls add for the open conflicts of a pact that a page of the given size needs after
+// a position, and one more. Decoding all would be too slow.
+func (s *ConflictService) scanOpenPage(tx store.Tx, p crdt.Pact, field crdt.Field, size int, after string, add func(crdt.Register) error) error {
+	open, err := inbox.ListConflicts(tx, p)
+	if err != nil {
+		return err
+	}
+	byField := map[string][]crdt.Key{}
+	for _, c := range open {
+		if at := fieldSortKey(c.Loser); (at > after || strings.HasPrefix(after, at)) && s.isVisible(c.Loser, field) {
+			byField[at] = append(byField[at], c.Key)
+		}
+	}
+	sorted := slices.Sorted(maps.Keys(byField))
+	for _, at := range sorted[:min(len(sorted), size+2)] { // the first may have nothing after the position
+		for _, key := range byField[at] {
+			r, err := inbox.Register(tx, key)
+			if err != nil {
+				return err
+			}
+			if err := add(r); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// ofPacts returns the matching conflicts of all records, and at least those of the
+// requested page and one more.
+func (s *ConflictService) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
+	size, after, err := adminrpc.ParsePage(req)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.env.CheckPactFilter(req.Pact); err != nil {
+		return nil, err
+	}
+	add := func(r crdt.Register) error {
+		if !r.Op.Key.Field.IsConflict() {
+			return nil
+		}
+		c, ok, err := fields.DecodeConflict(tx, &r)
+		if err != nil {
+			return err
+		}
+		if ok && s.matches(req, &c) && sortKey(&c) > after {
+			all = append(all, c)
+		}
+		if len(all) > 2*(size+1) { // bounds the memory
+			slices.SortFunc(all, func(a, b fields.Conflict) int { return strings.Compare(sortKey(&a), sortKey(&b)) })
+			all = all[:size+1]
+		}
+		return ctx.Err()
+	}
+	pacts := slices.DeleteFunc(slices.Clone(s.env.Pacts), func(p *pact.Pact) bool { return req.Pact != "" && req.Pact != string(p.Name) })
+	for _, p := range pacts {
+		if req.IncludeResolved { // only open conflicts are indexed
+			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
+		} else {
+			err = s.scanOpenPage(tx, p.Name, crdt.Field(req.Field), size, after, add)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	if len(all) > 0 {
+		return all, nil
+	}
+	return nil, CheckFieldFilter(req.Field, pacts...)
+}
+
+// ofRecord returns the matching conflicts of one record or entry. It fails for an
+// unknown record or field, because an empty list would suggest that all is well.
+func (s *ConflictService) ofRecord(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []fields.Conflict, err error) {
+	found, err := s.env.FindRecords(ctx, tx, req.Record, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, UnknownRecord(req.Record)
+	}
+	var pacts []*pact.Pact
+	for _, key := range found {
+		p := s.env.PactFor(key)
+		pacts = append(pacts, p)
+		for _, key.Type = range RecordTypes(p) {
+			conflicts, err := fields.ConflictsOf(tx, key)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, slices.DeleteFunc(conflicts, func(c fields.Conflict) bool { return !s.matches(req, &c) })...)
+		}
+	}
+	if len(all) > 0 {
+		return all, nil
+	}
+	return nil, CheckFieldFilter(req.Field, pacts...)
+}
+
+// describeConflict returns the API message for a conflict.
+func describeConflict(env *Env, tx store.Tx, c *fields.Conflict) (out *adminv1.Conflict, err error) {
+	key, p := c.Loser.Key, env.PactFor(c.Loser.Key)
+	current, err := currentOp(tx, c)
+	if err != nil {
+		return nil, err
+	}
+	// Only the loser and the current version still have their values.
+	version := func(ref crdt.OpRef) *adminv1.FieldVersion {
+		if ref.ID == c.Current.Op.ID() {
+			return env.OpVersion(p, &c.Current.Op)
+		}
+		v := Version(ref.ID, ref.Stamp)
+		if ref.Field == crdt.FieldLifecycle && key.Field != crdt.FieldLifecycle {
+			v.Value = &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_DELETED}
+		}
+		return v
+	}
+	out = &adminv1.Conflict{
+		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Loser: env.OpVersion(p, &c.Loser), Winner: version(c.Winner), Current: env.OpVersion(p, current),
+	}
+	switch {
+	case c.State == crdt.ConflictResolved:
+		out.State, out.Resolver = adminv1.Conflict_STATE_RESOLVED, version(c.Resolver)
+	case c.Restoring:
+		out.State = adminv1.Conflict_STATE_RESTORING
+	default:
+		refusal, err := fields.CheckWritable(txn.New(tx, env.Engine.Core(), env.Now().UnixMilli()), p, key)
+		if err != nil {
+			return nil, err
+		}
+		out.DecidingSite, out.Obstacle = string(fields.DecidingSite(p, key.Field, c.Loser.Author.Site)), refusal.Message
+	}
+	if err := env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
+		return nil, err
+	}
+	times, err := LoadConsentTimes(tx, p, key)
+	if err != nil {
+		return nil, err
+	}
+	times.Apply(out.Loser, out.Winner, out.Current, out.Resolver)
+	if out.OrderUncertain, err = orderUncertain(tx, c); err != nil {
+		return nil, err
+	}
+	out.OrderUncertain = out.OrderUncertain && times == nil // the order does not decide a consent
+	out.Overruled = times != nil && out.Current.Value.GetText() == pact.Unsubscribed && out.Loser.Value.GetText() != pact.Unsubscribed
+	out.LocalRecords, err = env.LocalRecords(tx, key)
+	return out, err
+}
+
+// currentOp returns the delete of a deleted record, and otherwise the field's current version. An edit that loses to a
+// delete stays in its register, and would be shown as both values.
+func currentOp(tx store.Tx, c *fields.Conflict) (*crdt.Op, error) {
+	life, err := inbox.Register(tx, c.Loser.Key.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return nil, err
+	}
+	if c.Loser.Key.Field != crdt.FieldLifecycle && IsDelete(&life.Op) {
+		return &life.Op, nil
+	}
+	return &c.Current.Op, nil
+}
+
+// addUsers sets the user of each version that has one in the journal.
+func addUsers(tx store.Tx, key crdt.Key, c *adminv1.Conflict) error {
+	return journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+		for _, v := range []*adminv1.FieldVersion{c.Loser, c.Winner, c.Current, c.Resolver} {
+			if v != nil && v.User == "" && v.Op == l.Op.String() {
+				v.User = l.By
+			}
+		}
+		return nil
+	})
+}
+
+// orderUncertain reports whether either edit may have been the first. If the winner has
+// been overwritten, only the journal has its evidence; without that, its stamp counts
+// as exact.
+func orderUncertain(tx store.Tx, c *fields.Conflict) (uncertain bool, err error) {
+	var winner crdt.Evidence
+	if c.Current.Op.ID() == c.Winner.ID {
+		winner = c.Current.Op.Evidence
+	} else {
+		err = journal.Scan(tx, c.Loser.Key.Pact, c.Loser.Key.Record, 0, func(l journal.Line) error {
+			if l.Op != c.Winner.ID || l.Evidence.Class == 0 {
+				return nil
+			}
+			winner = l.Evidence
+			return store.ErrStop
+		})
+	}
+	return earliestMillis(c.Winner.Stamp, winner) <= c.Loser.Stamp.Millis() &&
+		earliestMillis(c.Loser.Stamp, c.Loser.Evidence) <= c.Winner.Stamp.Millis(), err
+}
+
+// earliestMillis returns the earliest time at which an edit may have been made.
+func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
+	if e.Class == crdt.EvidencePoll && e.UncertaintyMillis == 0 {
+		return 0 // only the time of the poll is known
+	}
+	return stamp.Millis() - int64(e.UncertaintyMillis)
+}
+
+// RestoreConflict emits the losing value again, as a new edit.
+func (s *ConflictService) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
+	key, result, err := s.resolve(ctx, req, false)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.RestoreConflictResponse{
+		Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field, AlreadyDone: result.AlreadyDone,
+	}
+	if !result.Op.IsZero() {
+		resp.Op = result.Op.String()
+	}
+	s.env.Audit(ctx, "conflicting value restored", req.Reason,
+		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
+	return resp, nil
+}
+
+// KeepConflict closes a conflict by emitting the current value again.
+func (s *ConflictService) KeepConflict(ctx context.Context, req *adminv1.KeepConflictRequest) (*adminv1.KeepConflictResponse, error) {
+	key, _, err := s.resolve(ctx, req, true)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.KeepConflictResponse{Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field}
+	s.env.Audit(ctx, "current value kept", req.Reason, "pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op)
+	return resp, nil
+}
+
+// resolveRequest is a RestoreConflictRequest or a KeepConflictRequest.
+type resolveRequest interface {
+	proto.Message
+	GetPact() string
+	GetRecord() string
+	GetField() string
+	GetOp() string
+	GetCurrentOp() string
+}
+
+func (s *ConflictService) resolve(ctx context.Context, req resolveRequest, keep bool) (key crdt.Key, result effect.CommandResult, err error) {
+	if err := CheckLimits(req); err != nil {
+		return key, result, err
+	}
+	cmd, err := parseCommand(req)
+	if err != nil {
+		return key, result, adminrpc.Invalidf("%v", err)
+	}
+	if key, err = s.env.FindRecord(ctx, req.GetRecord(), req.GetPact()); err != nil {
+		return key, result, err
+	}
+	result, err = s.env.Command(func(now int64) event.Event {
+		cmd.NowMillis, cmd.Pact, cmd.Type, cmd.Record, cmd.Keep = now, key.Pact, key.Type, key.Record, keep
+		return cmd
+	})
+	switch {
+	case err != nil:
+		return key, result, err
+	case result.Refusal.Code == pact.ReasonWriter:
+		return key, result, RefusalError(result.Refusal, "ask a site that may write the field to resolve the conflict")
+	case result.Refusal.Code != "":
+		return key, result, RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
+	}
+	return key, result, nil
+}
+
+func parseCommand(req resolveRequest) (cmd event.RestoreCommand, err error) {
+	if cmd.Op, err = crdt.ParseOpID(req.GetOp()); err != nil {
+		return cmd, err
+	}
+	if req.GetCurrentOp() != "" {
+		if cmd.Current, err = crdt.ParseOpID(req.GetCurrentOp()); err != nil {
+			return cmd, err
+		}
+	}
+	cmd.Field, err = crdt.ParseField(req.GetField())
+	return cmd, err
+}

@@ -1,0 +1,28 @@
+// Package service implements the services of entente.admin.v1 that show and steer a running agent: status, holds,
+// conflicts, history, undo, jobs, bindings, records, verification, people and erasures. Each has the files that
+// start with its name.
+//
+// A service sees the agent through [Env]. It reads the store directly, and changes sync state only by sending a
+// command to the engine. Metrics and health checks use the same status as the commands. The address that an
+// operator searches for appears in no log, audit entry or error.
+//
+// Within agent, it may import admin/..., binding/..., core/..., driver/..., health/..., keys/... and store/...
+//
+// # Planning a binding
+//
+// The package computes the effect of a candidate binding on live data. [RunPlan] reads the
+// records of a system, syncs each on an in-memory copy of the store under both the
+// candidate and the active binding, and sums the differences. It writes nothing to the
+// store, the system or the hub.
+//
+// # Taking over from another tool
+//
+// The package plans the linking of records that another tool has synced. It finds
+// the local record and the partner's record for each pair of numbers, and checks that the
+// two can be linked. It changes nothing.
+//
+// # Summaries for partners
+//
+// The package tells partners how this agent's systems stand, and finds out from their summaries which of this
+// agent's changes they have not applied. The summaries travel in heads. Syncing never depends on them.
+package service

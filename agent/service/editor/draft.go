@@ -1,0 +1,441 @@
+package editor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// draft is the text of a binding. It need not compile, so it is described from its YAML.
+type draft struct {
+	source    string
+	site      crdt.Site
+	system    System
+	pact      *pact.Pact // the view for the record type
+	file      *bindingfile.File
+	schema    *connectors.Schema // nil if it is unknown
+	schemaErr error
+	ready     *draft // the connector's ready binding, which may be empty
+
+	parsed string // the source of root
+	root   yamlfile.Node
+}
+
+var errCustom = errors.New("this rule can be changed only in the YAML")
+
+func (d *draft) useSchema(c cachedSchema) {
+	d.schema, d.schemaErr, d.ready = c.schema, c.err, &draft{source: c.ready}
+}
+
+// useTerms makes the draft one for an encoded version of its pact, unless document is empty.
+func (d *draft) useTerms(document []byte) error {
+	if len(document) == 0 {
+		return nil
+	}
+	terms, err := pact.Decode(document)
+	if err != nil || terms.Name != d.pact.Name {
+		return adminrpc.Invalidf("the terms are not a version of pact %s", d.pact.Name)
+	}
+	d.system.Pact = terms
+	if d.pact = d.system.view(); d.pact == nil {
+		return adminrpc.Invalidf("the terms lack the record type of system %s", d.system.Header.System())
+	}
+	return nil
+}
+
+// node returns the node under the keys of path. It is absent if the draft is malformed.
+func (d *draft) node(path ...string) yamlfile.Node {
+	if d.parsed != d.source {
+		d.parsed, d.root = d.source, yamlfile.Node{}
+		if doc, _ := yamlfile.Parse("", []byte(d.source)); doc != nil {
+			d.root = doc.Root()
+		}
+	}
+	n := d.root
+	for _, key := range path {
+		n, _ = n.Get(key)
+	}
+	return n
+}
+
+func (d *draft) has(path ...string) bool { return d.node(path...).Shape() != yamlfile.Absent }
+
+// set sets a value, or removes it if value is "".
+func (d *draft) set(value string, path ...string) (err error) {
+	switch {
+	case value == "":
+		d.source, err = yamlfile.Remove(d.source, path...)
+	case !d.has(path[0]): // keep match and on_create above the long list of fields
+		d.source, err = yamlfile.SetAfter(d.source, "system", value, path...)
+	default:
+		d.source, err = yamlfile.Set(d.source, value, path...)
+	}
+	return err
+}
+
+// setMatch sets the binding's match. A new one also removes on_out_of_scope, which ready bindings set to keep
+// for their own match. The form does not show that key, so records would stay shared unnoticed.
+func (d *draft) setMatch(expression string) error {
+	if strings.TrimSpace(expression) != strings.TrimSpace(scalarText(d.node("match"))) && scalarText(d.node("on_out_of_scope")) == "keep" {
+		if err := d.set("", "on_out_of_scope"); err != nil {
+			return err
+		}
+	}
+	return d.set(formatExpression(expression), "match")
+}
+
+// setSource puts the draft into its file, in memory.
+func (d *draft) setSource() error {
+	if d.source == d.file.Source() {
+		return nil
+	}
+	return d.file.SetSource(d.source)
+}
+
+// setInRule is like set for a key of a field's rule, which may have the short form.
+func (d *draft) setInRule(field, value string, path ...string) error {
+	if local, short := d.node("fields", field).Text(); short && value != "" {
+		if err := d.set("{field: "+yamlfile.FormatText(local)+"}", "fields", field); err != nil {
+			return err
+		}
+	}
+	return d.set(value, append([]string{"fields", field}, path...)...)
+}
+
+// fileDiffers reports whether the file has changes that the agent has not loaded.
+func (d *draft) fileDiffers() bool {
+	h, _ := d.file.Header()
+	return h == nil || h.Revision() != d.system.Header.Revision()
+}
+
+// fields returns the pact fields that this site may read, by rank and name.
+func (d *draft) fields() []pact.Field {
+	all := slices.DeleteFunc(slices.Clone(d.pact.Fields), func(f pact.Field) bool { return !f.MayRead(d.site) })
+	slices.SortStableFunc(all, func(a, b pact.Field) int { return cmp.Compare(d.rank(a.Name), d.rank(b.Name)) })
+	return all
+}
+
+// rank orders the pact's fields as a ticket's page does: required ones, texts, enums, others, collections.
+func (d *draft) rank(name crdt.Field) int {
+	f, _ := d.pact.Field(name)
+	return slices.Index([]bool{f.Required || slices.Contains(d.pact.Key, name), f.Type == pact.TypeRichText, f.Type == pact.TypeEnum, !f.Type.IsCollection(), true}, true)
+}
+
+// localFields returns the system's fields, if they are known.
+func (d *draft) localFields() []connectors.FieldSchema {
+	if d.schema == nil {
+		return nil
+	}
+	return d.schema.Fields
+}
+
+// local returns a local field. An unknown one has only its name.
+func (d *draft) local(name string) *connectors.FieldSchema {
+	all := d.localFields()
+	if i := slices.IndexFunc(all, func(f connectors.FieldSchema) bool { return f.Name == name }); i >= 0 {
+		return &all[i]
+	}
+	if f, ok := (connectors.Schema{Fields: all}).Path(name); ok {
+		return &f
+	}
+	return &connectors.FieldSchema{Name: name}
+}
+
+// locals returns the local fields of a rule.
+func (d *draft) locals(field string) (names []string) {
+	if local := d.numbered(field); local != "" {
+		return []string{local}
+	}
+	nodes := append(d.node("fields", field, "fields").Items(), d.node("fields", field), d.node("fields", field, "field"))
+	if !d.has("fields", field, "field") {
+		for _, part := range d.node("fields", field, "parts").Entries() {
+			inner, _ := part.Value.Get("field")
+			nodes = append(nodes, part.Value, inner)
+		}
+	}
+	for _, n := range nodes {
+		if name, ok := n.Text(); ok {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// isCustom reports whether a field has a rule that edits cannot change.
+func (d *draft) isCustom(field string) bool {
+	return d.has("fields", field) && d.numbered(field) == "" && (len(d.locals(field)) != 1 ||
+		slices.ContainsFunc([]string{"fields", "parts", "items"}, func(key string) bool { return d.has("fields", field, key) }))
+}
+
+// suggestions returns matches of the unmapped pact fields with the unused local fields.
+func (d *draft) suggestions() []scaffold.Match {
+	var used []string
+	unmapped := slices.DeleteFunc(d.fields(), func(f pact.Field) bool {
+		used = append(used, d.locals(string(f.Name))...)
+		return d.has("fields", string(f.Name))
+	})
+	free := slices.DeleteFunc(slices.Clone(d.localFields()), func(f connectors.FieldSchema) bool { return slices.Contains(used, f.Name) })
+	all := scaffold.Suggest(&scaffold.System{Schema: connectors.Schema{Fields: free}, Capabilities: d.system.Object.Capabilities()}, unmapped)
+	// Two uncertain matches may want the same local field, and a read-only one cannot receive.
+	return slices.DeleteFunc(all, func(m scaffold.Match) bool {
+		f, _ := d.pact.Field(m.Field)
+		unfit := slices.Contains(used, m.Local) || !f.Type.IsCollection() && !d.isCompatible(f, d.local(m.Local))
+		if !unfit {
+			used = append(used, m.Local)
+		}
+		return unfit
+	})
+}
+
+// isCompatible reports whether a rule without expressions can bind f to local.
+func (d *draft) isCompatible(f *pact.Field, local *connectors.FieldSchema) bool {
+	tabular := (len(f.Choices()) > 0 || f.Type == pact.TypeBool) &&
+		slices.Contains([]connectors.FieldKind{connectors.FieldEnum, connectors.FieldText, connectors.FieldNumber, connectors.FieldBool}, local.Kind)
+	named := f.Type == pact.TypePerson && local.Kind == connectors.FieldText || joinsNames(f, local)
+	return (tabular || named || binding.Compatible(f.Type, local.Kind) || binding.FitsExact(f, local) || f.Type == pact.TypeMoney && local.Kind == connectors.FieldNumber) &&
+		(!local.ReadOnly || d.directions(f)[0] == string(mapping.Send) || len(f.Writers) > 0 && slices.Contains(d.directions(f), string(mapping.Send)))
+}
+
+// joinsNames reports whether the text f would list a local set of organizations or the like.
+func joinsNames(f *pact.Field, local *connectors.FieldSchema) bool {
+	return f.Type == pact.TypeText && local.Kind == connectors.FieldSet && local.Lookup != nil
+}
+
+// directions returns the directions that f may have. The first is the default.
+func (d *draft) directions(f *pact.Field) []string {
+	both, send, receive := string(mapping.Both), string(mapping.Send), string(mapping.Receive)
+	switch {
+	case scalarText(d.node("write_only")) == "true", !f.MayWrite(d.site):
+		return []string{receive}
+	case scalarText(d.node("read_only")) == "true":
+		return []string{send}
+	case scalarText(d.node("direction")) == send:
+		return []string{send, both, receive}
+	case scalarText(d.node("direction")) == receive:
+		return []string{receive, both, send}
+	case len(f.Writers) == 0 && f.Type == pact.TypeConsent:
+		return []string{both}
+	}
+	return []string{both, send, receive}
+}
+
+// pathOf returns the path of the YAML that an edit changes.
+func pathOf(e *adminv1.DraftEdit) string {
+	switch e.Kind {
+	case adminv1.DraftEdit_KIND_CONDITIONS, adminv1.DraftEdit_KIND_MATCH:
+		return "/match"
+	case adminv1.DraftEdit_KIND_CREATE_VALUE:
+		return "/on_create"
+	case adminv1.DraftEdit_KIND_ACCEPT:
+		return "/accept"
+	case adminv1.DraftEdit_KIND_SWITCH:
+		return "/" + e.Key
+	case adminv1.DraftEdit_KIND_ROUTES:
+		return "/routes"
+	case adminv1.DraftEdit_KIND_NOTES:
+		return "/on_change"
+	}
+	return yamlfile.Join("/fields", e.Field)
+}
+
+// applyAll makes the edits that it can, and returns why it has left out the others.
+func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejected []*adminv1.ConfigFinding, err error) {
+	edited := 0
+	for i, edit := range edits {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if edited+len(d.source)*(len(edits)-i) > maxEditedBytes {
+			return nil, adminrpc.Invalidf("%d edits at once are too many for a mapping of %d KiB; make fewer, or edit the YAML", len(edits), len(d.source)>>10)
+		}
+		edited += len(d.source)
+		before := d.source
+		if err := d.apply(edit); err != nil {
+			d.source = before
+			rejected = append(rejected, &adminv1.ConfigFinding{Code: codeEdit, Path: pathOf(edit), Message: err.Error()})
+		}
+	}
+	return rejected, nil
+}
+
+// apply makes one edit. After an error, the source is undefined.
+func (d *draft) apply(e *adminv1.DraftEdit) error {
+	switch e.Kind {
+	case adminv1.DraftEdit_KIND_CONDITIONS:
+		expression, err := formatTrigger(e.Trigger, d.local)
+		if err != nil {
+			return err
+		}
+		return d.setMatch(expression)
+	case adminv1.DraftEdit_KIND_MATCH:
+		return d.setMatch(e.Value)
+	case adminv1.DraftEdit_KIND_CREATE_VALUE:
+		return d.set(formatLocal(d.local(e.Key), e.Value), "on_create", e.Key)
+	case adminv1.DraftEdit_KIND_ACCEPT:
+		return d.setAccept(e.Trigger)
+	case adminv1.DraftEdit_KIND_SWITCH:
+		return d.setSwitch(e.Key, e.Value == "true")
+	case adminv1.DraftEdit_KIND_ROUTES:
+		return d.setRoutes(e.Routes)
+	case adminv1.DraftEdit_KIND_NOTES:
+		return d.setNotes(e.Notes)
+	case adminv1.DraftEdit_KIND_ACCEPT_SUGGESTION:
+		for _, m := range d.suggestions() {
+			if e.Field != "" && e.Field != string(m.Field) {
+				continue
+			}
+			if err := d.set(m.Rule(d.site), "fields", string(m.Field)); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	f, ok := d.pact.Field(crdt.Field(e.Field))
+	switch {
+	case !ok:
+		return fmt.Errorf("the pact has no field %q", e.Field)
+	case e.Kind == adminv1.DraftEdit_KIND_RULE_KEY && e.Key == keyDirection && d.has("fields", e.Field):
+		return d.setDirection(f, e.Value)
+	case d.isCustom(e.Field):
+		return errCustom
+	case e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD:
+		return d.bind(f, e.Value)
+	case !d.has("fields", e.Field):
+		return errors.New("choose a local field first")
+	case e.Kind == adminv1.DraftEdit_KIND_RULE_KEY:
+		return d.setKey(f, e.Key, e.Value)
+	case e.Kind == adminv1.DraftEdit_KIND_CONSTANT:
+		return d.setConstant(e.Field, e.When, e.Key, e.Value)
+	case e.Kind == adminv1.DraftEdit_KIND_SEND_VALUE, e.Kind == adminv1.DraftEdit_KIND_RECEIVE_VALUE:
+		return d.mapValue(f, e.Kind == adminv1.DraftEdit_KIND_SEND_VALUE, e.Key, e.Value)
+	}
+	return errors.New("unknown kind of edit")
+}
+
+var numberOrBool = regexp.MustCompile(`^(true|false|-?(0|[1-9]\d{0,17})(\.\d+)?)$`)
+
+// formatScalar returns text as YAML, or "" if it is empty. typed allows a number or boolean.
+func formatScalar(text string, typed bool) string {
+	if text == "" || typed && numberOrBool.MatchString(text) {
+		return text
+	}
+	return yamlfile.FormatText(text)
+}
+
+func formatLocal(f *connectors.FieldSchema, text string) string {
+	return formatScalar(text, f.Kind == connectors.FieldNumber || f.Kind == connectors.FieldBool)
+}
+
+// formatExpression returns an expression as YAML on one line, or "" if it is blank.
+func formatExpression(source string) string {
+	source = strings.TrimSpace(strings.ReplaceAll(source, "\r\n", "\n"))
+	switch {
+	case source == "":
+		return ""
+	case strings.ContainsFunc(source, func(r rune) bool { return !strconv.IsPrint(r) }):
+		return strconv.Quote(source)
+	}
+	return "'" + strings.ReplaceAll(source, "'", "''") + "'"
+}
+
+// scalarText returns a scalar as text, or "" for other shapes.
+func scalarText(n yamlfile.Node) string {
+	if v, ok := n.Scalar(); ok {
+		return fmt.Sprint(v)
+	}
+	return ""
+}
+
+// describe sets the parts of resp that follow from the draft's text and the system's fields.
+func (d *draft) describe(resp *adminv1.EditDraftResponse) {
+	resp.Source, resp.Malformed = d.source, d.node().Shape() != yamlfile.Mapping
+	if d.schemaErr != nil {
+		resp.SchemaError = strings.ToValidUTF8(d.schemaErr.Error(), "?")
+	}
+	if resp.Malformed {
+		return
+	}
+	extras := d.extras()
+	for _, f := range d.localFields() {
+		local := describeField(&f)
+		local.Extra = extras[f.Name]
+		resp.LocalFields = append(resp.LocalFields, local)
+	}
+	resp.CreateValues, _ = scalars(d.node("on_create"))
+	resp.Trigger = parseTrigger(scalarText(d.node("match")), d.local)
+	d.describeSettings(resp)
+	suggestions := d.suggestions()
+	for _, f := range d.fields() {
+		rule := d.describeRule(&f)
+		if i := slices.IndexFunc(suggestions, func(m scaffold.Match) bool { return m.Field == f.Name }); i >= 0 {
+			rule.Suggestion, rule.SuggestionReason = suggestions[i].Local, suggestions[i].Reason
+		}
+		resp.Rules = append(resp.Rules, rule)
+	}
+}
+
+func describeField(f *connectors.FieldSchema) *adminv1.LocalField {
+	return &adminv1.LocalField{
+		Name: f.Name, Label: cmp.Or(f.Label, f.Name), Kind: string(f.Kind), Options: choices(f, optionsOf(f)), ReadOnly: f.ReadOnly, Required: f.Required,
+		Named: f.Lookup != nil, Paths: f.Paths, Foreign: f.Target != "",
+	}
+}
+
+func (d *draft) describeRule(f *pact.Field) *adminv1.FieldRule {
+	field := string(f.Name)
+	rule := &adminv1.FieldRule{
+		Field: field, Type: string(f.Type), Required: f.Required || slices.Contains(d.pact.Key, f.Name), Collection: f.Type.IsCollection(),
+		PactValues: d.pactValues(f), Directions: d.directions(f),
+		Source: yamlfile.Extract(d.source, "fields", field), Custom: d.isCustom(field), LocalFields: d.locals(field),
+	}
+	t := d.table(f)
+	d.describeKeys(rule, f, t != nil)
+	if caps := d.system.Object.Capabilities(); rule.Collection && caps.Has(binding.CollectionOf(f.Type)) {
+		rule.CompatibleFields = []string{string(binding.CollectionOf(f.Type))}
+	}
+	for _, local := range d.localFields() {
+		if !rule.Collection && d.isCompatible(f, &local) {
+			rule.CompatibleFields = append(rule.CompatibleFields, local.Name)
+		}
+	}
+	if t != nil {
+		rule.Send, rule.Receive = t.describe(rule.PactValues)
+	}
+	return rule
+}
+
+// optionsOf returns the values that a local field allows, or nil if it allows any.
+func optionsOf(f *connectors.FieldSchema) []string {
+	if f.Kind == connectors.FieldBool {
+		return []string{"true", "false"}
+	}
+	return f.Values
+}
+
+// choices returns values with their labels in f, which may be nil.
+func choices(f *connectors.FieldSchema, values []string) (all []*adminv1.ValueChoice) {
+	for _, v := range values {
+		choice := &adminv1.ValueChoice{Value: v, Label: v}
+		if f != nil {
+			choice.Label, choice.Category = cmp.Or(f.ValueLabels[v], v), string(f.CategoryOf(v))
+		}
+		all = append(all, choice)
+	}
+	return all
+}

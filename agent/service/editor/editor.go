@@ -1,0 +1,346 @@
+// Package editor implements MappingService, which edits, checks, previews and saves drafts of
+// bindings. A draft is the YAML text of one binding. Edits change only the lines that they concern.
+//
+// Within agent, it may import binding/..., store/... and service.
+package editor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+const (
+	// cacheTime is how long a system's fields and records are reused, so that typing causes no calls.
+	cacheTime = 30 * time.Second
+	// schemaTimeout is how long an unreachable system may delay the editor.
+	schemaTimeout = 8 * time.Second
+	// briefWait is how long it may delay a page that can do without its fields.
+	briefWait = 2 * time.Second
+	// maxEdits limits the edits of one request. Each edit parses the draft again, so maxEditedBytes
+	// also limits the sum of the draft's sizes.
+	maxEdits       = 500
+	maxEditedBytes = 4 << 20
+)
+
+// Agent is the part of the agent that the editor needs in addition to service.Env.
+type Agent interface {
+	// ConfiguredSystems returns the running and the stopped systems.
+	ConfiguredSystems() []System
+	// HasStandby reports whether another copy may take over. Save then fails.
+	HasStandby() bool
+	// OpenFile reads the binding file of a system.
+	OpenFile(system string) (*bindingfile.File, error)
+	// Save writes a file and activates its binding. It returns the new version,
+	// or 0 if the system is stopped.
+	Save(ctx context.Context, file *bindingfile.File, reason, planHash string) (uint64, error)
+}
+
+// System is a configured system.
+type System struct {
+	// Header is that of the active binding, or of the loaded file if the system is stopped.
+	Header *binding.Header
+	Object connectors.Object
+	// Capabilities returns those that the core plans with.
+	Capabilities func() connectors.Capabilities
+	// Pact is the version that the binding is for. It may be only proposed, and is nil if there is none.
+	Pact *pact.Pact
+	// BackfillBefore is as in model.System.
+	BackfillBefore time.Time
+	// Connector and Options are as in spec.System.
+	Connector connectors.Spec
+	Options   any
+}
+
+// Service implements adminv1.MappingServiceHandler.
+type Service struct {
+	env   *service.Env
+	agent Agent
+	dir   string // the agent's data directory
+
+	addMu   sync.Mutex // makes concurrent additions wait instead of failing
+	mu      sync.Mutex
+	schemas map[string]cachedSchema  // by system
+	records map[string]cachedRecords // by system
+}
+
+type cachedSchema struct {
+	schema *connectors.Schema // nil if it was never loaded
+	ready  string             // see readyBinding
+	err    error
+	at     time.Time
+}
+
+// New returns the service. dir is the agent's data directory.
+func New(env *service.Env, agent Agent, dir string) *Service {
+	return &Service{env: env, agent: agent, dir: dir, schemas: map[string]cachedSchema{}, records: map[string]cachedRecords{}}
+}
+
+// ListMappings returns a summary of each system's binding.
+func (s *Service) ListMappings(context.Context, *adminv1.ListMappingsRequest) (*adminv1.ListMappingsResponse, error) {
+	resp := &adminv1.ListMappingsResponse{}
+	for _, system := range s.agent.ConfiguredSystems() {
+		m, err := s.summarize(system)
+		if err != nil {
+			return nil, err
+		}
+		resp.Mappings = append(resp.Mappings, m)
+	}
+	slices.SortFunc(resp.Mappings, func(a, b *adminv1.Mapping) int { return cmp.Compare(a.System, b.System) })
+	return resp, nil
+}
+
+func (s *Service) summarize(system System) (*adminv1.Mapping, error) {
+	h, running := system.Header, s.env.System(system.Header.System())
+	m := &adminv1.Mapping{
+		System: h.System(), Connection: h.Connection(), Connector: h.Connector(), Pact: string(h.Pact()),
+		Scope: h.Scope(), File: h.File(), Stopped: running == nil, ReadOnly: s.whyReadOnly(h),
+	}
+	if view := system.view(); view != nil {
+		_, source := h.Source()
+		d := draft{source: string(source), pact: view, site: s.env.Site}
+		m.RecordType, m.TotalFields = string(view.Record), uint32(len(d.fields()))
+		m.MappedFields = uint32(len(d.node("fields").Entries()))
+	}
+	if running == nil {
+		return m, nil
+	}
+	return m, s.env.Store.View(func(tx store.Tx) error {
+		state, err := journal.BindingStateOf(tx, m.System)
+		if err != nil {
+			return err
+		}
+		m.Version = uint32(state.Number)
+		if m.Paused, err = running.IsPaused(tx); err != nil {
+			return err
+		}
+		m.NeedsPlan, err = running.HasStarted(tx)
+		return err
+	})
+}
+
+// whyReadOnly returns the reason why a binding cannot be saved, or "".
+func (s *Service) whyReadOnly(h *binding.Header) string {
+	switch {
+	case s.agent.HasStandby():
+		return "the agent has a standby, which would not get the change"
+	case bindingfile.CheckWritable(h.File()) != nil:
+		return "the agent cannot write " + h.File()
+	}
+	return ""
+}
+
+// view returns the system's record type in its pact, or nil.
+func (s System) view() *pact.Pact {
+	if s.Pact == nil {
+		return nil
+	}
+	view, _ := s.Pact.View(s.Header.RecordIn(s.Pact))
+	return view
+}
+
+// open returns a draft with the text of a system's file.
+func (s *Service) open(ctx context.Context, name string) (*draft, error) {
+	d, err := s.openFile(name)
+	if err != nil {
+		return nil, err
+	}
+	d.useSchema(s.schema(ctx, d.system))
+	return d, nil
+}
+
+// openFile is like open, and does not call the system.
+func (s *Service) openFile(name string) (*draft, error) {
+	systems := s.agent.ConfiguredSystems()
+	i := slices.IndexFunc(systems, func(s System) bool { return s.Header.System() == name })
+	if i < 0 {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", name)
+	}
+	d := &draft{system: systems[i], pact: systems[i].view(), site: s.env.Site}
+	if d.pact == nil {
+		return nil, adminrpc.Errorf(adminrpc.Refused, "binding.waiting", "pact %s is neither active nor proposed with the record type of system %s", d.system.Header.Pact(), name).
+			WithHint("invite the partner or accept the invitation first")
+	}
+	var err error
+	if d.file, err = s.agent.OpenFile(name); err != nil {
+		return nil, err
+	}
+	d.source = d.file.Source()
+	return d, nil
+}
+
+func (s *Service) cachedSchema(system System) cachedSchema {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.schemas[system.Header.System()]
+}
+
+// schema returns the fields of a system. After an error it has the last known ones.
+func (s *Service) schema(ctx context.Context, system System) cachedSchema {
+	cached := s.cachedSchema(system)
+	discoverer, ok := system.Object.(connectors.Discoverer)
+	if !ok || s.env.Now().Sub(cached.at) < cacheTime {
+		return cached
+	}
+	// The editor cancels a request at the next keystroke, which is not a failure of the system.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), schemaTimeout)
+	defer cancel()
+	schema, err := discoverer.Discover(ctx)
+	if cached.err, cached.at = err, s.env.Now(); err == nil {
+		cached.schema, cached.ready = &schema, readyBinding(system, s.env.Site, schema)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.schemas[system.Header.System()] = cached
+	return cached
+}
+
+// lastKnownSchema is like schema for a page that updates itself, and must neither use up the system's quota nor
+// hang with it.
+func (s *Service) lastKnownSchema(ctx context.Context, system System) cachedSchema {
+	if cached := s.cachedSchema(system); cached.schema != nil {
+		return cached
+	}
+	loaded := make(chan cachedSchema, 1)
+	go func() { loaded <- s.schema(ctx, system) }()
+	select {
+	case cached := <-loaded:
+		return cached
+	case <-time.After(briefWait):
+		return cachedSchema{}
+	}
+}
+
+// EditDraft applies the edits that it can, and describes the result. It ignores the draft and the
+// edits of a read-only caller.
+func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
+	if adminrpc.CallerFrom(ctx).ReadOnly {
+		req = &adminv1.EditDraftRequest{System: req.System, LastKnownFields: req.LastKnownFields}
+	}
+	if len(req.Edits) > maxEdits {
+		return nil, adminrpc.Invalidf("the request has %d edits, limit %d", len(req.Edits), maxEdits)
+	}
+	d, err := s.openFile(req.System)
+	if err != nil {
+		return nil, err
+	}
+	if req.LastKnownFields {
+		d.useSchema(s.lastKnownSchema(ctx, d.system))
+	} else {
+		d.useSchema(s.schema(ctx, d.system))
+	}
+	queue, err := s.readQueue(req.System)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.EditDraftResponse{FileSource: d.source, FileHash: d.file.Hash(), FileDiffers: d.fileDiffers(), QueuedEdits: queue.request.GetEdits()}
+	if resp.Mapping, err = s.summarize(d.system); err != nil {
+		return nil, err
+	}
+	if err := d.useTerms(req.Terms); err != nil {
+		return nil, err
+	}
+	edits := req.Edits
+	if req.Source != nil {
+		d.source = strings.ReplaceAll(*req.Source, "\r\n", "\n")
+	} else {
+		edits = slices.Concat(queue.editsFor(req.Terms), edits)
+	}
+	if resp.RejectedEdits, err = d.applyAll(ctx, edits); err != nil {
+		return nil, err
+	}
+	_, findings := s.check(d)
+	for _, f := range findings {
+		out := &adminv1.ConfigFinding{Code: f.Code, Line: uint32(f.Line), Column: uint32(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion}
+		if f.Warning {
+			resp.Warnings = append(resp.Warnings, out)
+		} else {
+			resp.Errors = append(resp.Errors, out)
+		}
+	}
+	d.describe(resp)
+	return resp, nil
+}
+
+// check compiles a draft and compares it with the system. The binding is nil if it does not compile
+// or belongs to another system.
+func (s *Service) check(d *draft) (*binding.Binding, []binding.Finding) {
+	h := d.system.Header
+	b, findings := binding.LoadFrom(h.File(), binding.SourceFor([]byte(d.source), h.System()), binding.Sources{Pacts: []*pact.Pact{d.system.Pact}, Read: d.file.Read})
+	if b == nil {
+		return nil, findings
+	}
+	if part := b.Differs(h, d.system.Pact); part != "" {
+		return nil, []binding.Finding{b.Finding("config.file_only", "/system", "undo that change", fmt.Sprintf("the %s cannot be changed in the editor", part))}
+	}
+	findings = append(findings, b.Checks().CheckReaders(d.site)...)
+	if _, deferred := d.system.Object.(connectors.Deferred); !deferred {
+		findings = append(findings, b.Checks().CheckWrites(d.system.Capabilities())...)
+	}
+	if d.schema != nil {
+		findings = append(findings, b.Checks().CheckSchema(*d.schema)...)
+	}
+	if s.env.System(h.System()) != nil {
+		var others []*binding.Binding
+		for _, other := range s.env.Systems {
+			others = append(others, other.Binding())
+		}
+		_, unresolved := b.Targets(others)
+		findings = append(findings, unresolved...)
+	}
+	return b, yamlfile.Sort(findings)
+}
+
+// SaveDraft saves the draft of a system that needs no plan.
+func (s *Service) SaveDraft(ctx context.Context, req *adminv1.SaveDraftRequest) (*adminv1.SaveDraftResponse, error) {
+	if err := service.CheckLimits(req); err != nil {
+		return nil, err
+	}
+	d, err := s.open(ctx, req.System)
+	if err != nil {
+		return nil, err
+	}
+	m, err := s.summarize(d.system)
+	switch {
+	case err != nil:
+		return nil, err
+	case m.NeedsPlan:
+		return nil, adminrpc.Errorf(adminrpc.Refused, "plan.needed", "system %s is syncing, so a change needs a plan", req.System).WithHint("review the change first")
+	case req.FileHash != d.file.Hash():
+		return nil, d.file.Changed()
+	}
+	// A form corrects one field at a time, so the file's own differences from the system may remain.
+	_, old := s.check(d)
+	d.source = req.Source
+	b, findings := s.check(d)
+	added := slices.DeleteFunc(yamlfile.Errors(findings), func(f binding.Finding) bool {
+		return b != nil && slices.ContainsFunc(old, func(o binding.Finding) bool { return o.Path == f.Path && o.Message == f.Message })
+	})
+	if len(added) > 0 {
+		return nil, service.InvalidBinding(d.file.Path, added)
+	}
+	if err := d.setSource(); err != nil {
+		return nil, err
+	}
+	version, err := s.agent.Save(ctx, d.file, req.Reason, "")
+	if err != nil {
+		return nil, err
+	}
+	s.env.Audit(ctx, "binding saved", req.Reason, "system", req.System, "version", version)
+	return &adminv1.SaveDraftResponse{Version: uint32(version)}, nil
+}

@@ -1,0 +1,75 @@
+package editor
+
+import (
+	"context"
+	"errors"
+
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+)
+
+// recordQuery names the record of a preview.
+type recordQuery struct {
+	// name is a number, a key, or words of a title.
+	name string
+	// titleLocal is the local field that has the title. If it is "", only shared titles are searched.
+	titleLocal string
+}
+
+// findRecord reads the record that query names.
+func (s *Service) findRecord(ctx context.Context, system System, source connectors.Source, query recordQuery, sel connectors.Selection) (*connectors.Record, error) {
+	known, err := s.linkedKeys(system, query.name)
+	if err != nil {
+		return nil, err
+	}
+	record, err := service.LookUpRecord(ctx, source, query.name, known, sel)
+	if !errors.Is(err, service.ErrNoMatch) && !errors.Is(err, service.ErrTooManyMatches) {
+		return record, err
+	}
+	key, err := s.keyByTitle(ctx, system, query.name)
+	switch {
+	case err != nil:
+		return nil, err
+	case key != "":
+		return service.LookUpRecord(ctx, source, string(key), []connectors.Key{key}, sel)
+	case query.titleLocal == "":
+		return nil, service.ErrNoMatch
+	}
+	return service.LookUpByTitle(ctx, source, query.titleLocal, query.name, sel)
+}
+
+// errNoRecord is the answer to a query that findRecord does not find.
+func errNoRecord() error {
+	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "no record was found with this number or title").
+		WithHint("a record that is not shared yet may be found only by its number")
+}
+
+// linkedKeys returns the key of the linked record with the given number, if there is one. That saves
+// a search of a system that cannot look up numbers.
+func (s *Service) linkedKeys(system System, number string) ([]connectors.Key, error) {
+	return service.Read(s.env, func(tx store.Tx) ([]connectors.Key, error) {
+		sh, err := service.ShadowByNumber(tx, system.Header.System(), number)
+		if sh == nil {
+			return nil, err
+		}
+		return []connectors.Key{sh.Key}, err
+	})
+}
+
+// keyByTitle returns the key of a linked record with all words of query in its title, or "".
+func (s *Service) keyByTitle(ctx context.Context, system System, query string) (connectors.Key, error) {
+	running := s.env.System(system.Header.System())
+	if running == nil {
+		return "", nil
+	}
+	return service.Read(s.env, func(tx store.Tx) (found connectors.Key, err error) {
+		_, err = service.EachWithTitle(ctx, s.env, tx, running, query, s.env.Now().Add(briefWait), func(_ crdt.Key, local connectors.Key) bool {
+			found = local
+			return false
+		})
+		return found, err
+	})
+}

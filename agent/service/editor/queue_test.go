@@ -1,0 +1,140 @@
+package editor
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// secondVersion returns the fixture's pact with further lines.
+func secondVersion(t *testing.T, fields string) *pact.Pact {
+	p, findings := pactfile.Load("pact.yaml", []byte(strings.Replace(pactText, "version: 1", "version: 2", 1)+fields))
+	if p == nil {
+		t.Fatal(findings)
+	}
+	return p
+}
+
+func bindEdit(field, local string) []*adminv1.DraftEdit {
+	return []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: field, Value: local}}
+}
+
+func TestQueuedEditsWaitForExactlyTheirVersion(t *testing.T) {
+	const cost, rule = "  cost: {type: number}\n", "  cost: cost center\n"
+	for agreed, want := range map[string]string{cost: document + rule, cost + "  other: {type: text}\n": document} {
+		f := newFixture(t)
+		if _, err := f.SaveEdits(t.Context(), &adminv1.SaveEditsRequest{System: "desk", Edits: bindEdit("cost", "cost center"), Terms: secondVersion(t, cost).Encode()}); err != nil {
+			t.Fatal(err)
+		}
+		f.SaveQueued(t.Context())
+		if f.wantFile("all.yaml", before+document+after); len(f.edit(nil).QueuedEdits) != 1 {
+			t.Error("the edit does not wait")
+		}
+		f.system.Pact = secondVersion(t, agreed)
+		f.SaveQueued(t.Context())
+		if f.wantFile("all.yaml", before+want+after); len(f.edit(nil).QueuedEdits) != 0 {
+			t.Error("the edit is still queued")
+		}
+	}
+}
+
+func TestAProposalThatExtendsAnotherKeepsItsEdits(t *testing.T) {
+	f := newFixture(t)
+	first, second := secondVersion(t, "  cost: {type: number}\n"), secondVersion(t, "  cost: {type: number}\n  phase: {type: text}\n")
+	for _, req := range []*adminv1.SaveEditsRequest{
+		{System: "desk", Edits: bindEdit("cost", "cost center"), Terms: first.Encode()},
+		{System: "desk", Edits: bindEdit("phase", "state"), Terms: second.Encode(), BaseTerms: first.Encode()},
+	} {
+		if _, err := f.SaveEdits(t.Context(), req); err != nil {
+			t.Fatal(err)
+		}
+	}
+	f.system.Pact = second
+	f.SaveQueued(t.Context())
+	f.wantFile("all.yaml", before+document+"  cost: cost center\n  phase: state\n"+after)
+}
+
+func TestSaveEditsRefusesWhatNeedsAPlanOrDoesNotFit(t *testing.T) {
+	f := newFixture(t)
+	terms := secondVersion(t, "  cost: {type: date}\n").Encode()
+	for code, requests := range map[string][]*adminv1.SaveEditsRequest{
+		"plan.needed": {
+			{Edits: bindEdit("title", "state")},
+			{Edits: bindEdit("title", ""), Terms: terms},
+			{Edits: []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_MATCH, Field: "status", Value: "true"}}},
+		},
+		codeEdit:             {{Edits: bindEdit("cost", "cost center"), Terms: terms}, {Edits: bindEdit("status", "missing")}},
+		adminrpc.CodeStale:   {{Edits: bindEdit("status", "state"), Terms: f.system.Pact.Encode()}},
+		adminrpc.CodeInvalid: {{Terms: []byte("no pact")}},
+	} {
+		for _, req := range requests {
+			req.System = "desk"
+			if _, err := f.SaveEdits(t.Context(), req); adminrpc.CodeOf(err) != code {
+				t.Errorf("%v: got %v, want %s", req.Edits, err, code)
+			}
+		}
+	}
+	if _, err := os.Stat(f.queuePath("desk")); err == nil {
+		t.Error("a refused edit is queued")
+	}
+	f.wantFile("all.yaml", before+document+after)
+}
+
+// A partner may accept a further status on the command line, and choose no value for it.
+func TestAFurtherValueStopsNoBinding(t *testing.T) {
+	f := newFixture(t)
+	source := document + "  status: {field: state, map: {open: Open, closed: Closed}}\n"
+	status, _ := f.system.Pact.Field("status")
+	status.Values = append(status.Values, "waiting")
+	if resp := f.edit(&source); len(resp.Errors) != 1 {
+		t.Errorf("got %v for a binding of this version, want an error", resp.Errors)
+	}
+	f.system.Pact.Version, f.system.Pact.Previous = 2, &pact.Pact{Version: 1}
+	if resp := f.edit(&source); len(resp.Errors) > 0 || len(resp.Warnings) != 1 {
+		t.Errorf("got %v and %v for a binding of an earlier version, want a warning", resp.Errors, resp.Warnings)
+	}
+}
+
+func TestADirectionDropsAndRestoresTheKeysThatItExcludes(t *testing.T) {
+	f := newFixture(t)
+	source := document + "  status: {field: state, via: transition, map: {open: Open, closed: Closed}}\n"
+	f.activate(source)
+	direction := func(value string) *adminv1.DraftEdit {
+		return &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_RULE_KEY, Field: "status", Key: "direction", Value: value}
+	}
+	if resp := f.edit(nil, direction("send")); len(resp.Errors) > 0 || strings.Contains(resp.Source, "via") {
+		t.Errorf("got %v\n%s", resp.Errors, resp.Source)
+	}
+	if resp := f.edit(nil, direction("send"), direction("both")); !strings.Contains(resp.Source, "via: transition") || strings.Contains(resp.Source, "direction") {
+		t.Errorf("got\n%s", resp.Source)
+	}
+}
+
+func TestRoutesAndNotesSurviveARoundTrip(t *testing.T) {
+	f := newFixture(t)
+	source := document + `routes:
+  - {when: "size(it.title) > 3", set: {cost center: 7, state: Open}}
+  - when: it.priority == 'high'
+on_change:
+  - {field: status, to: closed, note: "{$site}: a, b"}
+`
+	first := f.edit(&source)
+	second := f.edit(&source, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ROUTES, Routes: first.Routes}, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_NOTES, Notes: first.Notes})
+	want := document + `routes:
+  - {when: 'size(it.title) > 3', set: {cost center: 7, state: Open}}
+  - {when: 'it.priority == "high"'}
+on_change:
+  - {field: status, to: [closed], note: "{$site}: a, b"}
+`
+	if second.Source != want {
+		t.Errorf("got %v\n%s\nwant\n%s", second.RejectedEdits, second.Source, want)
+	}
+	if resp := f.edit(&source, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ROUTES}, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_NOTES}); resp.Source != document {
+		t.Errorf("removing all left\n%s", resp.Source)
+	}
+}

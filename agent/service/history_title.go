@@ -1,0 +1,105 @@
+package service
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Titles are encrypted and have no index, so a search opens each one, beginning with those that changed last.
+const (
+	recentTitles = 200
+	// titleBatch is the number of titles between two looks at the clock.
+	titleBatch = 200
+	// quickSearch limits the first search. If that was too short, the page at the position allTitles repeats it with fullSearch.
+	quickSearch = 100 * time.Millisecond
+	fullSearch  = 20 * time.Second
+	allTitles   = "all titles"
+)
+
+// searchTitles returns up to limit records that have all words of query in their title.
+func (s *HistoryService) searchTitles(ctx context.Context, tx store.Tx, req *adminv1.ListRecordsRequest, limit int, position string) (found []crdt.Key, incomplete bool, err error) {
+	query, pactName, deadline := req.Query, req.Pact, s.env.Now().Add(quickSearch)
+	if position == allTitles {
+		deadline = s.env.Now().Add(fullSearch)
+	}
+	recent, _, err := s.recent(tx, pactName, recentTitles, "")
+	if err != nil {
+		return nil, false, err
+	}
+	t := txn.New(tx, s.env.Engine.Core(), 0)
+	for _, key := range recent {
+		title, err := Title(t, s.env.PactFor(key), key)
+		if err != nil {
+			return nil, false, err
+		}
+		if HasWords(title, query) {
+			found = append(found, key)
+		}
+	}
+	for _, system := range s.env.Systems {
+		if len(found) >= limit || pactName != "" && pactName != string(system.Pact.Name) {
+			continue
+		}
+		more, err := EachWithTitle(ctx, s.env, tx, system, query, deadline, func(key crdt.Key, _ connectors.Key) bool {
+			if !slices.Contains(found, key) {
+				found = append(found, key)
+			}
+			return len(found) < limit
+		})
+		if err != nil {
+			return nil, false, err
+		}
+		incomplete = incomplete || more
+	}
+	return found, incomplete, nil
+}
+
+// EachWithTitle calls yield for each linked record of a system that has all words of query in its shared title, until
+// yield returns false. incomplete means that the deadline has passed before the last record.
+func EachWithTitle(ctx context.Context, env *Env, tx store.Tx, system *System, query string, deadline time.Time,
+	yield func(crdt.Key, connectors.Key) bool,
+) (incomplete bool, err error) {
+	if TitleField(system.Pact) == "" {
+		return false, nil
+	}
+	var after *connectors.Key
+	for ctx.Err() == nil {
+		var locals []connectors.Key
+		err := shadow.Keys(tx, system.Name, after, func(local connectors.Key) error {
+			if locals = append(locals, local); len(locals) == titleBatch {
+				return store.ErrStop
+			}
+			return nil
+		})
+		if err != nil {
+			return false, err
+		}
+		t := txn.New(tx, env.Engine.Core(), 0)
+		for _, local := range locals {
+			id, _, err := shadow.ByKey(tx, system.Name, local)
+			if err != nil {
+				return false, err
+			}
+			title, err := Title(t, system.Pact, system.RecordKey(id))
+			if err != nil {
+				return false, err
+			}
+			if HasWords(title, query) && !yield(system.RecordKey(id), local) {
+				return false, nil
+			}
+		}
+		if more := len(locals) == titleBatch; !more || env.Now().After(deadline) {
+			return more, nil
+		}
+		after = &locals[titleBatch-1]
+	}
+	return false, ctx.Err()
+}

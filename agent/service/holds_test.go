@@ -1,0 +1,80 @@
+package service
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// open opens an outgoing hold whose key and value are name.
+func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked bool) {
+	t.Helper()
+	h := waits.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
+	if err := s.env.Store.Update(func(tx store.Tx) error {
+		if linked {
+			if err := shadow.Put(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
+				return err
+			}
+		}
+		return waits.OpenHold(txn.New(tx, &model.Config{}, nowMillis), h)
+	}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestViewerGetsOnlyHeldValuesOfSharedRecords(t *testing.T) {
+	s := NewHoldService(&Env{Store: store.NewMemory(), AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)})
+	open(t, s, "unshared", 1000, false)
+	open(t, s, "shared", 2000, true)
+	for _, viewer := range []bool{false, true} {
+		ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: viewer})
+		list, err := s.ListHolds(ctx, &adminv1.ListHoldsRequest{})
+		if err != nil || len(list.Holds) != 2 {
+			t.Fatal(list, err)
+		}
+		groups, err := s.ListHoldGroups(ctx, &adminv1.ListHoldGroupsRequest{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, h := range append(list.Holds, groups.Groups[0].Oldest) {
+			if hidden := h.Value == ""; hidden != (viewer && h.Key == "unshared") {
+				t.Errorf("viewer %t: %v", viewer, h)
+			}
+		}
+	}
+}
+
+func TestViewerCannotSearchPeople(t *testing.T) {
+	ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: true})
+	if _, err := NewHoldService(&Env{}).SearchPeople(ctx, &adminv1.SearchPeopleRequest{System: "desk"}); adminrpc.CodeOf(err) != adminrpc.CodeReadOnly {
+		t.Errorf("got %v, want %s", err, adminrpc.CodeReadOnly)
+	}
+}
+
+func TestFilterLeavesOutNewerHolds(t *testing.T) {
+	s := NewHoldService(&Env{Store: store.NewMemory()})
+	open(t, s, "a", 2000, true)
+	open(t, s, "b", 1000, true)
+	shown, err := s.ListHoldGroups(t.Context(), &adminv1.ListHoldGroupsRequest{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	open(t, s, "c", 2001, true)
+	resp, err := s.ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
+		Action: adminv1.HoldAction_HOLD_ACTION_SKIP, DryRun: true, Filter: &adminv1.HoldFilter{OpenedUntil: shown.Groups[0].Newest},
+	})
+	if resp.GetMatched() != 2 {
+		t.Errorf("got %v, %v, want the two holds that were shown", resp, err)
+	}
+}

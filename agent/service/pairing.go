@@ -1,0 +1,241 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Codes of problems with one pair, in addition to the refusals of event.PairCommand.
+const (
+	codeLocal     = "link.unknown_local"
+	codePartner   = "link.unknown_partner"
+	codeAmbiguous = "link.ambiguous"
+)
+
+// pairingRequest is the input of [planPairing].
+type pairingRequest struct {
+	*adminv1.LinkPairsRequest
+	System string // the resolved name, which hides that of the request
+	Config *model.Config
+	Store  store.Store
+	Source connectors.Source
+	Now    func() time.Time
+}
+
+// pairingPlan lists what to link.
+type pairingPlan struct {
+	Rows []pairingRow
+	// UnpairedLocal and UnpairedPartner are as in adminv1.LinkPairsResponse.
+	UnpairedLocal, UnpairedPartner int
+}
+
+// pairingRow is one pair.
+type pairingRow struct {
+	*adminv1.LinkPairResult
+	// Command links the pair. Its Key or Record is zero if that side was not found.
+	Command event.PairCommand
+}
+
+func (r *pairingRow) fail(code, format string, args ...any) {
+	r.Code, r.Message, r.ChangedFields, r.AlreadyDone = code, fmt.Sprintf(format, args...), nil, false
+}
+
+// planner holds the state of one call of New.
+type planner struct {
+	pairingRequest
+	partners map[string][]crdt.RecordID // by normalized number and URL
+	rows     []pairingRow
+}
+
+// planPairing reads the system and returns the plan. Errors are the connector's, the store's,
+// the context's, reports.ErrFeedBehind, [ErrNoNumbers] and [ErrNoField].
+func planPairing(ctx context.Context, r pairingRequest) (*pairingPlan, error) {
+	p := &planner{pairingRequest: r}
+	if err := p.indexPartners(); err != nil {
+		return nil, err
+	}
+	keys, err := listKeys(ctx, r.Source)
+	if err != nil {
+		return nil, err
+	}
+	if r.Field != "" {
+		err = p.matchField(ctx, keys)
+	} else {
+		err = p.matchPairs(ctx, keys)
+	}
+	if err != nil {
+		return nil, err
+	}
+	rejectDuplicates(p.rows)
+	return p.count(keys)
+}
+
+func (p *planner) indexPartners() error {
+	var numbers []reports.Number
+	err := p.Store.View(func(tx store.Tx) (err error) {
+		numbers, err = reports.Numbers(tx, txn.Keys(txn.New(tx, p.Config, 0)), p.Config.PactOf(p.System))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	p.partners = map[string][]crdt.RecordID{}
+	for _, n := range numbers {
+		own := n.Site == p.Config.Site && n.System == p.System
+		if own || p.Partner != "" && p.Partner != string(n.Site) && p.Partner != string(n.Site)+"/"+n.System {
+			continue
+		}
+		for _, name := range []string{NormalizeNumber(n.Number), NormalizeNumber(n.URL)} {
+			if name != "" && !slices.Contains(p.partners[name], n.Record) {
+				p.partners[name] = append(p.partners[name], n.Record)
+			}
+		}
+	}
+	if len(p.partners) == 0 {
+		return ErrNoNumbers
+	}
+	return nil
+}
+
+// resolve returns the row of a pair whose local record is rec.
+func (p *planner) resolve(pair *adminv1.LinkPair, rec *connectors.Record) (pairingRow, error) {
+	row := pairingRow{LinkPairResult: &adminv1.LinkPairResult{Pair: pair}, Command: p.command(rec)}
+	ids := p.partners[NormalizeNumber(pair.Partner)]
+	if len(ids) == 0 {
+		row.fail(codePartner, "the partner has not shared a record with this number")
+		return row, nil
+	}
+	if len(ids) > 1 {
+		row.fail(codeAmbiguous, "%d shared records have this number; add --partner, or use the URL", len(ids))
+		return row, nil
+	}
+	row.Command.Record = ids[0]
+	var dryRun core.DryRunResult
+	err := p.Store.View(func(tx store.Tx) (err error) {
+		dryRun, err = core.DryRunCommand(tx, p.Config, row.Command, p.System, rec, row.Command.ClockAhead)
+		return err
+	})
+	if err != nil {
+		return row, err
+	}
+	row.AlreadyDone, row.ChangedFields = dryRun.Result.AlreadyDone, changedFields(&dryRun)
+	if refusal := dryRun.Result.Refusal; refusal.Code != "" {
+		row.fail(refusal.Code, "%s", refusal.Message)
+	}
+	return row, nil
+}
+
+// command returns the command for a local record, without the partner's record.
+func (p *planner) command(rec *connectors.Record) event.PairCommand {
+	e := event.PairCommand{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
+	e.SinceMillis = Millis(p.Since)
+	if clocked, ok := p.Source.(connectors.Clocked); ok {
+		e.ClockAhead, _ = clocked.ClockOffset()
+	}
+	for collection, entries := range rec.Children {
+		for _, c := range entries { // without their texts, because a plan holds all records
+			e.Entries[collection] = append(e.Entries[collection], connectors.Entry{Key: c.Key, At: c.At})
+		}
+	}
+	return e
+}
+
+func changedFields(dryRun *core.DryRunResult) []string {
+	var names []string
+	for i := range dryRun.Ops {
+		if f := dryRun.Ops[i].Key.Field; !f.Reserved() && dryRun.Ops[i].Key.Record == dryRun.Ops[0].Key.Record {
+			name, _, _ := strings.Cut(string(f), "/")
+			names = append(names, name)
+		}
+	}
+	for _, w := range dryRun.Writes {
+		names = slices.AppendSeq(names, maps.Keys(w.Fields))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// rejectDuplicates fails the pairs that share a record with a different pair.
+func rejectDuplicates(rows []pairingRow) {
+	byKey, byRecord := map[connectors.Key]*pairingRow{}, map[crdt.RecordID]*pairingRow{}
+	for i := range rows {
+		row := &rows[i]
+		if row.Command.Key == "" || row.Command.Record.IsZero() {
+			continue
+		}
+		for _, other := range []*pairingRow{byKey[row.Command.Key], byRecord[row.Command.Record]} {
+			if other == nil || other.Command.Key == row.Command.Key && other.Command.Record == row.Command.Record {
+				continue
+			}
+			for _, both := range [][2]*pairingRow{{row, other}, {other, row}} {
+				if !both[0].AlreadyDone {
+					both[0].fail(codeAmbiguous, "one of the two records is also in the pair %s, %s", both[1].Pair.Local, both[1].Pair.Partner)
+				}
+			}
+		}
+		byKey[row.Command.Key], byRecord[row.Command.Record] = row, row
+	}
+}
+
+// count completes the plan with the numbers of records that stay unlinked.
+func (p *planner) count(keys []connectors.Key) (*pairingPlan, error) {
+	local, partner := map[connectors.Key]bool{}, map[crdt.RecordID]bool{}
+	for _, key := range keys {
+		local[key] = true
+	}
+	for _, ids := range p.partners {
+		for _, id := range ids {
+			partner[id] = true
+		}
+	}
+	for i := range p.rows {
+		delete(local, p.rows[i].Command.Key)
+		delete(partner, p.rows[i].Command.Record)
+	}
+	err := p.Store.View(func(tx store.Tx) error {
+		for _, key := range keys {
+			id, linked, err := shadow.ByKey(tx, p.System, key)
+			if err != nil {
+				return err
+			}
+			if linked {
+				delete(local, key)
+				delete(partner, id)
+			}
+		}
+		return nil
+	})
+	return &pairingPlan{Rows: p.rows, UnpairedLocal: len(local), UnpairedPartner: len(partner)}, err
+}
+
+// Hash identifies the pairs and their problems. It leaves out field differences, so
+// that a plan stays valid while users edit the records.
+func (p *pairingPlan) Hash(sinceMillis int64) string {
+	h := sha256.New()
+	fmt.Fprintln(h, sinceMillis)
+	for i := range p.Rows {
+		row := &p.Rows[i]
+		fmt.Fprintf(h, "%q %q %s %s\n", row.Command.System, row.Command.Key, row.Command.Record, row.Code)
+	}
+	return hex.EncodeToString(h.Sum(nil)[:8])
+}
+
+func numberOf(rec *connectors.Record) string { return cmp.Or(rec.Number, string(rec.Key)) }

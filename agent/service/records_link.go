@@ -1,0 +1,278 @@
+package service
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// RecordAgent is the part of the agent that the service needs in addition to Env.
+type RecordAgent interface {
+	// HubConnected reports whether the agent has a session with the hub of a pact.
+	HubConnected(crdt.Pact) bool
+	// BindingWithSchema returns a system's active binding, adapted to its schema.
+	BindingWithSchema(system string) *binding.Binding
+	// RefreshNotes rewrites the partner links and the notes of a record.
+	RefreshNotes(system string, record crdt.RecordID) error
+}
+
+// RecordService implements adminv1.RecordServiceHandler.
+type RecordService struct {
+	env   *Env
+	agent RecordAgent
+}
+
+// NewRecordService returns the service.
+func NewRecordService(env *Env, agent RecordAgent) *RecordService { return &RecordService{env, agent} }
+
+var linkActions = map[adminv1.LinkAction]string{
+	adminv1.LinkAction_LINK_ACTION_LINK: "record linked", adminv1.LinkAction_LINK_ACTION_UNLINK: "record unlinked",
+	adminv1.LinkAction_LINK_ACTION_MERGE: "records merged", adminv1.LinkAction_LINK_ACTION_UNMERGE: "records unmerged",
+	adminv1.LinkAction_LINK_ACTION_FOLLOW: "follower linked",
+}
+
+// linkChange is a ChangeLinkRequest whose names are resolved.
+type linkChange struct {
+	record  crdt.Key
+	system  *System
+	other   string // a local key or a record ID
+	command func(nowMillis int64) event.Event
+	local   *connectors.Record // the record to link, or nil
+}
+
+// ChangeLink previews a link, follow, unlink, merge or unmerge, and performs it if the request
+// has the preview's hash.
+func (s *RecordService) ChangeLink(ctx context.Context, req *adminv1.ChangeLinkRequest) (*adminv1.ChangeLinkResponse, error) {
+	if err := CheckLimits(req); err != nil {
+		return nil, err
+	}
+	if linkActions[req.Action] == "" {
+		return nil, adminrpc.Invalidf("action must be link, follow, unlink, merge or unmerge")
+	}
+	c, err := s.resolveChange(ctx, req)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := Read(s.env, func(tx store.Tx) (*adminv1.ChangeLinkResponse, error) { return s.preview(tx, req.Action, c) })
+	switch {
+	case err != nil:
+		return nil, err
+	case req.Hash == "" || resp.AlreadyDone:
+		return resp, nil
+	case req.Hash != resp.Hash:
+		resp.State = adminv1.ChangeState_CHANGE_STATE_STALE
+		return resp, nil
+	}
+	result, err := s.env.Command(c.command)
+	if err != nil {
+		return nil, err
+	}
+	if result.Refusal.Code != "" {
+		return nil, c.refusalError(result.Refusal)
+	}
+	resp.State = adminv1.ChangeState_CHANGE_STATE_DONE
+	s.env.Audit(ctx, linkActions[req.Action], req.Reason, "pact", resp.Pact, "system", resp.System, "record", resp.Record, "other", resp.Other)
+	return resp, nil
+}
+
+func (c *linkChange) refusalError(r effect.Refusal) error {
+	if r.Code == effect.RefusedAlreadyLinked && c.local != nil {
+		return RefusalError(r, "run entente record unlink; or, for a second ticket about one bug, entente record link --follow")
+	}
+	return RefusalError(r, "entente record trace "+c.record.Record.String())
+}
+
+func (s *RecordService) preview(tx store.Tx, action adminv1.LinkAction, c *linkChange) (*adminv1.ChangeLinkResponse, error) {
+	dryRun, err := core.DryRunCommand(tx, s.env.DryRunConfig(nil), c.command(s.env.Now().UnixMilli()), c.system.Name, c.local, systemio.ClockOffset(c.system.Source))
+	if err != nil {
+		return nil, err
+	}
+	if dryRun.Result.Refusal.Code != "" {
+		return nil, c.refusalError(dryRun.Result.Refusal)
+	}
+	resp := &adminv1.ChangeLinkResponse{
+		Site: string(s.env.Site), Action: action, Pact: string(c.record.Pact), System: c.system.Name, Record: c.record.Record.String(), Other: c.other,
+		State: adminv1.ChangeState_CHANGE_STATE_PLANNED, AlreadyDone: dryRun.Result.AlreadyDone,
+	}
+	if resp.Followers, err = s.env.Followers(tx, c.record); err != nil {
+		return nil, err
+	}
+	for i := range dryRun.Ops {
+		op := &dryRun.Ops[i]
+		if v, err := s.env.Keyring().Open(op); err == nil && !op.Key.Field.Reserved() {
+			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{Field: string(op.Key.Field), Value: Value(v)})
+		}
+	}
+	for _, w := range dryRun.Writes {
+		for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+			resp.Changes = append(resp.Changes, &adminv1.LinkFieldChange{System: c.system.Name, Field: name, Value: Value(w.Fields[name])})
+		}
+	}
+	hash := sha256.New()
+	fmt.Fprintf(hash, "%d %q %q %q %q\n", action, resp.Pact, resp.Record, resp.System, resp.Other)
+	for _, change := range resp.Changes {
+		fmt.Fprintf(hash, "%q %q %q\n", change.System, change.Field, change.Value.Text)
+		if err := s.env.NameRefs(tx, c.system.Pact, change.Field, change.Value); err != nil {
+			return nil, err
+		}
+	}
+	resp.Hash = hex.EncodeToString(hash.Sum(nil)[:8])
+	return resp, nil
+}
+
+func (s *RecordService) resolveChange(ctx context.Context, req *adminv1.ChangeLinkRequest) (*linkChange, error) {
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
+	defer cancel()
+	if req.Action == adminv1.LinkAction_LINK_ACTION_FOLLOW {
+		return s.resolveFollow(ctx, req)
+	}
+	record, err := s.findRecord(ctx, req, req.Record, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	systems := slices.DeleteFunc(s.env.SystemsFor(record), func(system *System) bool { return req.System != "" && req.System != system.Name })
+	if len(systems) == 0 {
+		return nil, adminrpc.Invalidf("pact %s has no system %q for records of type %s at this agent", record.Pact, req.System, record.Type)
+	}
+	if len(systems) > 1 {
+		return nil, adminrpc.Invalidf("pact %s has several systems at this agent", record.Pact).WithHint("add --system")
+	}
+	c := &linkChange{record: record, system: systems[0]}
+	switch req.Action {
+	case adminv1.LinkAction_LINK_ACTION_MERGE, adminv1.LinkAction_LINK_ACTION_UNMERGE:
+		second, err := s.findRecord(ctx, req, req.Other, string(record.Pact))
+		if err != nil {
+			return nil, err
+		}
+		if second.Type != record.Type {
+			return nil, adminrpc.Invalidf("a record of type %s cannot be merged with one of type %s", record.Type, second.Type)
+		}
+		c.other = second.Record.String()
+		c.command = func(now int64) event.Event {
+			return event.MergeCommand{
+				NowMillis: now, Pact: record.Pact, Type: record.Type, First: record.Record, Second: second.Record, Unmerge: req.Action == adminv1.LinkAction_LINK_ACTION_UNMERGE,
+			}
+		}
+		return c, nil
+	case adminv1.LinkAction_LINK_ACTION_LINK:
+		if c.local, err = s.readLocal(ctx, c.system, req.Other, connectors.Selection{}, "link.unknown_local"); err != nil {
+			return nil, err
+		}
+		c.other = string(c.local.Key)
+	}
+	c.command = func(now int64) event.Event {
+		return event.LinkCommand{NowMillis: now, System: c.system.Name, Record: record.Record, Key: connectors.Key(c.other), Unlink: c.local == nil}
+	}
+	return c, nil
+}
+
+// findRecord is like Env.FindRecord. For a link or an unmerge, the name of an
+// unlinked local record also refers to the record that it was linked to, so that a
+// change can be reversed with the names that made it.
+func (s *RecordService) findRecord(ctx context.Context, req *adminv1.ChangeLinkRequest, name, pactName string) (crdt.Key, error) {
+	record, notFound := s.env.FindRecord(ctx, name, pactName)
+	reverses := req.Action == adminv1.LinkAction_LINK_ACTION_LINK || req.Action == adminv1.LinkAction_LINK_ACTION_UNMERGE
+	if !reverses || adminrpc.CodeOf(notFound) != CodeUnknownRecord {
+		return record, notFound
+	}
+	var former []crdt.Key
+	for _, system := range s.env.Systems {
+		if pactName != "" && pactName != string(system.Pact.Name) || req.System != "" && req.System != system.Name {
+			continue
+		}
+		id, found, err := s.formerRecord(ctx, system, name)
+		if err != nil {
+			return record, err
+		}
+		if found {
+			former = append(former, system.RecordKey(id))
+		}
+	}
+	if len(former) != 1 {
+		return record, notFound
+	}
+	return former[0], nil
+}
+
+// formerRecord returns the shared record that a local record was unlinked from. A key
+// works even if the local record has been deleted since.
+func (s *RecordService) formerRecord(ctx context.Context, system *System, name string) (id crdt.RecordID, found bool, err error) {
+	byKey := func(key connectors.Key) error {
+		return s.env.Store.View(func(tx store.Tx) (err error) {
+			id, found, err = shadow.UnlinkedFrom(tx, system.Name, key)
+			return err
+		})
+	}
+	if err := byKey(connectors.Key(name)); err != nil {
+		return id, false, err
+	}
+	if found {
+		return id, true, nil
+	}
+	// An unlinked record has no shadow, so only its system can resolve its number.
+	local, err := s.readLocal(ctx, system, name, connectors.Selection{}, CodeUnknownRecord)
+	if adminrpc.CodeOf(err) == CodeUnknownRecord {
+		return id, false, nil
+	}
+	if err != nil {
+		return id, false, err
+	}
+	err = byKey(local.Key)
+	return id, found, err
+}
+
+// readLocal reads a record from a system, given its number, key or record ID. If there
+// is none, the error has the code notFoundCode.
+func (s *RecordService) readLocal(ctx context.Context, system *System, name string, sel connectors.Selection, notFoundCode string) (*connectors.Record, error) {
+	if prefix, local := s.env.SplitName(name); prefix == system.Name {
+		name = local
+	}
+	sh, err := Read(s.env, func(tx store.Tx) (sh *shadow.Record, err error) {
+		if id, err := crdt.ParseRecordID(name); err == nil {
+			sh, _, err = shadow.Get(tx, system.Name, id)
+			return sh, err
+		}
+		if _, resolves := system.Source.(connectors.Resolver); resolves {
+			return nil, nil
+		}
+		return ShadowByNumber(tx, system.Name, name)
+	})
+	if err != nil {
+		return nil, err
+	}
+	var known []connectors.Key
+	if sh != nil {
+		known = append(known, sh.Key)
+	}
+	rec, err := LookUpRecord(ctx, system.Source, name, known, sel)
+	switch {
+	case errors.Is(err, ErrNoMatch), errors.Is(err, ErrTooManyMatches):
+		return nil, adminrpc.Errorf(adminrpc.NotFound, notFoundCode, "%q in system %s: %v", name, system.Name, err).
+			WithHint("check the number and the binding's scope, or use the record's key")
+	case err != nil:
+		return nil, readError(system.Name, err)
+	}
+	return rec, s.env.AuditIfUnshared(ctx, "record lookup", system.Name, rec)
+}
+
+func readError(system string, err error) error {
+	return adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "cannot read from system %s: %s", system, model.FaultOf(err).Message).
+		WithHint("check the system with entente doctor, then try again")
+}

@@ -1,0 +1,343 @@
+package service
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/driver/notes"
+	"github.com/entente-sync/entente/agent/driver/systemio"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/health"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxAmbiguousWrites limits SystemStatus.AmbiguousWrites.
+const maxAmbiguousWrites = 20
+
+// StatusService implements adminv1.AgentServiceHandler and adminv1.ActivityServiceHandler. Fields are
+// required unless noted.
+type StatusService struct {
+	Env        *Env
+	Software   string
+	ConfigFile string // may be empty
+	Engine     interface {
+		Failed() bool
+		Progress() (steps uint64, stuck time.Duration)
+	}
+	// Hubs starts with the first hub.
+	Hubs     []HubState
+	Webhooks interface {
+		Status(connection string) *adminv1.WebhookStatus
+	}
+	Presence interface {
+		Partners(crdt.Pact) []uplink.Partner
+	}
+	Summaries *Summaries
+	Activity  *health.Activity
+	// CertificateExpiry, if not nil, is like spec.Config.FirstExpiry.
+	CertificateExpiry func() (agent, root time.Time, lifetime time.Duration)
+	Connections       []ConnectionState
+	Systems           []*SystemState
+	ResumedAll        func() // see spec.Hooks
+	// StoppedSystems is AgentStatus.StoppedSystems.
+	StoppedSystems []*adminv1.SystemStatus
+	// Reports returns health.Facts.Reports.
+	Reports func() []*adminv1.Problem
+	Health  *health.Tracker
+	// EarlierSteps counts the steps of the engines that this process ran before Engine.
+	EarlierSteps uint64
+
+	holds holdSummary
+}
+
+// HubState is the runtime state of one of the agent's hubs.
+type HubState struct {
+	Name   string // "" for the first
+	Pacts  []crdt.Pact
+	Uplink *uplink.Loop
+}
+
+// ConnectionState is the runtime state of an account that at least one system uses.
+type ConnectionState struct {
+	Name  string
+	Gate  *systemio.AuthGate
+	Quota connectors.QuotaReporter // may be nil
+}
+
+// SystemState is the runtime state of a system.
+type SystemState struct {
+	*System
+	Gate     *systemio.AuthGate
+	Poller   *systemio.Poller
+	Failures *systemio.Failures
+	Reach    *systemio.Reachability
+	Streak   *systemio.Streak
+	Lag      *health.Lag
+	Notes    *notes.Writer // nil for a read-only or write-only system
+	// Poll and IdlePoll are the shortest and the longest interval between polls.
+	Poll, IdlePoll time.Duration
+	// Sent and Written count the outgoing changes and the writes since the agent started.
+	Sent, Written atomic.Uint64
+	// LastSentMillis and LastWriteMillis are when a change was last captured, and a write last confirmed, or 0.
+	LastSentMillis, LastWriteMillis atomic.Int64
+	// Hidden holds health.System.Hidden, or nil.
+	Hidden atomic.Pointer[error]
+	// Warnings holds SystemStatus.warnings, or nil.
+	Warnings atomic.Pointer[[]string]
+
+	waits waitWatch
+}
+
+// GetAgentStatus returns the state of the agent.
+func (s *StatusService) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	status, err := s.Status()
+	return &adminv1.GetAgentStatusResponse{Status: status}, err
+}
+
+// Status returns the state of the agent.
+func (s *StatusService) Status() (*adminv1.AgentStatus, error) {
+	reports := s.Reports()
+	status := &adminv1.AgentStatus{
+		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, ConfigFile: s.ConfigFile,
+		StoppedSystems: s.StoppedSystems, Hub: s.Hubs[0].status(),
+	}
+	for _, h := range s.Hubs[1:] {
+		status.FurtherHubs = append(status.FurtherHubs, h.status())
+	}
+	if s.CertificateExpiry != nil {
+		agent, root, _ := s.CertificateExpiry()
+		status.CertificateExpires, status.RootExpires = Time(max(agent.UnixMilli(), 0)), Time(max(root.UnixMilli(), 0))
+	}
+	steps, _ := s.Engine.Progress()
+	status.Steps = s.EarlierSteps + steps
+	for _, c := range s.Connections {
+		status.Connections = append(status.Connections, s.connectionStatus(c))
+	}
+	return status, s.Env.Store.View(func(tx store.Tx) (err error) {
+		if status.Incarnation, err = txn.Incarnation(tx); err != nil {
+			return err
+		}
+		for _, p := range s.Env.Pacts {
+			hub := s.hubOf(p.Name)
+			one, err := s.pactStatus(tx, p, hub.Uplink.Status().Pacts[p.Name])
+			if err != nil {
+				return err
+			}
+			one.Hub = hub.Name
+			status.Pacts = append(status.Pacts, one)
+		}
+		for _, system := range s.Systems {
+			one, err := s.systemStatus(tx, system)
+			if err != nil {
+				return err
+			}
+			alerting, err := waits.CountAlerting(tx, one.System)
+			if err != nil {
+				return err
+			}
+			causes, err := waits.CountCauses(tx, one.System)
+			if err != nil {
+				return err
+			}
+			one.Holds, one.HoldCauses = uint32(alerting), uint32(causes)
+			status.Systems = append(status.Systems, one)
+		}
+		causes, err := waits.CountCauses(tx)
+		if err != nil {
+			return err
+		}
+		status.HoldCauses = uint32(causes)
+		if status.HoldsByCode, err = waits.CountAlertingByCode(tx); err != nil {
+			return err
+		}
+		for _, n := range status.HoldsByCode {
+			status.Holds += n
+		}
+		facts, err := s.facts(tx, status)
+		if err != nil {
+			return err
+		}
+		facts.Reports = append(reports, facts.Reports...)
+		s.Health.Decide(facts)
+		return nil
+	})
+}
+
+func (h HubState) status() *adminv1.UplinkStatus {
+	up := h.Uplink.Status()
+	status := &adminv1.UplinkStatus{
+		Name: h.Name, Connected: up.Connected, Address: up.Address, Path: up.Path, Id: up.Hub, Error: up.Problem,
+		LastContact: Time(1000 * h.Uplink.LastContactUnix()), Revoked: up.Revoked, Connecting: up.Connecting,
+	}
+	if up.Epoch != 0 {
+		status.Epoch = up.Epoch.String()
+	}
+	return status
+}
+
+func (s *StatusService) hubOf(name crdt.Pact) HubState {
+	return s.Hubs[max(0, slices.IndexFunc(s.Hubs, func(h HubState) bool { return slices.Contains(h.Pacts, name) }))]
+}
+
+func (s *StatusService) connectionStatus(c ConnectionState) *adminv1.ConnectionStatus {
+	status := &adminv1.ConnectionStatus{Connection: c.Name, Webhooks: s.Webhooks.Status(c.Name)}
+	if f := c.Gate.Failure(); f != nil {
+		status.AuthFailure = &adminv1.CallFailure{At: timestamppb.New(f.Since), Code: "system.unauthenticated", Message: describeAuthFailure(f)}
+	}
+	if c.Quota != nil {
+		if q, known := c.Quota.Quota(); known {
+			status.Quota = &adminv1.ConnectionQuota{Limit: q.Limit, Remaining: q.Remaining, ResetAt: Time(1000 * q.ResetUnix)}
+		}
+	}
+	return status
+}
+
+func (s *StatusService) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStatus) (*adminv1.PactStatus, error) {
+	state, err := outbox.GetState(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	open, err := inbox.CountConflicts(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	reseed, err := feed.ReseedStatusOf(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	pendingHeads, err := reports.CountPending(tx, s.Env.Engine.Core(), p)
+	if err != nil {
+		return nil, err
+	}
+	oldest, err := outbox.Unacked(tx, p.Name, 0, pendingHeads+1)
+	if err != nil {
+		return nil, err
+	}
+	oldest = slices.DeleteFunc(oldest, func(e outbox.Entry) bool { return e.Op.Key.IsHead() })
+	var waited time.Duration
+	if len(oldest) > 0 { // the time of the edit would mislead: a backfill sends edits that are years old
+		waited = max(s.Env.Now().Sub(time.UnixMilli(oldest[0].SinceMillis)), 0)
+	}
+	announced, err := s.partnerPauses(tx, p)
+	if err != nil {
+		return nil, err
+	}
+	status := &adminv1.PactStatus{
+		Pact: string(p.Name), Version: p.Version, Refused: up.Refused, Cursor: uint64(up.Cursor), Head: uint64(up.Head),
+		Outbox: uint32(state.Len) - uint32(pendingHeads), Lag: durationpb.New(waited), Conflicts: uint32(open), PartnerPauses: announced, Partners: s.partners(p.Name),
+		Reseeding: reseed.Open, ReseedAccepted: uint32(reseed.Accepted), ReseedRefused: uint32(reseed.Refused), ReseedRemaining: uint32(reseed.Remaining),
+	}
+	if status.Storage, err = s.memberStorage(tx, p, up.Full); err != nil {
+		return nil, err
+	}
+	return status, s.addHeads(tx, p, status)
+}
+
+func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1.SystemStatus, error) {
+	counts, err := core.StatusOf(tx, system.Name)
+	if err != nil {
+		return nil, err
+	}
+	if counts.CheckingRestore { // the check also waits for a listing and for the search for absent rows
+		counts.Reads++
+	}
+	status := &adminv1.SystemStatus{
+		System: system.Name, Connection: system.Connection, Pact: string(system.Pact.Name), LastPoll: Time(1000 * system.Poller.ListedUnix()),
+		Sent: system.Sent.Load(), Written: system.Written.Load(), Linked: uint32(counts.Linked), Detached: uint32(counts.Detached),
+		PendingReads: uint32(counts.Reads), PendingWrites: uint32(counts.Intents), InDoubt: uint32(counts.InDoubt),
+		PendingAttachments: uint32(counts.Files), PendingNotes: uint32(system.Notes.Pending()), RecordType: string(system.Pact.Record),
+		Up: system.Reach.Up(), LastWrite: Time(system.LastWriteMillis.Load()),
+	}
+	if f := system.Failures.Last(); f != nil {
+		status.LastFailure = &adminv1.CallFailure{At: timestamppb.New(f.At), Code: "system." + string(f.Fault.Class), Message: f.Fault.Message}
+	}
+	status.WritesFailing = system.Streak.Failure() != nil
+	b := system.Binding()
+	for _, f := range b.Fields() {
+		if b.Sends(f) {
+			status.SentFields++
+		}
+		if b.Receives(f) {
+			status.ReceivedFields++
+		}
+	}
+	if warnings := system.Warnings.Load(); warnings != nil {
+		status.Warnings = *warnings
+	}
+	for _, name := range system.Poller.MissingFields() {
+		// The poller also selects fields that the binding only sets on a create or delete.
+		if slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return slices.Contains(b.Locals(f), name) }) {
+			status.MissingFields = append(status.MissingFields, name)
+		}
+	}
+	writes, err := intents.WaitingWrites(tx, s.Env.Engine.Core(), system.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range writes[:min(len(writes), maxAmbiguousWrites)] {
+		status.AmbiguousWrites = append(status.AmbiguousWrites, &adminv1.AmbiguousWrite{
+			Record: w.Record.String(), Key: string(w.Key), Collection: string(w.Collection), RetryAt: Time(w.RetryMillis),
+		})
+	}
+	for _, kind := range model.BrakeKinds() {
+		braking, err := waits.IsBraking(tx, system.Name, kind)
+		if err != nil {
+			return nil, err
+		}
+		if braking {
+			status.ActiveBrakes = append(status.ActiveBrakes, string(kind))
+		}
+	}
+	if status.Pause, err = s.pauseOf(tx, system.System); err != nil {
+		return nil, err
+	}
+	if status.Pause == nil {
+		status.PendingAge = durationpb.New(system.Lag.Age())
+	}
+	status.Job, err = jobProgress(tx, system.Name, status.Pause != nil)
+	return status, err
+}
+
+// jobProgress summarizes the newest job of a system. It returns nil if there was none.
+func jobProgress(tx store.Tx, system string, paused bool) (*adminv1.JobProgress, error) {
+	job, ok, err := scan.GetJob(tx, system)
+	if err != nil || !ok {
+		return nil, err
+	}
+	progress := &adminv1.JobProgress{Running: job.State == model.JobRunning && !paused, Listed: max(job.Total, job.Count.Done()), Done: job.Count.Done()}
+	if job.Open() {
+		progress.Waiting = progress.Listed - progress.Done
+	}
+	return progress, nil
+}
+
+// PollSystems retries rejected credentials and polls every system now.
+func (s *StatusService) PollSystems(ctx context.Context, _ *adminv1.PollSystemsRequest) (*adminv1.PollSystemsResponse, error) {
+	s.Env.Audit(ctx, "poll requested", "")
+	for _, c := range s.Connections {
+		c.Gate.ProbeNow()
+	}
+	for _, system := range s.Systems {
+		system.Poller.PollNow()
+	}
+	return &adminv1.PollSystemsResponse{}, nil
+}

@@ -1,0 +1,61 @@
+package service
+
+import (
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxKeyWaits limits the waits that keyWait reads.
+const maxKeyWaits = 1000
+
+// keyWait reports that the agent lacks an encryption key of a pact, or returns nil. A short wait
+// is normal after a key rotation.
+func (s *StatusService) keyWait(tx store.Tx, name crdt.Pact) (*adminv1.Problem, error) {
+	p := &adminv1.Problem{
+		Code: admin.CodeKeyMissing, Subject: string(name), Pacts: []string{string(name)},
+		Remedy: "Check that the other members' agents are running.", Command: []string{"pact", "show", string(name)},
+	}
+	if !s.Env.Keyring().HasCurrentKeys(name) {
+		p.Message = fmt.Sprintf("pact %s: this agent has no current encryption key, so nothing syncs until one arrives", name)
+		return p, nil
+	}
+	waits, err := inbox.ListKeyWaits(tx, name, "", maxKeyWaits)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range waits {
+		since := time.UnixMilli(w.SinceMillis)
+		age := s.Env.Now().Sub(since).Round(time.Second)
+		if age < feed.KeyGrace {
+			continue
+		}
+		r, err := inbox.Register(tx, w.Register)
+		if err != nil {
+			return nil, err
+		}
+		if p.Since = timestamppb.New(since); w.KeyID == inbox.DisclosureKeyID {
+			p.Message = fmt.Sprintf("pact %s: records from before this site joined arrive once their site has checked that they are still shared; "+
+				"record %s, by site %s, has waited for %s", name, w.Register.Record, r.Op.Author.Site, age)
+			p.Remedy = "Ask that site whether its agent and its binding are running."
+			return p, nil
+		}
+		if !s.Env.Keyring().LacksKey(&r.Op) {
+			continue // the key has just arrived, or this site is no longer a reader
+		}
+		counts, err := inbox.CountKeyWaits(tx, name)
+		p.Message = fmt.Sprintf("pact %s: %d received values are applied once their encryption keys arrive; field %s of record %s, by site %s, has waited for %s",
+			name, counts.All, s.Env.Pact(name).FieldOf(w.Register), w.Register.Record, r.Op.Author.Site, age)
+		p.Remedy = "Check that the other members' agents are running, or edit the field again."
+		return p, err
+	}
+	return nil, nil
+}

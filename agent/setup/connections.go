@@ -1,0 +1,491 @@
+package setup
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"errors"
+	"maps"
+	"net/url"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/run/check"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/auth"
+	"github.com/entente-sync/entente/connectors/kit/transport"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+const (
+	keySecretFile  = "auth.secret_file"
+	maxSecretBytes = 64 << 10
+	reasonEnv      = "environment variables override its settings"
+)
+
+// ownSecretFile matches the secret files that this service has written, and may therefore delete.
+var ownSecretFile = regexp.MustCompile(`^` + config.SecretsDir + `/[\w.-]+\.[A-Z2-7]{8}$`)
+
+// ListConnections implements SetupService.
+func (s *Service) ListConnections(context.Context, *adminv1.ListConnectionsRequest) (*adminv1.ListConnectionsResponse, error) {
+	files, err := s.read()
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.ListConnectionsResponse{File: s.config.File, Revision: revisionOf(files.Source), ReadOnly: !s.isWritable(), HasStandby: s.config.HasStandby()}
+	all, _ := files.Document.Get("/connections")
+	for _, entry := range all.Entries() {
+		if info, err := s.describeConnection(files, entry.Key); err == nil { // the agent's status reports an unknown connector
+			resp.Connections = append(resp.Connections, info)
+		}
+	}
+	slices.SortFunc(resp.Connections, func(a, b *adminv1.ConnectionInfo) int { return cmp.Compare(a.Name, b.Name) })
+	return resp, nil
+}
+
+func (s *Service) describeConnection(files *config.AgentFiles, name string) (*adminv1.ConnectionInfo, error) {
+	connector, _ := lookup(files.Document, name, "connector")
+	spec, ok := s.config.Runtime.Specs[connector]
+	if !ok || !config.IsConnectionName(name) {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no connection %q", name)
+	}
+	c := s.describeConnector(spec)
+	info := &adminv1.ConnectionInfo{Name: name, Connector: c.Name, Title: c.Title, FileOnly: c.FileOnly, Settings: map[string]string{keyMethod: methodNone}}
+	if _, ok := lookup(files.Document, name, "auth"); ok {
+		method, _ := lookup(files.Document, name, keyMethod)
+		if i := slices.IndexFunc(spec.Auth, func(m connectors.AuthMethod) bool { return m != connectors.AuthNone }); i >= 0 {
+			info.Settings[keyMethod] = cmp.Or(method, string(spec.Auth[i]))
+		}
+	}
+	for _, setting := range slices.Concat(c.Settings, scheduleSettings(), findAuth(c, info.Settings[keyMethod]).GetSettings()) {
+		if text, _ := lookup(files.Document, name, setting.Key); text != "" {
+			info.Settings[setting.Key] = text
+		}
+	}
+	if u, err := url.Parse(info.Settings["url"]); err == nil && u.User != nil {
+		info.Settings["url"] = u.Redacted()
+	}
+	if config.HasEnvOverride(yamlfile.Join("/connections", name)) {
+		info.FileOnly = reasonEnv
+	}
+	_, info.HasSecret = lookup(files.Document, name, keySecretFile)
+	info.UsesLogin = info.Settings[keyMethod] == string(connectors.AuthAuthorizationCode)
+	info.HasLogin = info.UsesLogin && auth.LoginID(connectors.Env{State: stateOf(files, name)}) != ""
+	for _, b := range files.Bindings {
+		if b.Connection() == name {
+			info.Systems = append(info.Systems, b.System())
+		}
+	}
+	return info, nil
+}
+
+func stateOf(files *config.AgentFiles, name string) connectors.State {
+	return config.ConnectionState(files.Dir, name, files.AtRest)
+}
+
+// findAuth returns nil if the connector does not have the method.
+func findAuth(c *adminv1.ConnectorInfo, method string) *adminv1.ConnectorAuth {
+	for _, a := range c.Auth {
+		if a.Method == method {
+			return a
+		}
+	}
+	return nil
+}
+
+// connectionChange is a validated SaveConnectionRequest.
+type connectionChange struct {
+	name   string
+	spec   connectors.Spec
+	keys   []keyChange
+	secret string // "" keeps the stored one
+	// redirected means that the connection is new, or may reach another server than before.
+	redirected bool
+	// from and to are the targets before and after the change.
+	from, to target
+	problems problems
+}
+
+func (c *connectionChange) set(key string, value any) {
+	c.keys = append(c.keys, keyChange{path: settingPath(c.name, key), value: value})
+}
+
+// planChange validates a request without opening the connection.
+func (s *Service) planChange(files *config.AgentFiles, req *adminv1.SaveConnectionRequest) (*connectionChange, error) {
+	c := &connectionChange{name: req.Name, secret: strings.TrimFunc(req.Secret, isInvisible), redirected: req.Connector != ""}
+	old := &adminv1.ConnectionInfo{Connector: req.Connector}
+	if req.Connector == "" {
+		var err error
+		if old, err = s.describeConnection(files, req.Name); err != nil {
+			return nil, err
+		}
+	} else if !config.IsConnectionName(req.Name) {
+		c.problems.add("name", "use up to 63 letters, digits, '.', '_' and '-', and begin with a letter or digit")
+	} else if hasConnection(files, req.Name) {
+		c.problems.add("name", "another connection has this name")
+	} else if config.HasEnvOverride(yamlfile.Join("/connections", req.Name)) {
+		c.problems.add("name", "the agent's environment has settings for a connection with this name; choose another")
+	}
+	var ok bool
+	if c.spec, ok = s.config.Runtime.Specs[old.Connector]; !ok {
+		return nil, adminrpc.Invalidf("there is no connector %q", old.Connector)
+	}
+	connector := s.describeConnector(c.spec)
+	if reason := cmp.Or(old.FileOnly, connector.FileOnly); reason != "" && (c.redirected || len(req.Settings) > 0 || reason == reasonEnv) {
+		return nil, s.errFileOnly(reason)
+	}
+	method := findAuth(connector, cmp.Or(req.Settings[keyMethod], old.Settings[keyMethod], connector.Auth[0].Method))
+	if method == nil {
+		return nil, adminrpc.Invalidf("connector %s does not have this authentication method", connector.Name)
+	}
+	if req.Connector != "" {
+		c.set("connector", req.Connector)
+	}
+	all := slices.Concat(connector.Settings, scheduleSettings(), method.Settings)
+	for key := range req.Settings {
+		if key != keyMethod && !slices.ContainsFunc(all, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+			return nil, s.errFileOnly("the console has no setting " + key + " for it")
+		}
+	}
+	given := maps.Clone(req.Settings)
+	if text, ok := given["url"]; ok && text != old.Settings["url"] {
+		given["url"] = s.completeAddress(c.spec.Name, text)
+	}
+	c.from = targetOf(c.spec, old.Settings)
+	next := map[string]string{}
+	maps.Copy(next, old.Settings)
+	s.planSettings(c, slices.Concat(connector.Settings, scheduleSettings()), old.Settings, given)
+	if method.Method != old.Settings[keyMethod] {
+		maps.DeleteFunc(next, func(key, _ string) bool { return strings.HasPrefix(key, "auth.") })
+		c.redirected, old.Settings = true, nil
+		if c.set("auth", nil); method.Method != methodNone {
+			c.set(keyMethod, method.Method)
+		}
+	}
+	s.planSettings(c, method.Settings, old.Settings, given)
+	for _, key := range []string{"client_cert", "webhook"} {
+		if _, has := lookup(files.Document, c.name, key); has && c.redirected && req.Connector == "" {
+			return nil, s.errFileOnly("the secret of its setting " + key + " would go to the changed address")
+		}
+	}
+	maps.Copy(next, given)
+	next[keyMethod] = method.Method
+	if c.to = targetOf(c.spec, next); !req.SameSystem {
+		c.requireSameSystem(files, old.Systems)
+	}
+	switch {
+	case method.SecretLabel == "":
+		c.secret = ""
+	case len(c.secret) > maxSecretBytes:
+		c.problems.add(keySecret, "this is longer than 64 KiB")
+	case c.secret != "":
+	case c.redirected && old.HasSecret && (!method.Login || old.UsesLogin):
+		c.problems.add(keySecret, "enter it again: the stored one is not sent to a system whose address or sign-in settings have changed")
+	case !method.Login && (c.redirected || !old.HasSecret):
+		c.problems.add(keySecret, "this field is required")
+	}
+	return c, nil
+}
+
+// planRepeat returns an empty change if req asks to create a connection that exists with the same name, settings and secret.
+func (s *Service) planRepeat(files *config.AgentFiles, req *adminv1.SaveConnectionRequest) (c *connectionChange, ok bool) {
+	if connector, exists := lookup(files.Document, req.Name, "connector"); !exists || connector != req.Connector {
+		return nil, false
+	}
+	c, err := s.planChange(files, &adminv1.SaveConnectionRequest{Name: req.Name, Settings: req.Settings})
+	if err != nil || len(c.keys)+len(c.problems) > 0 {
+		return nil, false
+	}
+	var stored []byte
+	if name, has := lookup(files.Document, req.Name, keySecretFile); has {
+		if stored, err = files.AtRest.ReadFile(s.path(name)); err != nil {
+			return nil, false
+		}
+	}
+	return c, subtle.ConstantTimeCompare(bytes.TrimSpace(stored), []byte(strings.TrimFunc(req.Secret, isInvisible))) == 1
+}
+
+// isInvisible reports whether r is white space or a mark such as that of the byte order. Web pages and editors add
+// those to a copied secret.
+func isInvisible(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
+
+// hasConnection ignores case, as some file systems do for the connection's directory.
+func hasConnection(files *config.AgentFiles, name string) bool {
+	all, _ := files.Document.Get("/connections")
+	return slices.ContainsFunc(all.Entries(), func(e yamlfile.Entry) bool { return strings.EqualFold(e.Key, name) })
+}
+
+// planSettings adds the settings whose given text differs from the old one.
+func (s *Service) planSettings(c *connectionChange, settings []*adminv1.ConnectorSetting, old, given map[string]string) {
+	for _, setting := range settings {
+		text, ok := given[setting.Key]
+		if was := old[setting.Key]; (!ok || text == was || text == "" && was == "false") && (was != "" || !setting.Required) {
+			continue
+		}
+		value, problem := parseSetting(setting, text)
+		if problem == "" && setting.Key == "url" {
+			if problem = s.checkAddress(text); problem == "" {
+				problem = s.checkFileKind(c.spec.Name, text)
+			}
+		}
+		if problem != "" {
+			c.problems.add(setting.Key, "%s", problem)
+		}
+		c.set(setting.Key, value)
+		c.redirected = c.redirected || affectsDestination(setting)
+	}
+}
+
+func (s *Service) errFileOnly(reason string) error {
+	return adminrpc.Errorf(adminrpc.Refused, codeFileOnly, "this connection cannot be set up in the console, because %s", reason).
+		WithHint("ask the person who runs the agent to write it in %s", s.config.File)
+}
+
+// SaveConnection implements SetupService.
+func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	files, err := s.readForChange()
+	if err != nil {
+		return nil, err
+	}
+	if req.Revision != revisionOf(files.Source) {
+		return nil, errChanged(s.config.File)
+	}
+	c, isRepeated := s.planRepeat(files, req)
+	if !isRepeated {
+		if c, err = s.planChange(files, req); err != nil {
+			return nil, err
+		}
+	}
+	if len(c.problems) > 0 {
+		return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
+	}
+	oldSecret, _ := lookup(files.Document, c.name, keySecretFile)
+	defer s.removeUnusedSecret(oldSecret)
+	if c.secret != "" {
+		// A new file, so that the running agent never sends the new secret to the old address.
+		name := config.SecretsDir + "/" + c.name + "." + rand.Text()[:8]
+		defer s.removeUnusedSecret(name)
+		if err := s.writeSecret(name, c.secret, files.AtRest); err != nil {
+			return nil, writeError(err)
+		}
+		c.set(keySecretFile, name)
+	}
+	next, err := setKeys(files.Source, c.keys...)
+	if err != nil {
+		return nil, invalidFiles(err)
+	}
+	loaded, err := config.CheckAgent(s.config.File, next, s.runtime())
+	if err != nil {
+		return explainRejection(c.name, err)
+	}
+	resp, env := &adminv1.SaveConnectionResponse{}, loaded.Envs[c.name]
+	if c.redirected {
+		env.State = &connectors.MemoryState{} // without the stored login
+	}
+	if !req.SkipTest {
+		resp.Test = test(ctx, c.spec, env)
+		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Result == adminv1.ConnectionTest_RESULT_FAILED {
+			if strings.Contains(resp.Test.Detail, keyAllowPrivate+": true") { // as netguard.ErrBlocked advises
+				c.problems.add(keyAllowPrivate, "the host name leads to a private address; turn this on if the system is in your own network")
+				return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
+			}
+			return resp, nil
+		}
+	}
+	if c.redirected {
+		if err := s.logOut(files, c.name); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.replace(ctx, files.Source, next); err != nil {
+		return nil, err
+	}
+	var changed []string
+	for _, k := range c.keys {
+		changed = append(changed, strings.Join(k.path[2:], "."))
+	}
+	details := []any{"connection", c.name, "settings", strings.Join(changed, ", ")}
+	if !maps.Equal(c.from, c.to) {
+		details = slices.Concat(details, c.from.details("old "), c.to.details(""))
+	}
+	if req.SameSystem {
+		details = append(details, "confirmed as the same system", true)
+	}
+	s.config.Audit.RecordCaller(ctx, "connection saved", "", details...)
+	return resp, nil
+}
+
+func (s *Service) writeSecret(name, secret string, atRest *credentials.FileKey) error {
+	if err := atomicfile.MakePrivateDir(s.path(config.SecretsDir)); err != nil {
+		return err
+	}
+	return atRest.WriteFile(s.path(name), []byte(secret+"\n"))
+}
+
+// removeUnusedSecret deletes a secret file of this service, unless the agent's file names it.
+func (s *Service) removeUnusedSecret(name string) {
+	text, err := os.ReadFile(s.config.File)
+	if err != nil || !ownSecretFile.MatchString(name) || strings.Contains(string(text), name) {
+		return
+	}
+	if err := os.Remove(s.path(name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+		s.config.Runtime.Log.Warn("cannot delete a secret file that is no longer used", "error", err)
+	}
+}
+
+// explainRejection turns the findings about a connection into problems, and any others into an error.
+func explainRejection(name string, err error) (*adminv1.SaveConnectionResponse, error) {
+	var all problems
+	for _, f := range findingsOf(err) {
+		rest, ok := strings.CutPrefix(f.Path+"/", yamlfile.Join("/connections", name)+"/")
+		if !ok {
+			continue
+		}
+		key := strings.ReplaceAll(strings.TrimSuffix(rest, "/"), "/", ".")
+		if key == keySecretFile {
+			key = keySecret
+		}
+		all.add(key, "%s", describeFinding(f))
+	}
+	if len(all) == 0 {
+		return nil, invalidFiles(err)
+	}
+	return &adminv1.SaveConnectionResponse{Problems: all}, nil
+}
+
+// TestConnection implements SetupService.
+func (s *Service) TestConnection(ctx context.Context, req *adminv1.TestConnectionRequest) (*adminv1.TestConnectionResponse, error) {
+	c, info, err := s.openConnection(req.Name)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	result := test(ctx, c.Spec, c.Env)
+	s.recordTest(ctx, req.Name, targetOf(c.Spec, info.Settings), result)
+	return &adminv1.TestConnectionResponse{Test: result}, nil
+}
+
+func (s *Service) openConnection(name string) (*config.Connection, *adminv1.ConnectionInfo, error) {
+	files, err := s.read()
+	if err != nil {
+		return nil, nil, err
+	}
+	info, err := s.describeConnection(files, name)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := config.OpenConnection(s.config.File, name, s.runtime())
+	if err != nil {
+		return nil, nil, invalidFiles(err)
+	}
+	return c, info, nil
+}
+
+// test verifies the address and the credentials of a connection.
+func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv1.ConnectionTest {
+	skipped := &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_SKIPPED, Message: "the connection can be tested once you have signed in"}
+	if env.Auth.Method == connectors.AuthAuthorizationCode && auth.LoginID(env) == "" {
+		return skipped
+	}
+	conn, err := spec.Open(env)
+	if err != nil {
+		return failedTest(spec, err)
+	}
+	defer conn.Close()
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	result := check.Connection(ctx, agent.Connection{Name: env.Name, Connection: conn})
+	if lister, ok := conn.(connectors.ScopeLister); ok && result.Skipped {
+		_, result.Err = lister.ListScopes(ctx)
+		result.Skipped = false
+	}
+	switch {
+	case result.Err != nil:
+		return failedTest(spec, result.Err)
+	case result.Skipped:
+		skipped.Message = spec.Title + " cannot be tested by itself; it is called when you choose the records to sync"
+		return skipped
+	}
+	message := "the connection to " + spec.Title + " works"
+	if env.Auth.Method != connectors.AuthNone {
+		message += ", and the system accepts the credentials"
+	}
+	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_PASSED, Message: message}
+}
+
+func failedTest(spec connectors.Spec, err error) *adminv1.ConnectionTest {
+	message := describeFailure(spec, err)
+	e, _ := errors.AsType[*connectors.Error](err)
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	switch setting, _ := errors.AsType[*transport.Error](err); {
+	case untrusted:
+		message = spec.Title + " has a certificate that this machine does not trust; use the host name in the certificate, " +
+			"and if your company has its own CA, install that on this machine and restart Entente"
+	case setting != nil:
+		message = spec.Title + " cannot be reached: " + setting.Message
+	case e != nil && e.Class == connectors.ClassUnavailable && e.Message != "" && (e.Err == nil || e.Hint != ""): // the connector knows the cause
+		message = strings.TrimSuffix(spec.Title+" cannot be reached: "+e.Message+"; "+e.Hint, "; ")
+	}
+	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: message, Detail: detailOf(err)}
+}
+
+// describeFailure returns what a failed call means, and what to do.
+func describeFailure(spec connectors.Spec, err error) string {
+	return spec.Title + " " + cmp.Or(map[connectors.Class]string{
+		connectors.ClassUnauthenticated: "does not accept the credentials; check the account and its password or token",
+		connectors.ClassDenied:          "accepts the credentials, but the account lacks a permission",
+		connectors.ClassThrottled:       "limits the account's requests at the moment; try again in a few minutes",
+		connectors.ClassNotFound:        "does not find it; check the spelling, and that the account may see it",
+		connectors.ClassInvalid:         "does not accept the settings",
+		connectors.ClassMalformed:       "gives an unexpected answer; check that the address is not that of a login page or proxy",
+	}[connectors.ClassOf(err)], "cannot be reached; check the address, and that the system is running")
+}
+
+func detailOf(err error) string {
+	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" && !strings.Contains(err.Error(), e.Hint) {
+		return err.Error() + "; " + e.Hint
+	}
+	return err.Error()
+}
+
+// RemoveConnection implements SetupService.
+func (s *Service) RemoveConnection(ctx context.Context, req *adminv1.RemoveConnectionRequest) (*adminv1.RemoveConnectionResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	files, err := s.readForChange()
+	if err != nil {
+		return nil, err
+	}
+	if req.Revision != revisionOf(files.Source) {
+		return nil, errChanged(s.config.File)
+	}
+	info, err := s.describeConnection(files, req.Name)
+	if err != nil {
+		return nil, err
+	}
+	if len(info.Systems) > 0 {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeInUse, "connection %s cannot be removed, because %s uses it", req.Name, strings.Join(info.Systems, ", "))
+	}
+	if _, err := s.edit(ctx, files.Source, keyChange{path: []string{"connections", req.Name}}); err != nil {
+		return nil, err
+	}
+	old := targetOf(s.config.Runtime.Specs[info.Connector], info.Settings)
+	s.config.Audit.RecordCaller(ctx, "connection removed", "", append([]any{"connection", req.Name}, old.details("old ")...)...)
+	secret, _ := lookup(files.Document, req.Name, keySecretFile)
+	s.removeUnusedSecret(secret)
+	return &adminv1.RemoveConnectionResponse{}, s.logOut(files, req.Name)
+}

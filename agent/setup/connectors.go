@@ -1,0 +1,191 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const (
+	keyMethod       = "auth.method"
+	keySecret       = "secret"
+	keyAllowPrivate = "allow_private"
+	// optionPrefix begins the keys of a connector's own settings.
+	optionPrefix = "options."
+	// methodNone stands for a connection without the key auth.
+	methodNone = "none"
+)
+
+// ListConnectors implements SetupService.
+func (s *Service) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
+	resp := &adminv1.ListConnectorsResponse{}
+	for _, spec := range s.config.Runtime.Specs {
+		resp.Connectors = append(resp.Connectors, s.describeConnector(spec))
+	}
+	slices.SortFunc(resp.Connectors, func(a, b *adminv1.ConnectorInfo) int {
+		return cmp.Compare(strings.ToLower(a.Title), strings.ToLower(b.Title))
+	})
+	return resp, nil
+}
+
+func (s *Service) describeConnector(spec connectors.Spec) *adminv1.ConnectorInfo {
+	info := &adminv1.ConnectorInfo{
+		Name: spec.Name, Title: spec.Title, Summary: spec.Summary, TestedAgainst: spec.TestedAgainst, Objects: spec.Objects,
+		Pacts: builtin.Supported(spec), Scope: describeOptions("", spec.Scope),
+	}
+	info.UntypedColumns, info.Group = hasUntypedColumns(spec), groupOf(spec.Name)
+	info.Database, info.HelpDesk = isDatabase(spec), info.Group == groupHelpDesks
+	if len(info.Scope) > 0 {
+		info.Scope[0].Advanced, info.Scope[0].Required = false, info.Scope[0].Required && !info.Database
+	}
+	if spec.OutOfProcess {
+		info.FileOnly = "it runs a program on the agent's machine"
+	} else if slices.ContainsFunc(options.Describe(spec.Options), func(o options.Option) bool { return o.Type == "mapping" && o.Required }) {
+		info.FileOnly = "its settings describe a whole API"
+	}
+	address := &adminv1.ConnectorSetting{Key: "url", Label: "Address", Type: "text", Required: true, Help: s.addressHelp(spec.Name)}
+	info.Settings = append(info.Settings, address)
+	if info.FileOnly == "" {
+		info.Settings = append(info.Settings, describeOptions(optionPrefix, spec.Options)...)
+		info.Settings = append(info.Settings, &adminv1.ConnectorSetting{
+			Key: keyAllowPrivate, Label: "The system is in a private network", Type: "boolean", Advanced: true,
+			Help: "allows its host name to resolve to a private address",
+		})
+	}
+	methods := spec.Auth
+	if len(methods) == 0 {
+		methods = []connectors.AuthMethod{connectors.AuthNone}
+	}
+	for _, method := range methods {
+		info.Auth = append(info.Auth, describeAuth(spec, method))
+	}
+	return info
+}
+
+// scheduleSettings returns the settings that every connection has besides those of its connector.
+func scheduleSettings() []*adminv1.ConnectorSetting {
+	return []*adminv1.ConnectorSetting{{Key: "schedule", Type: "text"}, {Key: "time_zone", Type: "text"}}
+}
+
+const groupHelpDesks = "Help desks"
+
+// groupOf returns the ConnectorInfo.Group of a connector.
+func groupOf(connector string) string {
+	switch connector {
+	case "jsm", "rt", "servicedeskplus", "servicenow", "zendesk":
+		return groupHelpDesks
+	case "azuredevops", "github", "jira", "redmine":
+		return "Issue trackers"
+	case "hubspot", "mailchimp", "salesforce":
+		return "Sales and marketing"
+	case "shopify", "stripe", "woocommerce":
+		return "Stores and payments"
+	case "csv", "mysql", "postgres", "sqlite":
+		return "Databases and files"
+	case "sandbox":
+		return ""
+	}
+	return "Other"
+}
+
+func isDatabase(spec connectors.Spec) bool {
+	return slices.Contains([]string{"mysql", "postgres", "sqlite"}, spec.Name)
+}
+
+func (s *Service) addressHelp(connector string) string {
+	local := fileURL(s.filesURLPath())
+	example, ok := map[string]string{
+		"azuredevops": "https://dev.azure.com/ORGANIZATION",
+		"csv":         local + " for the files that you put into " + s.path(filesDir) + " on the agent's machine, or sftp://HOST/DIRECTORY",
+		"github":      "https://api.github.com",
+		"hubspot":     "https://api.hubapi.com",
+		"jira":        "https://COMPANY.atlassian.net",
+		"jsm":         "https://COMPANY.atlassian.net",
+		"mysql":       "mysql://HOST:3306/DATABASE",
+		"postgres":    "postgres://HOST:5432/DATABASE",
+		"salesforce":  "https://COMPANY.my.salesforce.com",
+		"servicenow":  "https://INSTANCE.service-now.com",
+		"shopify":     "https://STORE.myshopify.com",
+		"slack":       "https://slack.com",
+		"sqlite":      local + "/NAME.db, after you have put the database into " + s.path(filesDir) + " on the agent's machine",
+		"stripe":      "https://api.stripe.com",
+		"zendesk":     "https://COMPANY.zendesk.com",
+	}[connector]
+	if !ok {
+		return "the system's base address, without a user name or password"
+	}
+	return "such as " + example
+}
+
+// acronyms matches the words of a key that a label has in upper case.
+var acronyms = regexp.MustCompile(`\b(api|id|jql|mb|sku|url|wal|wiql)\b`)
+
+// describeOptions returns the options that a request may set. It omits mappings, which a form cannot show.
+func describeOptions(prefix string, prototype any) (all []*adminv1.ConnectorSetting) {
+	for _, o := range options.Describe(prototype) {
+		if o.Type == "mapping" || o.FileOnly {
+			continue
+		}
+		label := acronyms.ReplaceAllStringFunc(strings.ReplaceAll(o.Name, "_", " "), strings.ToUpper)
+		all = append(all, &adminv1.ConnectorSetting{
+			Key: prefix + o.Name, Label: strings.ToUpper(label[:1]) + label[1:], Help: o.Doc, Type: o.Type, Required: o.Required, Values: o.Values,
+			Advanced: !o.Required && o.Name != "deployment",
+		})
+	}
+	return all
+}
+
+func describeAuth(spec connectors.Spec, method connectors.AuthMethod) *adminv1.ConnectorAuth {
+	labels := SignInLabelsOf(spec.Name, method)
+	out := &adminv1.ConnectorAuth{
+		Method: cmp.Or(string(method), methodNone), Title: labels.Method, SecretLabel: labels.Secret, Login: method == connectors.AuthAuthorizationCode,
+	}
+	add := func(key, label, help, vendorDefault string) {
+		required := config.RequiresAuthKey(method, strings.TrimPrefix(key, "auth.")) && vendorDefault == ""
+		if vendorDefault != "" {
+			help = "default " + vendorDefault
+		}
+		setting := &adminv1.ConnectorSetting{Key: key, Label: label, Help: help, Type: "text", Required: required, Advanced: !required}
+		if key == "auth.scopes" {
+			setting.Type = "list"
+		}
+		out.Settings = append(out.Settings, setting)
+	}
+	if labels.User != "" && method != connectors.AuthJWTBearer {
+		add("auth.username", labels.User, "use an account that only Entente uses", "")
+		out.Settings[0].Required, out.Settings[0].Advanced = true, false
+	}
+	switch method {
+	case connectors.AuthNone, connectors.AuthToken, connectors.AuthBasic:
+	case connectors.AuthApp:
+		out.SecretIsKey = true
+		add("auth.client_id", "App ID", "", "")
+	case connectors.AuthClientCredentials, connectors.AuthAuthorizationCode, connectors.AuthJWTBearer:
+		add("auth.client_id", "Client ID", "of the OAuth app that you have registered in "+spec.Title, "")
+		if method == connectors.AuthJWTBearer {
+			out.SecretIsKey = true
+			add("auth.username", labels.User, "the account in whose name Entente acts", "")
+			out.Settings[1].Advanced = false
+		}
+		if out.Login {
+			out.Title = "Sign in with " + spec.Title
+			add("auth.auth_url", "Authorization URL", "", spec.OAuth.AuthURL)
+		}
+		add("auth.token_url", "Token URL", "", spec.OAuth.TokenURL)
+		scopes := strings.Join(spec.OAuth.Scopes, ", ")
+		if spec.ObjectScopes != nil {
+			scopes += " and those of the synced record types, or of all types if none is synced yet"
+		}
+		add("auth.scopes", "OAuth scopes", "", scopes)
+		add("auth.audience", "OAuth audience", "", spec.OAuth.Audience)
+	}
+	return out
+}

@@ -1,0 +1,200 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+const maxScopes = 1000
+
+// ListScopes implements SetupService.
+func (s *Service) ListScopes(ctx context.Context, req *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
+	if err := service.RefuseViewer(ctx, "list the projects or tables of a system"); err != nil {
+		return nil, err
+	}
+	c, _, err := s.openConnection(req.Connection)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	lister, ok := c.Connection.(connectors.ScopeLister)
+	if !ok {
+		return &adminv1.ListScopesResponse{}, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	titles, err := lister.ListScopes(ctx)
+	if err != nil {
+		return nil, adminrpc.Errorf(adminrpc.Unavailable, codeSystem, "%s", describeFailure(c.Spec, err)).WithHint("%s", detailOf(err))
+	}
+	var all []*adminv1.ScopeChoice
+	for value, title := range titles {
+		all = append(all, &adminv1.ScopeChoice{Value: strings.ToValidUTF8(value, "?"), Title: strings.ToValidUTF8(cmp.Or(title, value), "?")})
+	}
+	slices.SortFunc(all, func(a, b *adminv1.ScopeChoice) int {
+		return cmp.Or(cmp.Compare(strings.ToLower(a.Title), strings.ToLower(b.Title)), cmp.Compare(a.Value, b.Value))
+	})
+	return &adminv1.ListScopesResponse{Scopes: all[:min(len(all), maxScopes)]}, nil
+}
+
+func (s *Service) terms(name crdt.Pact) (*pact.Pact, error) {
+	if p, _ := s.config.Pacts.Terms(name); p != nil && p.Name == name {
+		return p, nil
+	}
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "pact %q has ended, or its invitation has expired", name).
+		WithHint("invite the partner again, or discard this setup")
+}
+
+func (s *Service) draftOptions(spec connectors.Spec, req *adminv1.SetupSide) (opts DraftOptions, rejected problems) {
+	opts = DraftOptions{
+		AgentFile: s.config.File, Runtime: s.runtime(), System: req.System, Record: req.Record, Template: req.Template, Label: req.Label, Public: req.Public,
+		Part: config.Part{Connection: req.Connection, Object: req.Object, Scope: map[string]string{}},
+	}
+	if req.System != "" && builtin.ValidName(req.System) != req.System {
+		rejected.add("system", "use up to 63 lower-case letters, digits and inner hyphens")
+	}
+	if _, problem := parseSetting(&adminv1.ConnectorSetting{}, req.Label); problem != "" {
+		rejected.add("label", "%s", problem)
+	}
+	settings := s.describeConnector(spec).Scope
+	for key, text := range req.Scope {
+		if column, ok := strings.CutPrefix(key, typesPrefix); ok && hasUntypedColumns(spec) {
+			if _, problem := parseSetting(&adminv1.ConnectorSetting{}, text+" "+column); problem != "" || column == "" || strings.Contains(column, "/") {
+				rejected.add(key, "the type of this column can only be set in the binding's file")
+			} else if text != "" {
+				opts.Part.Scope[key] = text
+			}
+		} else if slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name == key && o.FileOnly }) {
+			rejected.add("", "the scope setting %s cannot be entered here; ask the person who runs the agent to write it in the binding file", key)
+		} else if !slices.ContainsFunc(settings, func(setting *adminv1.ConnectorSetting) bool { return setting.Key == key }) {
+			rejected.add("", "connector %s has no scope setting %q", spec.Name, key)
+		}
+	}
+	for i, setting := range settings {
+		switch value, problem := parseSetting(setting, req.Scope[setting.Key]); {
+		case problem != "":
+			rejected.add(setting.Key, "%s", problem)
+		case value != nil && i == 0:
+			opts.Part.Name = req.Scope[setting.Key]
+		case value != nil:
+			opts.Part.Scope[setting.Key] = req.Scope[setting.Key]
+		}
+	}
+	return opts, rejected
+}
+
+// generated is a binding file that has not been written.
+type generated struct {
+	Draft
+	headers []*binding.Header
+	listed  []string // the paths under the key bindings
+}
+
+func generate(ctx context.Context, opts DraftOptions, p *pact.Pact) (*generated, error) {
+	source, err := OpenSource(ctx, opts)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
+	out := &generated{listed: source.Bindings}
+	if out.Draft, err = source.Generate(ctx, p, nil); err != nil {
+		return nil, err
+	}
+	for _, document := range yamlfile.Split(out.Text) {
+		h, findings := binding.LoadHeader(out.File, document, binding.Sources{})
+		if h == nil {
+			return nil, yamlfile.Err(findings)
+		}
+		out.headers = append(out.headers, h)
+	}
+	return out, nil
+}
+
+// duplicateIn returns one of others that syncs the same records with the same pact, or nil.
+func (g *generated) duplicateIn(others []*binding.Header, spec connectors.Spec, p *pact.Pact) *binding.Header {
+	for _, h := range g.headers {
+		if same := config.FindDuplicate(spec, h, others, p); same != nil {
+			return same
+		}
+	}
+	return nil
+}
+
+// isTaken reports whether the file exists, or one of others has it or the name of one of its systems.
+func (g *generated) isTaken(others []*binding.Header) bool {
+	if _, err := os.Lstat(g.File); !errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	return slices.ContainsFunc(others, func(old *binding.Header) bool {
+		return old.File() == g.File || slices.ContainsFunc(g.headers, func(h *binding.Header) bool { return h.System() == old.System() })
+	})
+}
+
+var errNameUsed = errors.New("an earlier system with this name belonged to another pact or record type; choose another name")
+
+// install writes a binding file whose systems wait for StartSetup. The agent loads await_start before
+// the file exists, so that neither a concurrent reload nor a crash can start a system.
+func (s *Service) install(ctx context.Context, files *config.AgentFiles, g *generated) error {
+	var waits []keyChange
+	for _, h := range g.headers {
+		waits = append(waits, keyChange{path: []string{"systems", h.System(), "await_start"}, value: true})
+	}
+	if dir := filepath.Dir(g.File); !slices.Contains(g.listed, g.File) && !slices.ContainsFunc(g.listed, func(p string) bool { return filepath.Clean(p) == dir }) {
+		g.File = s.path(filepath.Join(config.BindingsDir, filepath.Base(g.File)))
+		if entries, _ := os.ReadDir(filepath.Dir(g.File)); len(entries) > 0 {
+			return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "the key bindings in %s lists no directory for a new file", s.config.File).
+				WithHint("ask the person who runs the agent to list a directory there")
+		}
+		var list []string
+		if n, ok := files.Document.Get("/bindings"); ok {
+			n.Decode(&list)
+		}
+		waits = append(waits, keyChange{path: []string{"bindings"}, value: append(list, config.BindingsDir)})
+	}
+	text, err := s.edit(ctx, files.Source, waits...)
+	if err != nil {
+		return err
+	}
+	if err = s.addFile(ctx, g); err == nil {
+		return nil
+	}
+	if removeErr := os.Remove(g.File); removeErr == nil || errors.Is(removeErr, fs.ErrNotExist) {
+		_ = s.replace(ctx, text, files.Source) // keys that stay behind have no effect
+	}
+	return err
+}
+
+func (s *Service) addFile(ctx context.Context, g *generated) error {
+	if err := atomicfile.MakeDirs(filepath.Dir(g.File)); err != nil {
+		return writeError(err)
+	}
+	if err := atomicfile.WriteFile(g.File, g.Text); err != nil {
+		return writeError(err)
+	}
+	stopped, err := s.reload(ctx)
+	for _, problem := range stopped {
+		if strings.Contains(problem.Message, "binding.other_pact") && slices.ContainsFunc(g.headers, func(h *binding.Header) bool { return h.System() == problem.Subject }) {
+			return errNameUsed
+		}
+	}
+	return err
+}

@@ -1,0 +1,16 @@
+// Package setup implements the admin API's SetupService, which adds connections and systems to the
+// files of a running agent.
+//
+// Its callers are console users, who must not gain access to the agent's host. So the service accepts
+// only a fixed list of settings, chooses all file names itself, and never returns a secret.
+//
+// Within agent, it may import agent, admin/..., binding/..., core/..., keys/..., run/..., service/... and config.
+//
+// # The first binding
+//
+// [Source.Generate] generates the first binding of a system, for "entente binding init" and for the
+// console's setup. It uses the connector's ready binding for a built-in pact, and otherwise matches
+// fields by name and type. It reads the system, and writes nothing.
+//
+// Call [OpenSource], [Source.Generate] and Close.
+package setup

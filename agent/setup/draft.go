@@ -1,0 +1,231 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/sqlschema"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// draftTimeout limits each call to a system.
+const draftTimeout = 30 * time.Second
+
+// DraftOptions selects the system to bind.
+type DraftOptions struct {
+	AgentFile string
+	Runtime   config.Runtime
+	// For a database, Part.Name lists tables as [TYPE=]TABLE[+CHILD], separated by commas. Without a
+	// list, a new pact has every table, and a binding every record type of its pact. For a CRM, it may list objects.
+	Part config.Part
+	// NewPact means that Source.NewPact will be called. Renumber makes it leave out the ids that a database generates.
+	NewPact, Renumber bool
+	// PactFile is where the new pact will be written, or "".
+	PactFile string
+	// References declares foreign keys without a constraint for a new pact, each as TABLE.COLUMN=TABLE. An empty
+	// target declares that the column is none.
+	References []string
+	// Existing, LinkBy and OnInitialSync, if set, become the keys on_existing, link_by and on_initial_sync of each binding.
+	Existing, OnInitialSync string
+	LinkBy                  []string
+	// Template is the name of one of the [Templates], or "". If Label is set, it shares only the records with that label.
+	Template, Label string
+	// Public allows writing to a system whose records everybody can read.
+	Public bool
+	// Role is the member of the pact whose part the system takes. The default is the agent's site. The second of a
+	// site's own databases takes a partner's, so that it gets tables, grants and a range of ids as a partner's would.
+	Role crdt.Site
+	// Other is the schema of the site's other database in the pact, or nil.
+	Other *sqlschema.Schema
+	// SyncWith becomes the key sync_with of each binding, unless it is empty.
+	SyncWith string
+	// Prepare means that only Source.Prepare or Source.Update will be called, so the listed tables need not exist.
+	Prepare bool
+	// These are optional: the system's name, the only record type to bind, the binding's match
+	// expression, and the path of its file.
+	System, Record, Match, File string
+}
+
+// OptionError is a mistake in the [DraftOptions].
+type OptionError struct {
+	// Option is "from" for Options.Part, "record", "match", "template", "public", or "" if the message names it.
+	Option  string
+	Message string
+}
+
+func (e *OptionError) Error() string { return e.Message }
+
+func optionErrorf(option, format string, args ...any) error {
+	return &OptionError{option, fmt.Sprintf(format, args...)}
+}
+
+// SystemError is a failed call to the system.
+type SystemError struct{ Err error }
+
+func (e *SystemError) Error() string { return e.Err.Error() }
+
+// Unwrap returns e.Err.
+func (e *SystemError) Unwrap() error { return e.Err }
+
+// Source is a system whose fields have been read. The caller closes it.
+type Source struct {
+	*config.System
+
+	opts      DraftOptions
+	template  Template
+	subject   scaffold.System
+	schemaErr error             // why a write-only system has no fields
+	database  *database         // if the system is one
+	objects   []scaffold.Object // those of a CRM that the options list
+	file      string            // set by place
+	neighbors []*binding.Header // the agent's other bindings; set by Generate
+}
+
+// OpenSource opens a system and reads its fields. Errors in the agent's file wrap configfile.ErrInvalid.
+func OpenSource(ctx context.Context, opts DraftOptions) (*Source, error) {
+	if valid := builtin.ValidName(opts.System); valid != opts.System {
+		return nil, optionErrorf("", "a system's name has up to 63 lower-case letters, digits and inner hyphens; use --system %s", cmp.Or(valid, "NAME"))
+	}
+	template, err := findTemplate(opts.Template)
+	if err != nil {
+		return nil, err
+	}
+	d := &Source{opts: opts, template: template}
+	s, err := d.openObjects(ctx)
+	if s == nil && err == nil {
+		s, err = d.open(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	var schema connectors.Schema
+	if d.System = s; d.database != nil {
+		err = d.readTables(ctx)
+	} else if !d.isFile() {
+		schema, err = Discover(ctx, s)
+	}
+	// A write-only system has no fields to match, but may have a ready binding.
+	if _, readable := s.Object.(connectors.Source); err != nil && readable {
+		_ = s.Close() // the first error explains more
+		return nil, err
+	}
+	d.schemaErr, d.subject = err, scaffold.System{
+		Site: s.Site, Role: opts.Role, Name: cmp.Or(opts.System, s.Name), Connection: s.Name, Connector: s.Spec.Name, Object: d.opts.Part.Object,
+		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
+	}
+	if d.isFile() {
+		if err := d.openFile(ctx); err != nil {
+			_ = s.Close() // the first error explains more
+			return nil, err
+		}
+	}
+	return d, nil
+}
+
+func (d *Source) role() crdt.Site { return cmp.Or(d.opts.Role, d.Site) }
+
+// OpenSystem is like config.OpenSystem, but also loads an object that is connectors.Deferred.
+func OpenSystem(ctx context.Context, agentFile string, part config.Part, rt config.Runtime) (*config.System, error) {
+	s, err := config.OpenSystem(agentFile, part, rt)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	defer cancel()
+	if s.Object, err = connectors.Load(ctx, s.Object); err != nil {
+		_ = s.Close() // the first error explains more
+		return nil, &SystemError{err}
+	}
+	return s, nil
+}
+
+func (d *Source) openSystem(ctx context.Context, part config.Part) (*config.System, error) {
+	return OpenSystem(ctx, d.opts.AgentFile, part, d.opts.Runtime)
+}
+
+// NewPact returns the file of a pact with a partner that has the system's fields.
+func (d *Source) NewPact(name crdt.Pact, partner crdt.Site) ([]byte, error) {
+	switch {
+	case d.schemaErr != nil:
+		return nil, d.schemaErr
+	case d.isFile():
+		return d.newFilePact(name, partner), nil
+	case d.database != nil:
+		return d.newTablesPact(name, partner, scaffold.TablesOptions{Renumber: d.opts.Renumber, Previous: d.previousPact(name)})
+	case d.copiesObjects():
+		return scaffold.NewObjectsPact(name, d.objects, partner), nil
+	}
+	return scaffold.NewPact(name, &d.subject, partner), nil
+}
+
+// previousPact returns the agent's pact with a name, or else the one in Options.PactFile, or nil.
+func (d *Source) previousPact(name crdt.Pact) *pact.Pact {
+	for _, source := range []string{string(name), d.opts.PactFile} {
+		if p, err := d.Pact(source); err == nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// Draft is a generated binding file, which has one binding for each record type.
+type Draft struct {
+	// File is Options.File, or else a path where the agent's file expects bindings.
+	File string `json:"file"`
+	// Ready means that the binding is the connector's ready binding for a built-in pact.
+	Ready bool `json:"ready,omitempty"`
+	scaffold.Binding
+
+	// Notes are what the user should know before the binding is used: what a file leaves open, tables that are left out,
+	// values that its columns cannot hold, triggers, and ids that can collide.
+	Notes []string `json:"notes,omitempty"`
+	// IsDatabase means that the bindings are of tables.
+	IsDatabase bool `json:"-"`
+
+	// Guessed has the pact's record types if there are several, and nothing but their order selected the first.
+	Guessed []string `json:"-"`
+	// Warnings name other pacts that sync the same records, and tables that a pact shares under another name.
+	Warnings []string `json:"-"`
+	// Duplicate is the file of a binding next to which the agent would refuse this one, or "". See config.FindDuplicate.
+	Duplicate string `json:"-"`
+}
+
+// Generate returns the binding file for p. invited are the agents that an invitation to p lists, or
+// nil unless this agent is about to accept one.
+func (d *Source) Generate(ctx context.Context, p *pact.Pact, invited []*adminv1.PactAgent) (Draft, error) {
+	subject := d.subject
+	subject.SendsOnly = d.template.direction == mapping.Send
+	d.file = d.opts.File
+	neighbors, err := d.place(d.System, &subject, p, invited)
+	if err != nil {
+		return Draft{}, err
+	}
+	d.neighbors = neighbors
+	out, err := d.generate(ctx, d.System, &subject, d.schemaErr, p)
+	out.Warnings = append(out.Warnings, chainWarnings(d.Spec, out.Text, neighbors)...)
+	out.Duplicate = findDuplicate(d.Spec, out.Text, neighbors, p)
+	return out, err
+}
+
+// IsListed reports whether one of the listed paths names the existing file or its directory.
+func IsListed(file string, listed []string) bool {
+	written, _ := os.Stat(file) // SameFile is false for nil
+	dir, _ := os.Stat(filepath.Dir(file))
+	return slices.ContainsFunc(listed, func(path string) bool {
+		info, _ := os.Stat(path)
+		return os.SameFile(written, info) || filepath.Ext(file) == ".yaml" && os.SameFile(dir, info)
+	})
+}

@@ -1,0 +1,258 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// recordTypes returns the names of the record types of p, beginning with the default.
+func recordTypes(p *pact.Pact) (names []string) {
+	for _, view := range p.Views() {
+		names = append(names, string(view.Record))
+	}
+	return names
+}
+
+// place sets the defaults of the system's name and of d.file, and returns the agent's other
+// bindings. invited are the agents of a pact that this agent is joining.
+func (d *Source) place(s *config.System, subject *scaffold.System, p *pact.Pact, invited []*adminv1.PactAgent) ([]*binding.Header, error) {
+	if _, ok := p.RecordType(crdt.Type(d.opts.Record)); !ok && d.opts.Record != "" {
+		return nil, optionErrorf("record", "pact %s has no record type %q; choose from %s", p.Name, d.opts.Record, strings.Join(recordTypes(p), ", "))
+	}
+	n, err := s.Neighbors(p.Name)
+	if err != nil {
+		return nil, err
+	}
+	if invited != nil {
+		n.PactAgents = invited
+	}
+	if d.opts.System == "" {
+		subject.Name = defaultSystemName(s, &n, p)
+		if partner := partnerOf(p, s.Site); d.template.perPartner && partner != "" {
+			subject.Name = builtin.ValidName(subject.Name + "-" + string(partner))
+		}
+		if d.opts.Record != "" {
+			subject.Name = builtin.SystemName(subject.Name, p.ViewFor(crdt.Type(d.opts.Record)))
+		}
+	}
+	if d.file == "" {
+		name := subject.BindingName()
+		if d.opts.Record == "" && len(p.Related) > 0 {
+			name += "-" + string(p.Name)
+		}
+		d.file = bindingPath(d.opts.AgentFile, s.Bindings, name+".yaml")
+	}
+	replaced, _ := os.Stat(d.file) // SameFile is false for nil
+	kept := slices.DeleteFunc(n.Bindings, func(b *binding.Header) bool {
+		info, _ := os.Stat(b.File())
+		return os.SameFile(replaced, info)
+	})
+	return kept, nil
+}
+
+// chainWarnings returns warnings about other pacts that sync the same records as a binding in text.
+func chainWarnings(spec connectors.Spec, text []byte, neighbors []*binding.Header) (warnings []string) {
+	for _, document := range yamlfile.Split(text) {
+		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
+			warnings = append(warnings, config.ChainWarnings(spec, h, neighbors)...)
+		}
+	}
+	slices.Sort(warnings)
+	return slices.Compact(warnings)
+}
+
+// findDuplicate returns the file of another system's binding that one in text would duplicate, or "".
+func findDuplicate(spec connectors.Spec, text []byte, neighbors []*binding.Header, p *pact.Pact) string {
+	for _, document := range yamlfile.Split(text) {
+		if h, _ := binding.LoadHeader("", document, binding.Sources{}); h != nil {
+			if same := config.FindDuplicate(spec, h, neighbors, p); same != nil && same.System() != h.System() {
+				return same.File()
+			}
+		}
+	}
+	return ""
+}
+
+// defaultSystemName returns CONNECTION, or CONNECTION-AGENT if the site has another agent in the
+// pact, because a site's systems in a pact need distinct names. A name that a binding of the pact
+// has already is kept, because its links are stored under it. The result is the base for builtin.SystemName.
+func defaultSystemName(s *config.System, n *config.Neighbors, p *pact.Pact) string {
+	plain, qualified := builtin.ValidName(s.Name), builtin.ValidName(s.Name+"-"+string(n.Agent))
+	for _, b := range n.Bindings {
+		for _, name := range []string{plain, qualified} {
+			if b.Pact() == p.Name && (b.System() == name || b.System() == builtin.SystemName(name, p.ViewFor(b.RecordIn(p)))) {
+				return name
+			}
+		}
+	}
+	if slices.ContainsFunc(n.PactAgents, func(a *adminv1.PactAgent) bool { return a.Site == string(s.Site) && a.Agent != string(n.Agent) }) {
+		return qualified
+	}
+	return plain
+}
+
+// generate returns the ready binding for p, or else one that matches fields by name and type. The
+// latter fails with schemaErr, if that is not nil.
+func (d *Source) generate(ctx context.Context, s *config.System, subject *scaffold.System, schemaErr error, p *pact.Pact) (Draft, error) {
+	out := Draft{File: d.file}
+	if d.isFile() {
+		if out.Notes, schemaErr = d.fitFile(ctx, subject, p.ViewFor(crdt.Type(d.opts.Record))); schemaErr != nil {
+			return out, schemaErr
+		}
+	}
+	if d.database != nil {
+		if err := d.bindTables(ctx, &out, subject, p); err != nil {
+			return out, err
+		}
+	} else if d.bindsObjects(p) {
+		if err := d.bindObjects(&out, subject, p); err != nil {
+			return out, err
+		}
+	} else if out.Binding, out.Ready = d.readyBinding(ctx, s, subject, p); !out.Ready {
+		if schemaErr != nil {
+			return out, schemaErr
+		}
+		if d.opts.Record == "" && d.opts.System == "" {
+			subject.Name = builtin.SystemName(subject.Name, p)
+		}
+		out.Binding = scaffold.New(subject, p.ViewFor(crdt.Type(d.opts.Record)))
+	}
+	if !out.Ready && d.opts.Record == "" && len(p.Related) > 0 && d.database == nil && !d.bindsObjects(p) {
+		out.Guessed = recordTypes(p)
+	}
+	if err := addMatch(&out.Binding, d.opts.Match, subject.Schema, p); err != nil {
+		return out, err
+	}
+	if err := d.applyTemplate(&out, p); err != nil {
+		return out, err
+	}
+	if err := d.applyAudience(&out, p); err != nil {
+		return out, err
+	}
+	if err := d.addChoices(&out.Binding, p); err != nil {
+		return out, err
+	}
+	for i := range out.Findings {
+		out.Findings[i].File = d.file
+	}
+	return out, nil
+}
+
+// bindingPath returns the listed binding with the given file name, or else a path in the first
+// listed directory, or next to the agent's file.
+func bindingPath(agentFile string, listed []string, name string) string {
+	for _, path := range listed {
+		if filepath.Base(path) == name {
+			return path
+		}
+	}
+	if i := slices.IndexFunc(listed, config.IsBindingDir); i >= 0 {
+		return filepath.Join(listed[i], name)
+	}
+	return filepath.Join(filepath.Dir(agentFile), name)
+}
+
+// readyBinding returns the connector's ready binding for p, if there is one. That of the ticket pact is
+// generated from the account. Its Findings are the remaining differences from the system's fields.
+func (d *Source) readyBinding(ctx context.Context, s *config.System, subject *scaffold.System, p *pact.Pact) (scaffold.Binding, bool) {
+	target := builtin.Target{
+		Site: s.Site, Name: subject.BindingName(), Connection: s.Name, System: subject.Name, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
+		Record: crdt.Type(d.opts.Record),
+	}
+	text, err := builtin.Binding(p, target)
+	if err != nil {
+		return scaffold.Binding{}, false
+	}
+	// The binding may choose another object than the one that was described.
+	bindings, findings := binding.LoadAll(d.file, text, p)
+	schemas, failures := make([]connectors.Schema, len(bindings)), make([]error, len(bindings))
+	for i, b := range bindings {
+		schemas[i], failures[i] = d.schemaOf(ctx, b, subject)
+	}
+	if len(bindings) == 1 {
+		target.Schema = schemas[0]
+		if fitted, err := builtin.Binding(p, target); err == nil { // otherwise the findings show the differences
+			text = fitted
+			bindings, findings = binding.LoadAll(d.file, text, p)
+		}
+	}
+	out := scaffold.Binding{Text: text, Findings: findings}
+	for i, b := range bindings {
+		if failures[i] != nil {
+			out.Findings = append(out.Findings, b.Finding("binding.invalid", "/system", "remove this binding if you do not need its records", failures[i].Error()))
+		} else if len(schemas[i].Fields) > 0 {
+			out.Findings = append(out.Findings, b.Checks().CheckSchema(schemas[i])...)
+		}
+		for _, field := range p.ViewFor(b.Record()).Fields {
+			m := scaffold.Match{Field: field.Name, Certain: !slices.Contains(b.UnmappedFields(), field.Name)}
+			if len(p.Related) > 0 {
+				m.Field = crdt.Field(b.Record()) + "." + m.Field
+			}
+			out.Matches = append(out.Matches, m)
+		}
+	}
+	return out, true
+}
+
+// schemaOf returns the fields of a ready binding's object. subject is the object that was described already.
+func (d *Source) schemaOf(ctx context.Context, b *binding.Binding, subject *scaffold.System) (connectors.Schema, error) {
+	if len(subject.Schema.Fields) == 0 || b.Object() == subject.Object && maps.Equal(b.Scope(), subject.Scope) {
+		return subject.Schema, nil
+	}
+	s, err := d.openSystem(ctx, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	if err != nil {
+		return connectors.Schema{}, err
+	}
+	defer s.Close()
+	return Discover(ctx, s)
+}
+
+// Discover lists a system's fields. It fails if the connector cannot, or if there are none.
+func Discover(ctx context.Context, s *config.System) (connectors.Schema, error) {
+	d, ok := s.Object.(connectors.Discoverer)
+	if !ok {
+		return connectors.Schema{}, optionErrorf("", "%s cannot list its fields; write the binding by hand", s.Spec.Name)
+	}
+	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	defer cancel()
+	schema, err := d.Discover(ctx)
+	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Hint != "" {
+		err = fmt.Errorf("%w; %s", err, e.Hint)
+	}
+	if err != nil {
+		return schema, &SystemError{err}
+	}
+	if len(schema.Fields) == 0 {
+		return schema, &SystemError{fmt.Errorf("%s returned no fields for this account", s.Name)}
+	}
+	return schema, nil
+}
+
+// Capabilities returns those of the object that b binds, which a ready binding may have chosen.
+func (d *Source) Capabilities(ctx context.Context, b *binding.Binding) (connectors.Capabilities, error) {
+	if b.Object() == d.subject.Object && maps.Equal(b.Scope(), d.subject.Scope) {
+		return d.subject.Capabilities, nil
+	}
+	s, err := d.openSystem(ctx, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()})
+	if err != nil {
+		return connectors.Capabilities{}, err
+	}
+	defer s.Close()
+	return s.Object.Capabilities(), nil
+}

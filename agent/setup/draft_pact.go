@@ -1,0 +1,87 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Header is the first line of a file.
+type Header struct {
+	Columns []connectors.FieldSchema
+	// Key has the key columns of the scope, which the file may lack.
+	Key []string
+}
+
+// ReadHeader returns the header of the file that opts select, or nil if the system is no file.
+func ReadHeader(ctx context.Context, opts DraftOptions) (*Header, error) {
+	s, err := OpenSystem(ctx, opts.AgentFile, opts.Part, opts.Runtime)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close()
+	reader, ok := s.Object.(connectors.HeaderReader)
+	if !ok {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, draftTimeout)
+	defer cancel()
+	h := &Header{}
+	if h.Columns, h.Key, err = reader.ReadHeader(ctx); err != nil {
+		return nil, &SystemError{err}
+	}
+	return h, nil
+}
+
+// Terms returns a pact with all fields of the system, whose only member is the agent's site. It needs Options.NewPact.
+// If plain is set, the pact describes no tables, because the other system is no database.
+func (d *Source) Terms(plain bool) (*pact.Pact, error) {
+	var text []byte
+	var err error
+	switch other := OtherSite(d.Site); {
+	case d.database != nil && plain:
+		text, err = d.newTablesPact(termsName, other, scaffold.TablesOptions{Renumber: true, Plain: true})
+	case d.schemaErr == nil && d.database == nil && !d.isFile() && !d.copiesObjects():
+		text = scaffold.NewFieldsPact(termsName, &d.subject, cmp.Or(d.opts.Part.Name, "record"), nil, other)
+	default:
+		text, err = d.NewPact(termsName, other)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return loadTerms(text, d.Site)
+}
+
+// TermsNotes returns the remarks that Terms has made about a database, such as the tables that it has left out.
+func (d *Source) TermsNotes() []string {
+	if d.database == nil {
+		return nil
+	}
+	return d.database.notes.Lines()
+}
+
+const termsName = "new"
+
+// OtherSite returns a name for a second member, where a pact needs one that does not exist.
+func OtherSite(site crdt.Site) crdt.Site {
+	if site == "partner" {
+		return "other"
+	}
+	return "partner"
+}
+
+func loadTerms(text []byte, site crdt.Site) (*pact.Pact, error) {
+	p, findings := pactfile.Load("pact.yaml", text)
+	if p == nil {
+		return nil, optionErrorf("from", "no pact can be drafted from these fields: %s: %s", strings.TrimPrefix(findings[0].Path, "/"), findings[0].Message)
+	}
+	p.Members, p.Deletes = []crdt.Site{site}, slices.DeleteFunc(p.Deletes, func(member crdt.Site) bool { return member != site })
+	return p, nil
+}

@@ -1,0 +1,383 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// Template is one site's side of a common way to work together. It only sets ordinary keys of that site's binding.
+type Template struct {
+	Name string
+	// Summary says what the site shares and receives.
+	Summary string
+
+	forTickets bool // it needs the built-in ticket pact
+	perPartner bool // a site has one such binding for each partner
+	sharesNone bool
+	// direction is that of the whole binding, or "".
+	direction mapping.Direction
+	apply     func(*templateEditor)
+}
+
+// escalateLabel is the label that shares a ticket under the template escalate-from.
+const escalateLabel = "escalate"
+
+// PartnerLabel returns the label that shares a ticket with a partner under the templates provider and customer.
+func PartnerLabel(partner crdt.Site) string {
+	if partner == model.UnnamedSite {
+		return escalateLabel
+	}
+	return string(partner)
+}
+
+// Templates returns all templates. The first is the default.
+func Templates() []Template {
+	return []Template{
+		{Name: "mirror", Summary: "share all records, and receive all", apply: (*templateEditor).shareAll},
+		{
+			Name: "escalate-from", Summary: "a service desk: share the tickets that staff escalate, and receive no new ones", forTickets: true,
+			apply: (*templateEditor).escalate,
+		},
+		{
+			Name: "escalate-to", Summary: "a team: receive the escalated tickets, and share none of your own", forTickets: true, sharesNone: true,
+			apply: (*templateEditor).takeEscalations,
+		},
+		{
+			Name: "provider", Summary: "share the tickets labeled with this customer's name, and receive its requests", forTickets: true, perPartner: true,
+			apply: func(e *templateEditor) {
+				e.shareWithPartner()
+				e.set("role", string(model.RoleProvider))
+				e.setInRule("comments", "receive_as", "public") // they are the customer's own words
+			},
+		},
+		{
+			Name: "customer", Summary: "share the tickets labeled with the provider's name, and receive those that it shares", forTickets: true, perPartner: true,
+			apply: (*templateEditor).shareWithPartner,
+		},
+		{
+			Name: "copy-from", Summary: "share all records, and receive nothing", direction: mapping.Send,
+			apply: (*templateEditor).shareAll,
+		},
+		{
+			Name: "copy-to", Summary: "receive all records, and share nothing", sharesNone: true, direction: mapping.Receive,
+			apply: func(e *templateEditor) {
+				if !e.hasMatch {
+					e.set("match", `"false"`)
+				}
+			},
+		},
+	}
+}
+
+// findTemplate returns the template with a name, or the default for "".
+func findTemplate(name string) (Template, error) {
+	var names []string
+	for _, t := range Templates() {
+		if t.Name == name || name == "" {
+			return t, nil
+		}
+		names = append(names, t.Name)
+	}
+	return Template{}, optionErrorf("template", "there is no template %q; choose from %s", name, strings.Join(names, ", "))
+}
+
+// partnerOf returns the other member of a pact of two, or "".
+func partnerOf(p *pact.Pact, site crdt.Site) crdt.Site {
+	if i := slices.Index(p.Members, site); i >= 0 && len(p.Members) == 2 {
+		return p.Members[1-i]
+	}
+	return ""
+}
+
+// applyTemplate sets the keys of the options' template in out. Options.Match takes the place of the template's selection.
+func (d *Source) applyTemplate(out *Draft, p *pact.Pact) error {
+	if d.opts.Template == "" {
+		return nil
+	}
+	b := &out.Binding
+	e := templateEditor{binding: b, partner: partnerOf(p, d.Site), label: d.opts.Label, hasMatch: d.opts.Match != ""}
+	e.otherSide, e.target = "{$site}", cmp.Or(string(e.partner), string(p.Name))
+	if e.partner == OtherSite(d.Site) { // the other side is a system of this site
+		e.otherSide, e.target = "The other team", string(p.Name)
+	} else if e.partner == model.UnnamedSite {
+		e.target = string(p.Name)
+	}
+	for _, h := range d.neighbors {
+		if h.Connection() == d.Name && h.Pact() != p.Name {
+			e.otherSyncs = append(e.otherSyncs, matchOf(h))
+		}
+	}
+	e.caps, e.audience = d.subject.Capabilities, connectors.AudienceOf(d.subject.Capabilities, d.subject.Schema)
+	switch t := d.template; {
+	case t.forTickets && builtin.Identify(p) != builtin.Ticket:
+		return optionErrorf("template", "%s needs the built-in pact ticket, or one that is based on it", t.Name)
+	case t.perPartner && e.partner == "":
+		return optionErrorf("template", "%s needs a pact of two sites, because all members of a pact see all its records", t.Name)
+	}
+	before := d.check(b.Text, p)
+	if local, _ := e.rule("labels"); e.label != "" && local == "" && !d.template.sharesNone {
+		return optionErrorf("label", "these records have no labels in %s; leave the label out", d.Spec.Title)
+	}
+	if d.template.apply(&e); d.template.direction != "" {
+		e.oneWay(d.template.direction)
+	}
+	if e.err != nil {
+		return fmt.Errorf("template %s: %w", d.template.Name, e.err)
+	}
+	if after := d.check(b.Text, p); yamlfile.Err(before) == nil && yamlfile.Err(after) != nil {
+		return optionErrorf("template", "%s does not fit this system and pact: %s", d.template.Name, yamlfile.Errors(after)[0].Message)
+	}
+	out.Notes = append(out.Notes, e.notes...)
+	return nil
+}
+
+// applyAudience makes a binding for a public place send only, unless the options allow it to write there.
+func (d *Source) applyAudience(out *Draft, p *pact.Pact) error {
+	isPublic := func(f yamlfile.Finding) bool { return f.Code == binding.CodePublic }
+	if out.Findings = slices.DeleteFunc(out.Findings, isPublic); !d.subject.Schema.Public || !slices.ContainsFunc(d.check(out.Text, p), isPublic) {
+		return nil
+	}
+	const readers = "these records are public: everybody can read them without signing in"
+	e := templateEditor{binding: &out.Binding}
+	switch {
+	case d.opts.Public:
+		e.set("public", "true")
+		out.Notes = append(out.Notes, readers+", including all that arrives from the other side")
+	case d.template.sharesNone:
+		return optionErrorf("public", "%s; confirm that all that arrives may be published", readers)
+	default:
+		e.oneWay(mapping.Send)
+		out.Notes = append(out.Notes, readers+". So they are only sent, and nothing is written to them. To publish what arrives, set up the sync with --public")
+	}
+	return e.err
+}
+
+// matchOf returns the match expression of a binding, or "".
+func matchOf(h *binding.Header) (expression string) {
+	if doc, _ := yamlfile.Parse(h.Source()); doc != nil {
+		n, _ := doc.Get("/match")
+		expression, _ = n.Text()
+	}
+	return expression
+}
+
+// check returns the findings of a binding file. It compares a single binding with the system too.
+func (d *Source) check(text []byte, p *pact.Pact) []yamlfile.Finding {
+	all, findings := binding.LoadAll("", text, p)
+	if len(all) != 1 || len(d.subject.Schema.Fields) == 0 {
+		return findings
+	}
+	return slices.Concat(findings, all[0].Checks().CheckSchema(d.subject.Schema), all[0].Checks().CheckWrites(d.subject.Capabilities))
+}
+
+// templateEditor changes a generated binding.
+type templateEditor struct {
+	binding *scaffold.Binding
+	partner crdt.Site
+	// otherSyncs has the match of each binding of the connection for another pact, and target tells this one from them.
+	otherSyncs []string
+	target     string
+	notes      []string
+	// otherSide names the other side in a note.
+	otherSide string
+	caps      connectors.Capabilities
+	audience  connectors.Audience
+	label     string // replaces the template's
+	hasMatch  bool   // the user has selected the records to share
+	err       error  // of the first edit that failed
+}
+
+func (e *templateEditor) set(key, value string) { setKey(e.binding, key, value) }
+
+// deskFields are the fields that only the desk edits in an escalation. The customer sees them, or they decide the SLA.
+var deskFields = []string{"title", "description", "priority", "type", "reporter"}
+
+// escalate makes the binding of a service desk, whose ticket and the team's issue each have a life of their own.
+func (e *templateEditor) escalate() {
+	e.shareByLabel(escalateLabel)
+	e.set("role", string(model.RoleDesk))
+	e.set("accept", `"false"`)
+	e.splitFields(mapping.Send)
+	for _, collection := range connectors.StandardCollections() {
+		e.keepInternal(collection)
+	}
+	if !e.caps.Collections[connectors.Comments].Internal { // only the status itself can show the team's progress
+		e.setInRule("status", "direction", "receive")
+		e.setInRule("resolution", "direction", "receive")
+		return
+	}
+	e.remove("fields", "status")
+	e.remove("fields", "resolution")
+	e.set("on_change", `[{field: status, to: [done], note: "`+e.otherSide+` has resolved this. Please tell the customer."},`+
+		` {field: status, note: "`+e.otherSide+` has set its status to {status}."}]`)
+}
+
+func (e *templateEditor) shareAll() {
+	if e.label != "" {
+		e.shareByLabel(e.label)
+	}
+}
+
+// keepInternal keeps the team's entries from the ticket's requester. A system that only staff read needs no precaution,
+// unless it has internal comments, which show that some of its users are not meant to see everything.
+func (e *templateEditor) keepInternal(collection connectors.Collection) {
+	field := string(collection)
+	switch c := e.caps.Collections[collection]; {
+	case !c.Add || c.StaffOnly || !e.has("fields", field):
+	case c.Internal:
+		e.setInRule(field, "receive_as", string(mapping.Internal))
+	case e.audience != connectors.AudienceStaff || e.caps.Collections[connectors.Comments].Internal:
+		e.setInRule(field, "direction", string(mapping.Send))
+		e.notes = append(e.notes, fmt.Sprintf("the other team's %s do not arrive, because this system cannot keep them internal, and a ticket's requester would see them", field))
+	}
+}
+
+// takeEscalations makes the binding of the team behind a desk. It sends only what the desk receives, and shares an
+// issue of its own only on request, as when the desk links a ticket to it.
+func (e *templateEditor) takeEscalations() {
+	if !e.hasMatch {
+		e.set("manual", "true")
+	}
+	e.splitFields(mapping.Receive)
+}
+
+// splitFields gives deskFields a direction, and removes the fields of which each side of an escalation has its own.
+func (e *templateEditor) splitFields(direction mapping.Direction) {
+	for _, field := range deskFields {
+		if e.setInRule(field, "direction", string(direction)); direction == mapping.Receive && e.has("fields", field, "default") {
+			e.remove("fields", field, "default") // it is only ever sent
+		}
+	}
+	e.remove("fields", "assignee")
+	e.remove("fields", "labels")
+	e.remove("tests") // they expect the rules of the ready binding
+}
+
+// shareWithPartner shares the tickets that are labeled with the partner's name. No label syncs, because the others
+// may name further partners, or be remarks about this one.
+func (e *templateEditor) shareWithPartner() {
+	e.shareByLabel(PartnerLabel(e.partner))
+	e.remove("fields", "labels")
+	e.remove("tests")
+}
+
+// oneWay makes each binding in the file only send or only receive, by removing all that would cross the other way.
+func (e *templateEditor) oneWay(direction mapping.Direction) {
+	const separator = "\n---\n"
+	var documents []string
+	for text := range strings.SplitSeq(string(e.binding.Text), separator) {
+		one := templateEditor{binding: &scaffold.Binding{Text: []byte(strings.TrimSuffix(text, "\n") + "\n")}}
+		if one.has(map[mapping.Direction]string{mapping.Send: "write_only", mapping.Receive: "read_only"}[direction]) {
+			continue // such as a store's payments, which cannot be created
+		}
+		for _, key := range map[mapping.Direction][]string{mapping.Send: {"on_delete", "on_change", "notes", "accept"}, mapping.Receive: {"share_number"}}[direction] {
+			one.remove(key)
+		}
+		for _, rule := range one.node("/fields").Entries() {
+			n, _ := rule.Value.Get("direction")
+			switch own, _ := n.Text(); mapping.Direction(own) {
+			case "", direction:
+			case mapping.Both:
+				one.remove("fields", rule.Key, "direction")
+			default:
+				one.remove("fields", rule.Key)
+			}
+		}
+		one.remove("tests")
+		documents, e.err = append(documents, strings.TrimSuffix(string(one.binding.Text), "\n")), cmp.Or(e.err, one.err)
+	}
+	if len(documents) == 0 {
+		e.err = optionErrorf("template", "this system cannot %s these records", direction)
+	}
+	e.binding.Text = []byte(strings.Join(documents, separator) + "\n")
+	e.set("direction", string(direction))
+}
+
+// node returns the node at a path, which may be absent.
+func (e *templateEditor) node(path string) (n yamlfile.Node) {
+	if doc, _ := yamlfile.Parse("", e.binding.Text); doc != nil { // a generated file has no syntax errors
+		n, _ = doc.Get(path)
+	}
+	return n
+}
+
+func (e *templateEditor) has(path ...string) bool {
+	return yamlfile.Extract(string(e.binding.Text), path...) != ""
+}
+
+// shareByLabel shares the tickets that have a label. Without labels, staff share each ticket with a command.
+func (e *templateEditor) shareByLabel(label string) {
+	local, _ := e.rule("labels")
+	// Two syncs with one label would both get every ticket, although staff mean one of them.
+	if e.label == "" && local != "" && !e.hasMatch && slices.ContainsFunc(e.otherSyncs, func(text string) bool { return strings.Contains(text, strconv.Quote(label)+" in ") }) {
+		own := label + "-" + e.target
+		e.notes, label = append(e.notes, fmt.Sprintf("another sync has the label %s, so this one shares the tickets with the label %s", label, own)), own
+	}
+	switch label = cmp.Or(e.label, label); {
+	case e.hasMatch:
+	case local == "":
+		e.set("manual", "true")
+	default:
+		e.set("match", yamlfile.FormatText(fmt.Sprintf("%q in %s", label, fieldExpression(local))))
+		e.setInRule("labels", "except", "["+yamlfile.FormatText(label)+"]") // so that the partner cannot end the sync
+	}
+}
+
+// fieldExpression returns the CEL expression for a local field.
+func fieldExpression(local string) string {
+	if strings.Trim(strings.ToLower(local), "abcdefghijklmnopqrstuvwxyz_") == "" {
+		return "it." + local
+	}
+	return "it[" + strconv.Quote(local) + "]"
+}
+
+// rule returns the local field of a pact field, or "" unless it has exactly one, and whether the rule is only that name.
+func (e *templateEditor) rule(field string) (local string, short bool) {
+	n := e.node("/fields/" + field)
+	ok := n.Shape() != yamlfile.Absent
+	if short = ok && n.Shape() != yamlfile.Mapping; ok && !short {
+		n, ok = n.Get("field")
+	}
+	if ok {
+		local, _ = n.Text()
+	}
+	return local, short
+}
+
+// setInRule sets a key in the rule of a pact field, if the binding has that rule.
+func (e *templateEditor) setInRule(field, key, value string) {
+	local, short := e.rule(field)
+	if e.err != nil || !e.has("fields", field) {
+		return
+	}
+	path := []string{"fields", field, key}
+	if short {
+		value, path = fmt.Sprintf("{field: %s, %s: %s}", yamlfile.FormatText(local), key, value), path[:2]
+	}
+	var text string
+	text, e.err = yamlfile.Set(string(e.binding.Text), value, path...)
+	e.binding.Text = []byte(text)
+}
+
+// remove removes a key, if the binding has it.
+func (e *templateEditor) remove(path ...string) {
+	if e.err != nil {
+		return
+	}
+	var text string
+	text, e.err = yamlfile.Remove(string(e.binding.Text), path...)
+	e.binding.Text = []byte(text)
+}

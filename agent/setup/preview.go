@@ -1,0 +1,268 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// The limits of a preview, for each system.
+const (
+	maxRead       = 100
+	maxPages      = 5
+	maxSamples    = 5
+	maxValueRunes = 120
+)
+
+// PreviewSetup implements SetupService. A read-only caller gets no samples, because nothing is shared yet.
+func (s *Service) PreviewSetup(ctx context.Context, req *adminv1.PreviewSetupRequest) (*adminv1.PreviewSetupResponse, error) {
+	files, err := s.read()
+	if err != nil {
+		return nil, err
+	}
+	pending, err := s.findSetup(files, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	p := pending.terms
+	resp := &adminv1.PreviewSetupResponse{PactActive: s.isActive(ctx, req.Pact), Revision: pending.revision(files)}
+	if recent := s.recentPreview(ctx, resp.Revision); recent != nil && recent.PactActive == resp.PactActive {
+		return recent, nil
+	}
+	results := compile(files, p)
+	// Counting is slow with many tables, and a pact has no records before a partner or a started system shares some.
+	mayHaveRecords := len(p.Members) > 1 || len(pending.headers) < len(results)
+	timeouts := map[string]error{} // by connection, so that a system that hangs is awaited only once
+	open := openSystems{}
+	defer open.close()
+	for _, h := range pending.headers {
+		spec := s.config.Runtime.Specs[h.Connector()]
+		resp.Warnings = append(resp.Warnings, config.ChainWarnings(spec, h, files.Bindings)...)
+		out := &adminv1.SetupPreview{System: h.System(), RecordType: string(h.RecordIn(p))}
+		resp.Previews = append(resp.Previews, out)
+		b, findings := results[h].binding, results[h].findings
+		for _, f := range findings {
+			out.Errors = append(out.Errors, describeFinding(f))
+		}
+		if b == nil {
+			continue
+		}
+		describeDirections(out, b, p.ViewFor(b.Record()), files.Site)
+		if mayHaveRecords {
+			if n, ok, err := s.config.CountCreates(ctx, h.System()); err != nil {
+				return nil, err
+			} else if ok {
+				out.Created = new(uint32(n))
+			}
+		}
+		err := timeouts[h.Connection()]
+		if err == nil {
+			err = s.sample(ctx, open, resp, out, b)
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			timeouts[h.Connection()] = err
+		}
+		if err != nil {
+			out.ReadError = describeFailure(spec, err) + " (" + detailOf(err) + ")"
+		}
+		if adminrpc.CallerFrom(ctx).ReadOnly {
+			out.Samples = nil
+		}
+		for _, sample := range out.Samples {
+			s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "setup preview", h.System(), sample.Number)
+		}
+	}
+	slices.Sort(resp.Warnings)
+	resp.Warnings = slices.Compact(resp.Warnings)
+	if !slices.ContainsFunc(resp.Previews, func(p *adminv1.SetupPreview) bool { return p.ReadError != "" }) {
+		s.lastPreview.Store(&storedPreview{resp, adminrpc.CallerFrom(ctx), s.config.Now()})
+	}
+	return resp, nil
+}
+
+// previewLifetime is how long a preview is reused. The last screens of the wizard would otherwise use up the quota of
+// a system such as Zendesk, which allows ten listings a minute.
+const previewLifetime = 2 * time.Minute
+
+type storedPreview struct {
+	resp   *adminv1.PreviewSetupResponse
+	caller adminrpc.Caller
+	at     time.Time
+}
+
+// recentPreview returns the caller's preview of a revision, or nil. The result must not be modified.
+func (s *Service) recentPreview(ctx context.Context, revision string) *adminv1.PreviewSetupResponse {
+	p := s.lastPreview.Load()
+	if p == nil || p.resp.Revision != revision || p.caller != adminrpc.CallerFrom(ctx) || s.config.Now().Sub(p.at) >= previewLifetime {
+		return nil
+	}
+	return p.resp
+}
+
+func describeDirections(out *adminv1.SetupPreview, b *binding.Binding, p *pact.Pact, site crdt.Site) {
+	add := func(name crdt.Field, sends, receives bool) {
+		if f, ok := p.Field(name); ok && sends && f.MayWrite(site) {
+			out.Sends = append(out.Sends, string(name))
+		}
+		if receives {
+			out.Receives = append(out.Receives, string(name))
+		}
+	}
+	for _, f := range b.Fields() {
+		add(f, b.Sends(f), b.Receives(f))
+	}
+	for _, rule := range b.CollectionRules() {
+		add(rule.Name, rule.Direction != mapping.Receive, rule.Direction != mapping.Send)
+	}
+}
+
+// openSystems has the systems that a request has opened. The tables of a database share one.
+type openSystems map[string]*config.System
+
+func (open openSystems) close() {
+	for _, system := range open {
+		_ = system.Close() // it has only been read
+	}
+}
+
+// openObject returns the loaded object of a binding, which is valid until open is closed.
+func (s *Service) openObject(ctx context.Context, open openSystems, b *binding.Binding) (connectors.Object, error) {
+	key := b.System()
+	if isDatabase(s.config.Runtime.Specs[b.Connector()]) { // each has one type of object
+		key = "/" + b.Connection()
+	}
+	if system := open[key]; system != nil {
+		object, err := system.OpenScope(b.Scope())
+		if err != nil {
+			return nil, err
+		}
+		return connectors.Load(ctx, object)
+	}
+	system, err := OpenSystem(ctx, s.config.File, config.Part{Connection: b.Connection(), Object: b.Object(), Scope: b.Scope()}, s.runtime())
+	if err != nil {
+		return nil, err
+	}
+	open[key] = system
+	return system.Object, nil
+}
+
+// sample reads the first records of a binding's system, and adds them to out, a part of resp.
+func (s *Service) sample(ctx context.Context, open openSystems, resp *adminv1.PreviewSetupResponse, out *adminv1.SetupPreview, b *binding.Binding) error {
+	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
+	defer cancel()
+	object, err := s.openObject(ctx, open, b)
+	if err != nil {
+		return err
+	}
+	source, ok := object.(connectors.Source)
+	if !ok {
+		return nil
+	}
+	for _, rule := range b.CollectionRules() {
+		if notice := rule.InternalNotice(object.Capabilities()); notice != "" && slices.Contains(out.Sends, string(rule.Name)) {
+			resp.Warnings = append(resp.Warnings, "Before you share the "+string(rule.Name)+" of "+out.System+": "+notice+".")
+		}
+	}
+	if d, ok := source.(connectors.Discoverer); ok {
+		schema, err := d.Discover(ctx)
+		if err != nil {
+			return err
+		}
+		for _, f := range yamlfile.Errors(slices.Concat(b.Checks().CheckSchema(schema), b.Checks().CheckWrites(object.Capabilities()))) {
+			out.Warnings = append(out.Warnings, describeFinding(f))
+		}
+		b = b.ForSystem(schema, object.Capabilities())
+	}
+	selection := connectors.Selection{Fields: b.Selection().Fields, Paths: b.Selection().Paths}
+	var keys []connectors.Key
+	page := connectors.Page{More: true}
+	for i := 0; i < maxPages && page.More && len(keys) < maxRead; i++ {
+		if page, err = source.Scan(ctx, connectors.Query{Cursor: page.Next, Limit: maxRead - len(keys), KeysOnly: true}); err != nil {
+			return err
+		}
+		for _, item := range page.Items {
+			if item.Deleted == nil && !slices.Contains(keys, item.Key) {
+				keys = append(keys, item.Key)
+			}
+		}
+	}
+	out.More = page.More
+	for _, result := range source.Read(ctx, keys, selection) {
+		if result.Err == nil {
+			addRecord(out, b, b.WithNumberAndURL(&result.Record))
+		} else if connectors.ClassOf(result.Err) != connectors.ClassNotFound {
+			return result.Err
+		}
+	}
+	return nil
+}
+
+func addRecord(out *adminv1.SetupPreview, b *binding.Binding, record *connectors.Record) {
+	out.Read++
+	out.Untimed = out.Untimed || record.Updated.IsZero() && !b.Manual() && len(out.Sends) > 0
+	if matches, _ := b.InScope(record.Fields); !matches || record.Deleted || b.IsRestricted(record) || b.Manual() || record.IsTrial() || len(out.Sends) == 0 {
+		return
+	}
+	out.Shared++
+	sample := &adminv1.SetupSample{Number: shorten(cmp.Or(record.Number, string(record.Key))), Values: map[string]string{}, Problems: map[string]string{}}
+	if !record.Updated.IsZero() {
+		sample.Updated = timestamppb.New(record.Updated)
+	}
+	for _, t := range b.Checks().Try(record.Fields, nil) {
+		switch field := string(t.Field); {
+		case !slices.Contains(out.Sends, field):
+		case t.SendHold != nil && !t.SendHold.Warning:
+			sample.Problems[field] = shorten(t.SendHold.Message)
+		default:
+			sample.Values[field] = shorten(display(t.Sent))
+		}
+	}
+	if len(sample.Problems) > 0 {
+		out.Held++
+	}
+	if len(out.Samples) < maxSamples {
+		out.Samples = append(out.Samples, sample)
+	} else if len(sample.Problems) > 0 && out.Held == 1 { // so that a count of held records has an example
+		out.Samples[maxSamples-1] = sample
+	}
+}
+
+func display(v value.Value) string {
+	switch v.Kind() {
+	case value.KindNull:
+		return ""
+	case value.KindText:
+		return v.AsText()
+	case value.KindList:
+		items := make([]string, v.Len())
+		for i := range items {
+			items[i] = display(v.At(i))
+		}
+		return strings.Join(items, ", ")
+	}
+	return v.String()
+}
+
+func shorten(text string) string {
+	runes := []rune(strings.Join(strings.Fields(text), " "))
+	if len(runes) > maxValueRunes {
+		return string(runes[:maxValueRunes]) + "…"
+	}
+	return string(runes)
+}

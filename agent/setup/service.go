@@ -1,0 +1,234 @@
+package setup
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/entente-sync/entente/agent/admin/audit"
+	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// systemTimeout limits the calls to a system that one request makes.
+const systemTimeout = 30 * time.Second
+
+// Codes of the service's errors.
+const (
+	codeFileOnly = "config.file_only"
+	codeInUse    = "setup.in_use"
+	codeInvalid  = "config.invalid"
+	codeLogin    = "setup.login"
+	codeReadOnly = "config.read_only"
+	codeStandby  = "failover.apply"
+	codeSystem   = "connection.failed"
+	codeUntimed  = "setup.untimed"
+)
+
+// Pacts is the part of pacts.Service that the service uses.
+type Pacts interface {
+	Terms(crdt.Pact) (*pact.Pact, []*adminv1.PactAgent)
+	GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error)
+	CreatePact(context.Context, *adminv1.CreatePactRequest) (*adminv1.CreatePactResponse, error)
+	ErasePact(context.Context, *adminv1.ErasePactRequest) (*adminv1.ErasePactResponse, error)
+	LeavePact(context.Context, *adminv1.LeavePactRequest) (*adminv1.LeavePactResponse, error)
+}
+
+// Config configures a [Service]. All fields are required.
+type Config struct {
+	// File is the absolute path of the agent's file.
+	File    string
+	Runtime config.Runtime
+	Pacts   Pacts
+	// Reload makes the agent load its files, as agent.Supervisor.Reload does.
+	Reload func(context.Context) (*adminv1.ReloadConfigResponse, error)
+	// HasStandby is agent.Supervisor.HasStandby.
+	HasStandby func() bool
+	// CountCreates is agent.Supervisor.CountCreates.
+	CountCreates func(ctx context.Context, system string) (n int, ok bool, err error)
+	// WasUsed is agent.Supervisor.WasUsed.
+	WasUsed func(ctx context.Context, system string) (bool, error)
+	Audit   *audit.Log
+	Now     func() time.Time
+}
+
+// Service implements adminv1.SetupServiceHandler. It is safe for concurrent use.
+type Service struct {
+	config Config
+
+	mu     sync.Mutex              // held during a change
+	logins map[string]pendingLogin // by OAuth state
+
+	lastPreview atomic.Pointer[storedPreview]
+}
+
+// New returns a service. It does no I/O.
+func New(c Config) *Service { return &Service{config: c, logins: map[string]pendingLogin{}} }
+
+// Handle adds the service to the handlers of an admin socket.
+func (s *Service) Handle(mux *http.ServeMux) {
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewSetupServiceHandler(s, adminrpc.HandlerOptions())))
+}
+
+// runtime keeps the service's calls out of the metrics and the log of the running connections.
+func (s *Service) runtime() config.Runtime {
+	rt := s.config.Runtime
+	rt.Metrics, rt.Log = prometheus.NewRegistry(), slog.New(slog.DiscardHandler)
+	return rt
+}
+
+// path resolves a path relative to the agent's file.
+func (s *Service) path(name string) string { return filepath.Join(filepath.Dir(s.config.File), name) }
+
+func (s *Service) read() (*config.AgentFiles, error) {
+	files, err := config.ReadAgentFiles(s.config.File)
+	if err != nil {
+		return nil, invalidFiles(err)
+	}
+	return files, nil
+}
+
+// readForChange is like read, and fails unless the agent's file is writable.
+func (s *Service) readForChange() (*config.AgentFiles, error) {
+	if !s.isWritable() {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeReadOnly, "the agent cannot write %s, so nothing was changed", s.config.File).
+			WithHint("ask the person who runs the agent to make this change in the file")
+	}
+	return s.read()
+}
+
+// readForSetup is like readForChange, and also fails if a takeover would undo the change.
+func (s *Service) readForSetup() (*config.AgentFiles, error) {
+	if s.config.HasStandby() {
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeStandby, "the agent has a standby, which would not get the new system, so nothing was changed").
+			WithHint("ask the person who runs the agent to add the binding to both copies")
+	}
+	return s.readForChange()
+}
+
+func (s *Service) isWritable() bool { return bindingfile.CheckWritable(s.config.File) == nil }
+
+func revisionOf(text []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(text)) }
+
+func errChanged(file string) error {
+	return adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeStale, "%s has changed in the meantime, so nothing was saved", filepath.Base(file)).
+		WithHint("open the page again, and repeat your change")
+}
+
+func invalidFiles(cause any) error {
+	return adminrpc.Errorf(adminrpc.Refused, codeInvalid, "nothing was changed, because the agent's files have an error: %v", cause).
+		WithHint("ask the person who runs the agent to correct the file")
+}
+
+// edit applies changes to the agent's file, whose text must be old, and returns the new text.
+func (s *Service) edit(ctx context.Context, old []byte, changes ...keyChange) ([]byte, error) {
+	next, err := setKeys(old, changes...)
+	if err == nil {
+		_, err = config.CheckAgent(s.config.File, next, s.runtime())
+	}
+	if err != nil {
+		return nil, invalidFiles(err)
+	}
+	return next, s.replace(ctx, old, next)
+}
+
+// replace writes the agent's file, whose text must be old, and reloads. If the agent does not accept
+// next, it restores old.
+func (s *Service) replace(ctx context.Context, old, next []byte) error {
+	if err := s.checkUnchanged(old); err != nil {
+		return err
+	}
+	if err := atomicfile.Rewrite(s.config.File, next); err != nil {
+		return writeError(err)
+	}
+	_, err := s.reload(ctx)
+	if err == nil || s.checkUnchanged(next) != nil {
+		return err
+	}
+	if err := atomicfile.Rewrite(s.config.File, old); err != nil {
+		return writeError(err)
+	}
+	_, _ = s.reload(ctx) // only ends the notice about the rejected file
+	return err
+}
+
+func (s *Service) checkUnchanged(text []byte) error {
+	now, err := os.ReadFile(s.config.File)
+	if err != nil {
+		return invalidFiles(err)
+	}
+	if !bytes.Equal(now, text) {
+		return errChanged(s.config.File)
+	}
+	return nil
+}
+
+// reload returns the stopped systems. It finishes even if the caller has left.
+func (s *Service) reload(ctx context.Context) ([]*adminv1.Problem, error) {
+	resp, err := s.config.Reload(context.WithoutCancel(ctx))
+	if err != nil {
+		return nil, err
+	}
+	if len(resp.Findings) > 0 {
+		f := resp.Findings[0]
+		return nil, invalidFiles(fmt.Sprintf("%s:%d: %s", f.File, f.Line, f.Message))
+	}
+	return resp.Stopped, nil
+}
+
+func writeError(err error) error {
+	code := codeReadOnly
+	if !errors.Is(err, fs.ErrPermission) {
+		code = codeInvalid
+	}
+	return adminrpc.Errorf(adminrpc.Refused, code, "the agent cannot write its files: %v", err).
+		WithHint("ask the person who runs the agent to check the disk and the permissions")
+}
+
+// findingsOf returns the findings that err wraps.
+func findingsOf(err error) (all []yamlfile.Finding) {
+	switch e := err.(type) { //nolint:errorlint // it visits each wrapped error itself
+	case yamlfile.Finding:
+		return []yamlfile.Finding{e}
+	case interface{ Unwrap() error }:
+		return findingsOf(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		for _, inner := range e.Unwrap() {
+			all = append(all, findingsOf(inner)...)
+		}
+	}
+	return all
+}
+
+// problems collects the reasons why a request is not applied.
+type problems []*adminv1.SettingProblem
+
+func (p *problems) add(key, format string, args ...any) {
+	*p = append(*p, &adminv1.SettingProblem{Key: key, Message: fmt.Sprintf(format, args...)})
+}
+
+// describeFinding returns a finding without its position.
+func describeFinding(f yamlfile.Finding) string {
+	if f.Suggestion == "" {
+		return f.Message
+	}
+	return f.Message + "; " + f.Suggestion
+}

@@ -1,0 +1,144 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// typesPrefix begins the scope setting that has the type of one column.
+const typesPrefix = "types/"
+
+func hasUntypedColumns(spec connectors.Spec) bool {
+	return slices.ContainsFunc(options.Describe(spec.Scope), func(o options.Option) bool { return o.Name+"/" == typesPrefix && o.Type == "mapping" })
+}
+
+// ListColumns implements SetupService.
+func (s *Service) ListColumns(ctx context.Context, req *adminv1.ListColumnsRequest) (*adminv1.ListColumnsResponse, error) {
+	if adminrpc.CallerFrom(ctx).ReadOnly { // the first line of a file may be a record
+		return nil, adminrpc.ReadOnlyError()
+	}
+	files, err := s.read()
+	if err != nil {
+		return nil, err
+	}
+	connection, err := s.describeConnection(files, req.Connection)
+	if err != nil {
+		return nil, err
+	}
+	spec := s.config.Runtime.Specs[connection.Connector]
+	opts, rejected := s.draftOptions(spec, &adminv1.SetupSide{Connection: req.Connection, Scope: req.Scope})
+	var header *Header
+	if len(rejected) == 0 {
+		header, rejected = readHeader(ctx, spec, opts)
+	}
+	resp := &adminv1.ListColumnsResponse{Problems: rejected}
+	if header != nil {
+		s.config.Audit.RecordRead(adminrpc.CallerFrom(ctx).String(), "column preview", req.Connection, "first line")
+		for _, c := range header.Columns {
+			resp.Columns = append(resp.Columns, &adminv1.SourceColumn{Name: strings.ToValidUTF8(c.Name, "?"), Field: scaffold.FieldName(c.Name)})
+		}
+	}
+	return resp, nil
+}
+
+// readHeader returns the header of a file, or nil for another system. It returns both a header and a
+// problem if the file lacks a key column.
+func readHeader(ctx context.Context, spec connectors.Spec, opts DraftOptions) (header *Header, rejected problems) {
+	if !hasUntypedColumns(spec) {
+		return nil, nil
+	}
+	header, err := ReadHeader(ctx, opts)
+	if err != nil {
+		return nil, explainDraft(ctx, spec, opts, err)
+	}
+	if header != nil && slices.ContainsFunc(header.Key, func(name string) bool {
+		return !slices.ContainsFunc(header.Columns, func(c connectors.FieldSchema) bool { return c.Name == name })
+	}) {
+		rejected.add("key", "choose the column of %s that identifies a row", opts.Part.Name)
+	}
+	return header, rejected
+}
+
+// explainDraft attributes an error of package setup to a field of the request.
+func explainDraft(ctx context.Context, spec connectors.Spec, opts DraftOptions, err error) (all problems) {
+	first := ""
+	if settings := describeOptions("", spec.Scope); len(settings) > 0 {
+		first = settings[0].Key
+	}
+	cause, known := errors.AsType[*connectors.Error](err)
+	_, called := errors.AsType[*SystemError](err)
+	switch e, isOption := errors.AsType[*OptionError](err); {
+	case isOption:
+		all.add(map[string]string{"from": first, "record": "record", "template": "template", "label": "label", "public": "public"}[e.Option], "%v", e)
+	case known && cause.Message != "" && strings.HasPrefix(cause.Field, "scope."):
+		all.add(strings.TrimPrefix(cause.Field, "scope."), "%s", cause.Message)
+	case known && cause.Message != "" && cause.Class == connectors.ClassUnavailable && cause.Status == 0 && isReachable(ctx, opts):
+		// Connectors also wait for a table or file to be corrected.
+		key := first
+		if strings.Contains(cause.Message, "scope.key") {
+			key = "key"
+		}
+		all.add(key, "%s", strings.ReplaceAll(cause.Message, "scope.key", "the setting Key"))
+	case called:
+		key := ""
+		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassInvalid {
+			key = first
+		}
+		all.add(key, "%s (%v)", describeFailure(spec, err), err)
+	}
+	for _, f := range findingsOf(err) {
+		key := ""
+		if f.Code == "config.scope" {
+			key = invalidScopeKey(opts, first, f.Message)
+		}
+		all.add(key, "%s", describeFinding(f))
+	}
+	if len(all) == 0 {
+		all.add(first, "%v", err)
+	}
+	return all
+}
+
+// isReachable reports whether the connection passes its test.
+func isReachable(ctx context.Context, opts DraftOptions) bool {
+	c, err := config.OpenConnection(opts.AgentFile, opts.Part.Connection, opts.Runtime)
+	if err != nil {
+		return false
+	}
+	defer c.Close()
+	return test(ctx, c.Spec, c.Env).Result == adminv1.ConnectionTest_RESULT_PASSED
+}
+
+// invalidScopeKey returns the setting that a finding about the scope means, or "". The finding itself
+// points at the connection, because the scope is in no file yet.
+func invalidScopeKey(opts DraftOptions, first, message string) string {
+	c, err := config.OpenConnection(opts.AgentFile, opts.Part.Connection, opts.Runtime)
+	if err != nil {
+		return ""
+	}
+	defer c.Close()
+	scope := maps.Clone(opts.Part.Scope)
+	if opts.Part.Name != "" {
+		scope[first] = opts.Part.Name
+	}
+	object, errs := config.ParseScope(c.Spec, opts.Part.Connection, opts.Part.Object, scope)
+	if i := slices.IndexFunc(errs, func(e *config.ScopeError) bool { return e.Message == message }); i >= 0 {
+		return strings.TrimPrefix(errs[i].Path, "/scope/")
+	}
+	if len(errs) == 0 {
+		_, err = c.Object(object)
+	}
+	e, _ := errors.AsType[*connectors.Error](err)
+	return strings.TrimPrefix(cmp.Or(e, &connectors.Error{}).Field, "scope.")
+}

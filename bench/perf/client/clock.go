@@ -1,0 +1,68 @@
+package client
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/workload"
+)
+
+// clockOps is the number of send times kept per writer. It exceeds the number of ops that can be in
+// flight to the slowest subscriber.
+const clockOps = 1 << 20
+
+// Clock records when the recent ops of each writer were sent.
+type Clock struct {
+	began time.Time
+	sends [workload.MaxWriters][]atomic.Int64 // nanoseconds since began, indexed by seq % clockOps
+}
+
+// NewClock returns an empty Clock.
+func NewClock() *Clock {
+	c := &Clock{began: time.Now()}
+	for i := range c.sends {
+		c.sends[i] = make([]atomic.Int64, clockOps)
+	}
+	return c
+}
+
+func (c *Clock) recordSend(writer int, seq uint64, at time.Time) {
+	c.sends[writer][seq%clockOps].Store(int64(at.Sub(c.began)))
+}
+
+func (c *Clock) age(writer int, seq uint64, now time.Time) time.Duration {
+	return now.Sub(c.began) - time.Duration(c.sends[writer][seq%clockOps].Load())
+}
+
+// Latencies collects samples. It is safe for concurrent use.
+type Latencies struct {
+	mu      sync.Mutex
+	samples []time.Duration
+}
+
+// Add adds samples.
+func (l *Latencies) Add(samples ...time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.samples = append(l.samples, samples...)
+}
+
+// Count returns the number of samples.
+func (l *Latencies) Count() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.samples)
+}
+
+// Quantile returns the q-quantile, or 0 if there are no samples.
+func (l *Latencies) Quantile(q float64) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.samples) == 0 {
+		return 0
+	}
+	slices.Sort(l.samples)
+	return l.samples[min(len(l.samples)-1, int(q*float64(len(l.samples))))]
+}

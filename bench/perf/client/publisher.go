@@ -1,0 +1,218 @@
+// Package client generates load on a hub and times it. Its publishers and subscribers use
+// proto/wire over TLS, like agents. A Publisher does not retry: any outcome other than "applied"
+// ends the measurement, because a figure that includes a leader change is meaningless.
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// ErrDisturbed means that the hub temporarily rejected ops, because of a leader change or a full
+// queue. The measurement is invalid and should be repeated.
+var ErrDisturbed = errors.New("the measurement was disturbed")
+
+// markDisturbed wraps err in ErrDisturbed if it is caused by an election or a busy hub.
+func markDisturbed(err error) error {
+	if isTemporary(err) || wire.ReasonOf(err) == wire.ReasonLeaderMoved {
+		return fmt.Errorf("%w: %w", ErrDisturbed, err)
+	}
+	return err
+}
+
+// Publisher sends the ops of one writer over one stream, with as many batches in flight as the
+// protocol allows. It is not safe for concurrent use.
+type Publisher struct {
+	writer *workload.Writer
+	shape  workload.Shape
+	sealer *workload.Sealer
+	number int
+	epoch  crdt.Epoch
+	clock  *Clock
+	stream *wire.PublishClient
+
+	prepared []wire.Batch  // generated but not yet sent, oldest first
+	slots    chan struct{} // semaphore for the batches in flight
+	inFlight chan sentBatch
+	failed   chan struct{} // closed when err is set
+	err      error
+
+	acked atomic.Int64
+	head  atomic.Uint64
+}
+
+// sentBatch is a batch that awaits its result.
+type sentBatch struct {
+	id  uint64
+	ops int
+}
+
+// NewPublisher opens a publish stream for a writer. The stream ends with ctx.
+func NewPublisher(ctx context.Context, c *wire.Client, sealer *workload.Sealer, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
+	w, err := handshake(ctx, c, sealer)
+	if err != nil {
+		return nil, err
+	}
+	stream, err := c.Publish(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("publish: %w", err)
+	}
+	p := &Publisher{
+		writer: shape.Writer(number), shape: shape, sealer: sealer, number: number, epoch: w.Epoch, clock: clock, stream: stream,
+		slots: make(chan struct{}, wire.MaxInFlight), inFlight: make(chan sentBatch, wire.MaxInFlight),
+		failed: make(chan struct{}),
+	}
+	go p.receive()
+	return p, nil
+}
+
+// handshake retries while the pact is unknown, because a hub's first leader activates it shortly
+// after becoming ready.
+func handshake(ctx context.Context, c *wire.Client, sealer *workload.Sealer) (wire.HandshakeResponse, error) {
+	req := wire.HandshakeRequest{Software: "bench", Incarnation: sealer.Author.Incarnation, Pacts: []crdt.Pact{sealer.Pact()}}
+	const maxAttempts, every = 1000, 10 * time.Millisecond
+	for try := 1; ; try++ {
+		w, err := c.Handshake(ctx, req)
+		if err != nil {
+			return w, fmt.Errorf("handshake: %w", markDisturbed(err))
+		}
+		refused := w.Pacts[0].Refused
+		if refused == "" {
+			return w, nil
+		}
+		if refused != wire.ReasonPactUnknown || try == maxAttempts {
+			return w, fmt.Errorf("handshake: %s", refused)
+		}
+		select {
+		case <-time.After(every):
+		case <-ctx.Done():
+			return w, fmt.Errorf("handshake: %w", context.Cause(ctx))
+		}
+	}
+}
+
+// Writer returns the op generator. Do not use it during Publishers.Send, except in the function more.
+func (p *Publisher) Writer() *workload.Writer { return p.writer }
+
+// Epoch returns the hub's epoch at the handshake.
+func (p *Publisher) Epoch() crdt.Epoch { return p.epoch }
+
+// send sends batches while more returns true, and then waits for their results. It uses the prepared
+// batches first.
+func (p *Publisher) send(ctx context.Context, schedule *Schedule, more func() bool) error {
+	for more() {
+		if len(p.prepared) == 0 {
+			if err := p.prepare(1, schedule.Batch); err != nil {
+				return err
+			}
+		}
+		began, err := schedule.Wait(ctx)
+		if err != nil {
+			return err
+		}
+		select {
+		case p.slots <- struct{}{}:
+		case <-p.failed:
+			return p.err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		if err := p.sendNext(began); err != nil {
+			return err
+		}
+	}
+	return p.flush(ctx)
+}
+
+// prepare generates, encrypts and signs batches of n ops.
+func (p *Publisher) prepare(batches, n int) error {
+	for range batches {
+		b := wire.Batch{Pact: p.sealer.Pact(), Epoch: p.epoch, Ops: make([]crdt.Op, 0, n)}
+		if before := p.writer.Seq(); before > 0 {
+			b.After = crdt.OpID{Author: p.sealer.Author, Seq: crdt.Seq(before)}
+		}
+		filling := !p.writer.Filled()
+		for len(b.Ops) < n && (!filling || !p.writer.Filled()) { // the fill ends with its last register
+			b.Ops = append(b.Ops, p.shape.CRDT(p.writer.Next(), p.sealer.Author))
+		}
+		if err := p.sealer.Seal(b.Ops); err != nil {
+			return err
+		}
+		b.ID = p.writer.Seq()
+		p.prepared = append(p.prepared, b)
+	}
+	return nil
+}
+
+func (p *Publisher) sendNext(began time.Time) error {
+	b := p.prepared[0]
+	p.prepared[0], p.prepared = wire.Batch{}, p.prepared[1:]
+	for i := range b.Ops {
+		p.clock.recordSend(p.number, uint64(b.Ops[i].Seq), began)
+	}
+	p.inFlight <- sentBatch{b.ID, len(b.Ops)} // never blocks: it has the capacity of slots
+	if err := p.stream.Send(b); err != nil {
+		<-p.failed // Recv returns the cause
+		return p.err
+	}
+	return nil
+}
+
+// flush waits until no batch is in flight.
+func (p *Publisher) flush(ctx context.Context) error {
+	for range cap(p.slots) {
+		select {
+		case p.slots <- struct{}{}:
+		case <-p.failed:
+			return p.err
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	for range cap(p.slots) {
+		<-p.slots
+	}
+	return nil
+}
+
+func (p *Publisher) receive() {
+	defer close(p.failed)
+	for {
+		result, err := p.stream.Recv()
+		if err != nil {
+			p.err = fmt.Errorf("publisher %d: %w", p.number, markDisturbed(err))
+			return
+		}
+		f := <-p.inFlight
+		if err := p.handleResult(f, result); err != nil {
+			p.err = fmt.Errorf("publisher %d: %w", p.number, err)
+			return
+		}
+		<-p.slots
+	}
+}
+
+func (p *Publisher) handleResult(f sentBatch, result wire.BatchResult) error {
+	if result.Batch != f.id || len(result.Results) != f.ops {
+		return fmt.Errorf("got a response to batch %d with %d results, want batch %d with %d",
+			result.Batch, len(result.Results), f.id, f.ops)
+	}
+	for i, r := range result.Results {
+		if r.Outcome == wire.OutcomeRetry {
+			return fmt.Errorf("%w: op %d of batch %d: %s", ErrDisturbed, i, f.id, r.Reason)
+		}
+		if r.Outcome != wire.OutcomeApplied {
+			return fmt.Errorf("op %d of batch %d: %s %s", i, f.id, r.Outcome, r.Reason)
+		}
+		p.head.Store(max(p.head.Load(), uint64(r.Offset)))
+	}
+	p.acked.Add(int64(len(result.Results)))
+	return nil
+}

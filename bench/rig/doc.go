@@ -1,0 +1,2 @@
+// Package rig is being written.
+package rig

@@ -1,0 +1,94 @@
+package rig
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Difference is a line of the output of "entente verify".
+type Difference struct {
+	Site, System, Key, Number, Record   string
+	Outcome, Kind, Field, Entry, Reason string
+	Code, Detail, Remedy, Repair        string
+}
+
+// Cause returns the reason, with its code if it has one.
+func (d Difference) Cause() string {
+	if d.Code == "" {
+		return d.Reason
+	}
+	return d.Reason + " (" + d.Code + ")"
+}
+
+func (d Difference) String() string {
+	return fmt.Sprintf("%s %s, record %s: %s %s %s %s, %s: %s", d.Site, d.System, cmp.Or(d.Number, d.Key, d.Record), d.Outcome, d.Kind, d.Field, d.Entry, d.Cause(), d.Detail)
+}
+
+// Verification is the result of "entente verify".
+type Verification struct {
+	ExitCode int
+	Summary  string
+	// Checked is the number of records that were compared.
+	Checked int
+	// Differences includes the intended ones, and the converted values.
+	Differences []Difference
+}
+
+// Verify runs "entente verify --all" with further arguments at an agent.
+func (s *Server) Verify(args ...string) Verification {
+	s.tb.Helper()
+	var stdout, stderr bytes.Buffer
+	cmd := exec.CommandContext(s.tb.Context(), s.Command[0], slices.Concat(s.Command[1:], []string{"verify", "--all", "--json"}, args)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = s.Dir, &stdout, &stderr
+	runErr := cmd.Run()
+	var out struct {
+		Summary string
+		Result  struct {
+			Differences   []Difference
+			Verifications []struct{ Done int }
+		}
+	}
+	if err := json.Unmarshal(stdout.Bytes(), &out); err != nil || len(out.Result.Verifications) == 0 {
+		s.tb.Fatalf("entente verify %s: %v, %v\n%s%s", strings.Join(args, " "), runErr, err, &stdout, &stderr)
+	}
+	v := Verification{ExitCode: cmd.ProcessState.ExitCode(), Summary: out.Summary, Differences: out.Result.Differences}
+	for _, system := range out.Result.Verifications {
+		v.Checked += system.Done
+	}
+	return v
+}
+
+// CheckInSync fails the test unless "entente verify" has records to compare at an agent, and exits with 0. It logs
+// the intended differences by their kind. If refused has the keys of tickets, it must list the status of each, and exit with 1.
+func (s *Server) CheckInSync(refused ...string) {
+	s.tb.Helper()
+	began := time.Now()
+	v := s.Verify()
+	var unintended []string
+	intended := map[string]int{}
+	wantExit := min(len(refused), 1)
+	for _, d := range v.Differences {
+		if i := slices.Index(refused, d.Key); i >= 0 && d.Field == "status" && d.Cause() == "drifted (overwritten.reaction)" {
+			refused = slices.Delete(slices.Clone(refused), i, i+1)
+			continue
+		}
+		if d.Outcome == "intended" || d.Outcome == "equal" {
+			intended[strings.Join(strings.Fields(d.Site+" "+d.Kind+" "+d.Field+" "+d.Cause()), " ")]++
+		} else {
+			unintended = append(unintended, d.String())
+		}
+	}
+	s.tb.Logf("entente verify: %s, after %.0f s; intended or converted: %v", v.Summary, time.Since(began).Seconds(), intended)
+	if len(refused) > 0 {
+		s.tb.Errorf("entente verify does not list the status of %v", refused)
+	}
+	if v.ExitCode != wantExit || v.Checked == 0 || len(unintended) > 0 {
+		s.tb.Errorf("entente verify compared %d records, and exited with %d:\n%.8000s", v.Checked, v.ExitCode, strings.Join(unintended, "\n"))
+	}
+}

@@ -1,0 +1,224 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newBackfill() *cobra.Command {
+	return cmdutil.NewGroup("backfill", "Sync the records that already exist in a system",
+		"Sync the records that already exist in a system, in a background job. Live edits have priority over the job.\n"+
+			"The job creates no duplicates and continues after a restart.",
+		newBackfillStart(), newResync(), newBackfillStatus(),
+		newSetJobState("pause", "Pause a backfill or resync", adminv1.Job_STATE_PAUSED, "backfill resume"),
+		newSetJobState("resume", "Resume a paused backfill or resync", adminv1.Job_STATE_RUNNING, "backfill status"),
+		newSetJobState("cancel", "Cancel a backfill or resync", adminv1.Job_STATE_CANCELED, "backfill status"))
+}
+
+// jobStarter holds the flags of the commands that start a job.
+type jobStarter struct {
+	agents selector
+	req    adminv1.StartJobRequest
+	wait   bool
+}
+
+func (j *jobStarter) addFlags(c *cobra.Command, kind adminv1.Job_Kind) {
+	j.req.Kind = kind
+	j.agents.addFlags(c)
+	addRateFlag(c, &j.req.Rate)
+	c.Flags().BoolVar(&j.wait, "wait", false, "show progress until the job ends; Ctrl-C leaves the job running")
+}
+
+func (j *jobStarter) run(c *cobra.Command, args []string) error {
+	j.req.Name, j.req.Record = args[0], optionalArg(args, 1)
+	agent, err := j.agents.client()
+	if err != nil {
+		return err
+	}
+	resp, err := agent.StartJob(c.Context(), &j.req)
+	if err != nil {
+		return err
+	}
+	jobs, name := resp.Jobs, enumName(j.req.Kind)+" of "+j.req.Name
+	if j.req.DryRun {
+		name = "dry run of the " + name
+	}
+	if !j.wait {
+		return render.Done(c, "started the "+name, agent.command("backfill status"), jobs)
+	}
+	summary, exitCode := "done", render.ExitDone
+	for i := range jobs {
+		jobs[i], err = waitForJob(c.Context(), agent, jobs[i], render.NewProgress(c.ErrOrStderr()))
+		if errors.Is(err, context.Canceled) {
+			return render.Done(c, "stopped waiting; the "+name+" continues", agent.command("backfill status"), jobs)
+		}
+		if err != nil {
+			return err
+		}
+		if jobs[i].State != adminv1.Job_STATE_DONE {
+			summary, exitCode = enumName(jobs[i].State), render.ExitFailed
+		}
+	}
+	return report(c, summary, jobs, exitCode, func(w io.Writer) error { return writeJobs(w, jobs) })
+}
+
+// waitForJob shows the progress of a job until it ends, and returns its last state.
+func waitForJob(ctx context.Context, agent *client, job *adminv1.Job, bar *render.Progress) (*adminv1.Job, error) {
+	defer bar.Clear()
+	for job.State == adminv1.Job_STATE_RUNNING || job.State == adminv1.Job_STATE_PAUSED {
+		var suffix string
+		switch {
+		case job.State == adminv1.Job_STATE_PAUSED:
+			suffix = ", paused"
+		case job.WaitCode != "" && job.WaitCode != "job.rate": // the rate limit is not a stall
+			suffix = ", waiting for " + waitReason(job)
+		case job.Remaining != nil:
+			suffix = fmt.Sprintf(", %s left", job.Remaining.AsDuration())
+		}
+		bar.Update(time.Now(), int(job.Done), int(job.Total), suffix)
+		time.Sleep(render.ProgressInterval)
+		all, err := agent.Jobs(ctx)
+		if err != nil {
+			return job, cmp.Or(ctx.Err(), err)
+		}
+		i := slices.IndexFunc(all, func(j *adminv1.Job) bool { return j.System == job.System && proto.Equal(j.Started, job.Started) })
+		if i < 0 {
+			return job, errors.New("another job has replaced this one; see " + agent.command("backfill status"))
+		}
+		job = all[i]
+	}
+	return job, nil
+}
+
+func newBackfillStart() *cobra.Command {
+	var j jobStarter
+	c := &cobra.Command{
+		Use:   "start SYSTEM",
+		Short: "Share a system's existing records",
+		Long: "Read all records of a system and share those that the binding's match rule selects. A record that the pact\n" +
+			"already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.",
+		Args: cobra.ExactArgs(1),
+		RunE: j.run,
+	}
+	j.addFlags(c, adminv1.Job_KIND_BACKFILL)
+	c.Flags().BoolVarP(&j.req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
+	c.Flags().Var(pastTime(&j.req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	c.Flags().StringVar(&j.req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
+	return c
+}
+
+func newResync() *cobra.Command {
+	var j jobStarter
+	c := &cobra.Command{
+		Use:   "resync SYSTEM|PACT [RECORD]",
+		Short: "Read the shared records and the linked records again, and sync them",
+		Long: "Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n" +
+			"deleted. With RECORD, only that record is read. To see what differs, use \"entente verify\".\n" + recordHelp,
+		Args: cobra.RangeArgs(1, 2),
+		RunE: j.run,
+	}
+	j.addFlags(c, adminv1.Job_KIND_RESYNC)
+	return c
+}
+
+func newBackfillStatus() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "status [SYSTEM]",
+		Short: "Show the progress of backfills and resyncs",
+		Long: "Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the\n" +
+			"total means that records are still being listed.",
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			jobs, err := querySystem(c.Context(), &agents, args, (*admin.API).Jobs)
+			if err != nil {
+				return err
+			}
+			return render.Show(c, jobs.items, func(w io.Writer) error { return writeJobs(w, jobs.items) })
+		},
+	}
+	agents.addFlags(c, "system")
+	return c
+}
+
+func writeJobs(w io.Writer, jobs []*adminv1.Job) error {
+	t := render.NewTable(w, "SITE", "SYSTEM", "KIND", "STATE", "DONE", "PER SECOND", "ETA",
+		"SHARED", "LINKED", "CHANGED", "HELD", "UNCHANGED", "SKIPPED", "FAILED", "WAITING FOR")
+	for _, j := range jobs {
+		state, progress, eta, n := enumName(j.State), fmt.Sprintf("%d/%d", j.Done, j.Total), "-", j.Counts
+		phase := ": reading"
+		if j.Listing {
+			phase, progress = ": listing", progress+"+"
+		}
+		if j.State == adminv1.Job_STATE_RUNNING {
+			state += phase
+		}
+		if j.DryRun {
+			state += " (dry run)"
+		}
+		if j.RebindPending {
+			state += ", then a rebind"
+		}
+		if j.Remaining != nil {
+			eta = j.Remaining.AsDuration().String()
+		}
+		t.Row(j.Site, j.System, enumName(j.Kind), state, progress, fmt.Sprintf("%.1f", j.PerSecond), eta,
+			n.Shared, n.Linked, n.Changed, n.Held, n.Unchanged, n.Skipped, n.Failed, waitReason(j))
+	}
+	for _, j := range jobs {
+		if j.BeyondBrake > 0 {
+			fmt.Fprintf(t, "%s/%s: the create_out brake allows %d more records in this hour, so it may hold %d of the %d new ones\n",
+				j.Site, j.System, j.Counts.Shared-j.BeyondBrake, j.BeyondBrake, j.Counts.Shared)
+		}
+		writeWarnings(t, j.Warnings)
+	}
+	return t.Flush()
+}
+
+func waitReason(j *adminv1.Job) string {
+	if j.WaitCode == "" || j.WaitUntil == nil {
+		return render.OrDash(j.WaitCode)
+	}
+	return j.WaitCode + " until " + j.WaitUntil.AsTime().Format(time.TimeOnly+" MST")
+}
+
+// newSetJobState returns a command that moves a job to a state and suggests nextCommand.
+func newSetJobState(name, short string, state adminv1.Job_State, nextCommand string) *cobra.Command {
+	var agents selector
+	req := &adminv1.SetJobStateRequest{State: state}
+	c := &cobra.Command{
+		Use:   name + " SYSTEM",
+		Short: short,
+		Long:  short + ". Records that the job has already processed stay synced, and live edits are not affected.",
+		Args:  cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.System = args[0]
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.SetJobState(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			summary := fmt.Sprintf("the %s of %s is %s", enumName(resp.Job.Kind), req.System, enumName(resp.Job.State))
+			return render.Done(c, summary, agent.command(nextCommand, req.System), resp.Job)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	return c
+}

@@ -1,0 +1,197 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const restoredBrake = "restored"
+
+func newBrakes() *cobra.Command {
+	c := newBrakesList("brakes", "Review mass changes that were stopped for approval")
+	c.AddCommand(
+		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
+		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_RELEASE, "released", "Approve the changes that a brake stopped",
+			"Sync all changes that a brake has stopped, and reset its counter. To approve exactly the changes that you have\n"+
+				"reviewed, preview them with entente brakes show or --dry-run, then rerun with --confirm and the hash that the\n"+
+				"preview prints."),
+		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_DISCARD, "discarded", "Reject the changes that a brake stopped",
+			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
+				"To reject exactly the changes that you have reviewed, preview them with entente brakes show or --dry-run, then\n"+
+				"rerun with --confirm and the hash that the preview prints."))
+	return c
+}
+
+func newBrakesList(use, short string) *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   use,
+		Short: short,
+		Long: "List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are\n" +
+			"created, changed or deleted in a short time than the binding allows. Other changes keep syncing.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			brakes, err := query(c.Context(), &agents, (*admin.API).Brakes)
+			if err != nil {
+				return err
+			}
+			waiting := func(b *adminv1.Brake) bool { return b.Waiting > 0 }
+			return showList(c, brakes.items, "no brakes are engaged", waiting, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
+				for _, b := range brakes.items {
+					t.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)
+				}
+				if i := slices.IndexFunc(brakes.items, waiting); i >= 0 {
+					render.Next(t, brakes.agents[i].command("brakes show", brakes.items[i].System, brakes.items[i].Kind))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	render.AddExitCodeFlag(c, "changes are waiting for approval")
+	agents.addFlags(c, "system", "kind")
+	return c
+}
+
+func newBrakeShow() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "show SYSTEM KIND",
+		Short: "Preview the effect of releasing or discarding a brake",
+		Long: "Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n" +
+			"changed. The printed hash identifies this exact set of changes. KIND is as in entente brakes ls.",
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
+			if err != nil {
+				return err
+			}
+			return render.Show(c, resp, func(w io.Writer) error { return writeBrake(w, agent, resp) })
+		},
+	}
+	agents.addFlags(c)
+	return c
+}
+
+func writeBrake(w io.Writer, agent *client, resp *adminv1.GetBrakeResponse) error {
+	b, text := resp.Brake, admin.DescribeBrake(resp.Brake.Kind)
+	fmt.Fprintf(w, "system %s, pact %s: %s are stopped since %s; %d waiting, %d discarded earlier\n",
+		b.System, b.Pact, text.Changes, dateTime(b.Since), b.Waiting, b.Discarded)
+	fmt.Fprintf(w, "if released: %s\nif discarded: %s\n", text.Release, text.Discard)
+	if err := writeHolds(w, resp.Sample); err != nil {
+		return err
+	}
+	if more := int(b.Waiting) - len(resp.Sample); more > 0 {
+		fmt.Fprintf(w, "and %d more\n", more)
+	}
+	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--confirm", resp.Hash))
+	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--confirm", resp.Hash))
+	return nil
+}
+
+func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short, long string) *cobra.Command {
+	var agents selector
+	var dryRun, all bool
+	req := &adminv1.ResolveBrakeRequest{Action: action}
+	c := &cobra.Command{
+		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long,
+		Args: func(c *cobra.Command, args []string) error {
+			if all {
+				return cobra.ExactArgs(1)(c, args)
+			}
+			return cobra.ExactArgs(2)(c, args)
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			if req.Kind = args[len(args)-1]; !all {
+				req.System = args[0]
+			}
+			if dryRun {
+				return previewBrake(c, agent, req)
+			}
+			var resp *adminv1.ResolveBrakeResponse
+			if all {
+				resp, err = agent.resolveAllBrakes(c.Context(), req)
+			} else {
+				resp, err = agent.ResolveBrake(c.Context(), req)
+			}
+			if err != nil {
+				return err
+			}
+			summary := pastTense + " " + render.Count(int(resp.Resolved), "change")
+			if action == adminv1.ResolveBrakeRequest_ACTION_RELEASE {
+				summary += partnerBrakeHint(req.Kind)
+			} else if req.Kind == restoredBrake {
+				summary += "\nif this is a database, its sequences went back too; run entente binding prepare and its SQL before you insert rows"
+			}
+			return render.Done(c, summary, agent.command("brakes ls"), resp)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
+	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
+	c.Flags().BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")
+	c.MarkFlagsMutuallyExclusive("all", "confirm")
+	c.MarkFlagsMutuallyExclusive("all", "dry-run")
+	return c
+}
+
+// resolveAllBrakes is ResolveBrake for each system that has a brake of req.Kind.
+func (c *client) resolveAllBrakes(ctx context.Context, req *adminv1.ResolveBrakeRequest) (*adminv1.ResolveBrakeResponse, error) {
+	brakes, err := c.Brakes(ctx)
+	if err != nil {
+		return nil, err
+	}
+	total := &adminv1.ResolveBrakeResponse{}
+	for _, b := range brakes {
+		if b.Kind != req.Kind {
+			continue
+		}
+		resp, err := c.ResolveBrake(ctx, &adminv1.ResolveBrakeRequest{System: b.System, Kind: b.Kind, Action: req.Action, Reason: req.Reason})
+		if err != nil {
+			return nil, err
+		}
+		total.Resolved += resp.Resolved
+	}
+	return total, nil
+}
+
+// partnerBrakeHint returns a newline and a hint for the release of an outgoing brake, or "" for another
+// kind. An agent cannot see its partners' brakes, so its status looks synced while they hold the changes.
+func partnerBrakeHint(kind string) string {
+	change, outgoing := strings.CutSuffix(kind, "_out")
+	if !outgoing {
+		return ""
+	}
+	return "\na partner's " + change + "_in brake may now hold them, which is not shown here; ask each partner to run entente brakes ls"
+}
+
+func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequest) error {
+	resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: req.System, Kind: req.Kind})
+	if err != nil {
+		return err
+	}
+	effect := admin.DescribeBrake(req.Kind).Release
+	if req.Action == adminv1.ResolveBrakeRequest_ACTION_DISCARD {
+		effect = admin.DescribeBrake(req.Kind).Discard
+	}
+	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(int(resp.Brake.Waiting), "change"), effect)
+	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--confirm", resp.Hash), resp)
+}

@@ -1,0 +1,238 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// client is the connection of a command to one agent.
+type client struct {
+	*admin.API
+	cmd       *cobra.Command
+	socket    string
+	onlyAgent bool // the command selected no other agent
+}
+
+// clients returns the selected agents, sorted by socket.
+func (f *selector) clients() ([]*client, error) {
+	sockets, err := f.sockets()
+	if err != nil {
+		return nil, err
+	}
+	sockets = slices.Compact(slices.Sorted(slices.Values(sockets)))
+	clients := make([]*client, len(sockets))
+	for i, socket := range sockets {
+		clients[i] = &client{admin.NewClient(socket), f.cmd, socket, len(sockets) == 1}
+	}
+	return clients, nil
+}
+
+// client returns the selected agent. It fails if there are several.
+func (f *selector) client() (*client, error) {
+	clients, err := f.clients()
+	if err != nil {
+		return nil, err
+	}
+	if len(clients) > 1 {
+		var sockets []string
+		for _, c := range clients {
+			sockets = append(sockets, c.socket)
+		}
+		return nil, render.Usagef("%d agents are selected; choose one with --socket: %s", len(clients), strings.Join(sockets, ", "))
+	}
+	return clients[0], nil
+}
+
+// command returns the shell command line that runs "entente NAME ARGS..." on this agent.
+func (c *client) command(name string, args ...string) string {
+	line := "entente " + name
+	for _, arg := range args {
+		line += " " + render.Quote(arg)
+	}
+	if c.onlyAgent {
+		return render.Command(c.cmd, line)
+	}
+	return line + " --socket " + render.Quote(c.socket)
+}
+
+// applyCommand returns the current command line with --confirm set to hash.
+func applyCommand(c *cobra.Command, hash string) string {
+	line := c.CommandPath()
+	for _, arg := range c.Flags().Args() {
+		line += " " + render.Quote(arg)
+	}
+	c.Flags().Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			values = list.GetSlice()
+		}
+		for _, v := range values {
+			switch {
+			case f.Name == "confirm":
+			case f.Value.Type() != "bool":
+				line += " --" + f.Name + " " + render.Quote(v)
+			case v == "true":
+				line += " --" + f.Name
+			}
+		}
+	})
+	return line + " --confirm " + hash
+}
+
+// listing is the combined result of a query to several agents.
+type listing[T any] struct {
+	items  []T
+	agents []*client // agents[i] returned items[i]
+}
+
+// query calls list for every selected agent. If the query names a record, system, pact or field,
+// agents that do not have it are left out, unless none has it.
+func query[T any](ctx context.Context, f *selector, list func(*admin.API, context.Context) ([]T, error)) (all listing[T], err error) {
+	clients, err := f.clients()
+	if err != nil {
+		return all, err
+	}
+	var unknown []error
+	for _, c := range clients {
+		items, err := list(c.API, ctx)
+		switch code := adminrpc.CodeOf(err); {
+		case code == service.CodeUnknownField: // the most specific of these errors
+			unknown = slices.Insert(unknown, 0, err)
+		case code == service.CodeUnknownRecord, code == service.CodeUnknownName:
+			unknown = append(unknown, err)
+		case err != nil && code == "": // the connection failed
+			return all, render.EnvironmentError(fmt.Errorf("%s: %w", c.socket, err))
+		case err != nil && !c.onlyAgent:
+			return all, fmt.Errorf("%s: %w", c.socket, err)
+		case err != nil:
+			return all, err
+		}
+		for _, item := range items {
+			all.items, all.agents = append(all.items, item), append(all.agents, c)
+		}
+	}
+	if len(unknown) == len(clients) {
+		return all, unknown[0]
+	}
+	return all, nil
+}
+
+// queryOne is like query for a call that returns a single item.
+func queryOne[T any](ctx context.Context, f *selector, get func(*admin.API, context.Context) (T, error)) (listing[T], error) {
+	return query(ctx, f, func(api *admin.API, ctx context.Context) ([]T, error) {
+		item, err := get(api, ctx)
+		if err != nil {
+			return nil, err
+		}
+		return []T{item}, nil
+	})
+}
+
+// querySystem is like query, but keeps only the items of the system that args[0] names, if any.
+func querySystem[T interface{ GetSystem() string }](ctx context.Context, f *selector, args []string, list func(*admin.API, context.Context) ([]T, error)) (listing[T], error) {
+	system := optionalArg(args, 0)
+	if err := f.checkName(ctx, "system", system); err != nil {
+		return listing[T]{}, err
+	}
+	return query(ctx, f, func(api *admin.API, ctx context.Context) ([]T, error) {
+		items, err := list(api, ctx)
+		return slices.DeleteFunc(items, func(item T) bool { return system != "" && item.GetSystem() != system }), err
+	})
+}
+
+// names returns the sorted names of the agents' systems or pacts. kind is "system" or "pact".
+func (f *selector) names(ctx context.Context, kind string) ([]string, error) {
+	statuses, err := queryOne(ctx, f, (*admin.API).Status)
+	var names []string
+	for _, status := range statuses.items {
+		for _, s := range status.Systems {
+			names = append(names, map[string]string{"system": s.System, "pact": s.Pact}[kind])
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// checkName fails if a filter names a system or pact that no agent has, because an
+// empty list would suggest that all is well. An empty name is accepted.
+func (f *selector) checkName(ctx context.Context, kind, name string) error {
+	if name == "" {
+		return nil
+	}
+	known, err := f.names(ctx, kind)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(known, name) {
+		return render.Usagef("no %s %q (known: %s)", kind, name, strings.Join(known, ", "))
+	}
+	return nil
+}
+
+// showList prints the items of a list, and then applies --exit-code. The text form of a list
+// without items is the line empty.
+func showList[T any](c *cobra.Command, items []T, empty string, found func(T) bool, text func(io.Writer) error) error {
+	if len(items) == 0 {
+		text = func(w io.Writer) error {
+			_, err := fmt.Fprintln(w, empty)
+			return err
+		}
+	}
+	if err := render.Show(c, items, text); err != nil {
+		return err
+	}
+	return render.ExitIfFound(c, slices.ContainsFunc(items, found))
+}
+
+func always[T any](T) bool { return true }
+
+// report prints the outcome of an action, whose text form is written by text. Unless
+// exitCode is 0, the command then fails with it.
+func report(c *cobra.Command, summary string, result any, exitCode int, text func(io.Writer) error) error {
+	if err := render.Show(c, render.Result{OK: exitCode == render.ExitDone, Summary: summary, Result: result}, text); err != nil {
+		return err
+	}
+	if exitCode != render.ExitDone {
+		return render.Exit(exitCode)
+	}
+	return nil
+}
+
+// reportChange is like report for a command that previews its change unless it has
+// --confirm. It appends the state of the change and the command that makes it.
+// If hash is empty, there is nothing to apply and no next command is suggested.
+func reportChange(c *cobra.Command, summary string, result any, state adminv1.ChangeState, hash string, text func(io.Writer) error) error {
+	exitCode := render.ExitDone
+	if state == adminv1.ChangeState_CHANGE_STATE_STALE || state == adminv1.ChangeState_CHANGE_STATE_REFUSED {
+		exitCode = render.ExitInvalid
+	}
+	return report(c, summary, result, exitCode, func(w io.Writer) error {
+		if err := text(w); err != nil {
+			return err
+		}
+		switch state {
+		case adminv1.ChangeState_CHANGE_STATE_PLANNED:
+			fmt.Fprintln(w, "preview only: nothing was changed")
+		case adminv1.ChangeState_CHANGE_STATE_STALE:
+			fmt.Fprintln(w, "nothing was changed: the result differs from the plan with that hash")
+		default:
+			return nil
+		}
+		if hash != "" {
+			render.Next(w, applyCommand(c, hash))
+		}
+		return nil
+	})
+}

@@ -1,0 +1,203 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newConflicts() *cobra.Command {
+	c := newConflictsList("conflicts", "Review concurrent edits and restore overwritten values")
+	c.AddCommand(newConflictsList("ls", "List open conflicts"), newConflictsShow(), newConflictsKeep(), newConflictsRestore())
+	return c
+}
+
+func queryConflicts(ctx context.Context, agents *selector, req *adminv1.ListConflictsRequest) (listing[*adminv1.Conflict], error) {
+	if err := agents.checkName(ctx, "pact", req.Pact); err != nil {
+		return listing[*adminv1.Conflict]{}, err
+	}
+	return query(ctx, agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Conflict, error) { return api.Conflicts(ctx, req) })
+}
+
+func newConflictsList(use, short string) *cobra.Command {
+	var agents selector
+	req := &adminv1.ListConflictsRequest{}
+	c := &cobra.Command{
+		Use:   use,
+		Short: short,
+		Long: "List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field\n" +
+			"at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.\n" +
+			"The list also has the local values that the agent overwrote without having shared them, such as discarded edits.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			conflicts, err := queryConflicts(c.Context(), &agents, req)
+			if err != nil {
+				return err
+			}
+			return showList(c, conflicts.items, "no conflicts", always, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "PACT", "RECORD ID", "LOCAL RECORD", "FIELD", "STATE",
+					"LOSING AUTHOR", "EDITED", "LOSING VALUE", "CURRENT AUTHOR", "CURRENT VALUE", "OP")
+				for _, k := range conflicts.items {
+					t.Row(k.Site, k.Pact, k.Record, localNames(k.LocalRecords), k.Field, conflictState(k),
+						author(k.Loser, ""), dateTime(k.Loser.At), cell(k.Loser.Value), author(k.Current, ""), cell(k.Current.Value), k.Loser.Op)
+				}
+				first := conflicts.items[0]
+				render.Next(t, conflicts.agents[0].command("conflicts show", recordArg(first.Record, first.LocalRecords)))
+				return t.Flush()
+			})
+		},
+	}
+	render.AddExitCodeFlag(c, "a conflict is listed")
+	agents.addFlags(c, "record")
+	c.Flags().StringVar(&req.Pact, "pact", "", "only conflicts in this pact")
+	c.Flags().BoolVar(&req.IncludeResolved, "all", false, "include resolved conflicts, and routine overwrites such as of a default")
+	return c
+}
+
+func conflictState(c *adminv1.Conflict) string {
+	if c.Overwritten != "" {
+		return c.Overwritten
+	}
+	return enumName(c.State) + prefixed(", waiting for ", c.DecidingSite)
+}
+
+func newConflictsShow() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "show RECORD [FIELD]",
+		Short: "Show both values of each conflict of a record",
+		Long: "Show the winning and the losing value of each conflict of a record, in full.\n" +
+			recordHelp,
+		Args: cobra.RangeArgs(1, 2),
+		RunE: func(c *cobra.Command, args []string) error {
+			conflicts, err := queryConflicts(c.Context(), &agents, &adminv1.ListConflictsRequest{Record: args[0], Field: optionalArg(args, 1), IncludeResolved: true})
+			if err != nil {
+				return err
+			}
+			return render.Show(c, conflicts.items, func(w io.Writer) error {
+				for i, conflict := range conflicts.items {
+					writeConflict(w, conflicts.agents[i], conflict)
+				}
+				if len(conflicts.items) == 0 {
+					fmt.Fprintln(w, "no conflicts")
+				}
+				return nil
+			})
+		},
+	}
+	agents.addFlags(c)
+	return c
+}
+
+func writeConflict(w io.Writer, agent *client, c *adminv1.Conflict) {
+	fmt.Fprintf(w, "%s: record %s (%s) of pact %s, field %s: %s\n", c.Site, c.Record, localNames(c.LocalRecords), c.Pact, c.Field, conflictState(c))
+	writeVersion(w, "lost", c.Loser)
+	writeVersion(w, "won", c.Winner)
+	if c.OrderUncertain {
+		fmt.Fprintln(w, "  order uncertain: the edit that lost may have been the later one")
+	}
+	if c.Current.GetOp() != c.Winner.GetOp() {
+		writeVersion(w, "current", c.Current)
+	}
+	if c.Resolver != nil {
+		writeVersion(w, "resolved", c.Resolver)
+	}
+	record := recordArg(c.Record, c.LocalRecords)
+	switch open := c.State == adminv1.Conflict_STATE_OPEN; {
+	case open && c.Obstacle != "":
+		fmt.Fprintln(w, "  neither value can be chosen here:", c.Obstacle)
+	case open && c.Overruled:
+		fmt.Fprintln(w, "  the losing value cannot be restored: only a new opt-in in one of the systems subscribes the person again")
+	case open:
+		fmt.Fprintln(w, "  to restore the losing value:", agent.command("conflicts restore", record, c.Field, "--op", c.Loser.GetOp()))
+	}
+	if admin.CanKeep(c) {
+		fmt.Fprintln(w, "  to accept the current value:", agent.command("conflicts keep", record, c.Field, "--op", c.Loser.GetOp()))
+	}
+}
+
+func writeVersion(w io.Writer, label string, v *adminv1.FieldVersion) {
+	const indent = "\n           "
+	value := "(overwritten since; the agent no longer has the value)"
+	if v.GetValue() != nil {
+		value = strings.ReplaceAll(render.Printable(admin.ValueText(v.Value)), "\n", indent)
+	}
+	fmt.Fprintf(w, "  %-8s %s  by %s  op %s%s%s\n", label, dateTime(v.GetAt()), author(v, v.GetUser()), v.GetOp(), indent, value)
+}
+
+func newConflictsRestore() *cobra.Command {
+	var agents selector
+	req := &adminv1.RestoreConflictRequest{}
+	c := &cobra.Command{
+		Use:   "restore RECORD FIELD --op OP",
+		Short: "Restore the value that lost a conflict",
+		Long: "Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n" +
+			"An overwritten value that cannot be sent, as of a receive-only field, is written only to this site's system.\n" +
+			"Repeating the command has no further effect.\n" +
+			recordHelp,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.RestoreConflict(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			summary := fmt.Sprintf("restored %s of record %s (op %s)", resp.Field, req.Record, resp.Op)
+			if resp.Op == "" {
+				summary = fmt.Sprintf("restoring %s of record %s in this site's system only, because the value cannot be sent", resp.Field, req.Record)
+			}
+			if resp.AlreadyDone {
+				summary = fmt.Sprintf("%s of record %s was already restored (op %s)", resp.Field, req.Record, resp.Op)
+			}
+			return render.Done(c, summary, agent.command("conflicts show", req.Record), resp)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addPactFlag(c, &req.Pact)
+	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
+	cmdutil.RequireFlag(c, "op")
+	return c
+}
+
+func newConflictsKeep() *cobra.Command {
+	var agents selector
+	req := &adminv1.KeepConflictRequest{}
+	c := &cobra.Command{
+		Use:   "keep RECORD FIELD --op OP",
+		Short: "Close a conflict and keep the current value",
+		Long: "Close a conflict at all sites without changing the field. The losing value can no longer be restored.\n" +
+			recordHelp,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.KeepConflict(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			return render.Done(c, fmt.Sprintf("kept the current %s of record %s", resp.Field, req.Record), agent.command("conflicts ls"), resp)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addPactFlag(c, &req.Pact)
+	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
+	cmdutil.RequireFlag(c, "op")
+	return c
+}

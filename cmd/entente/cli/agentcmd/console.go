@@ -1,0 +1,37 @@
+package agentcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newConsole() *cobra.Command {
+	var agents selector
+	var role string
+	req := &adminv1.CreateLoginLinkRequest{}
+	roles := map[string]adminv1.ConsoleRole{"admin": adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, "viewer": adminv1.ConsoleRole_CONSOLE_ROLE_VIEWER}
+	c := &cobra.Command{
+		Use:   "console",
+		Short: "Print a login link for the agent's web console",
+		Long:  "Print a link that signs you in to the web console of a running agent.\n\n" + cmdutil.ConsoleHelp,
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if req.Role = roles[role]; req.Role == adminv1.ConsoleRole_CONSOLE_ROLE_UNSPECIFIED {
+				return render.Usagef("--role is %q, want admin or viewer", role)
+			}
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			return cmdutil.PrintLoginLink(c, agent, req)
+		},
+	}
+	agents.addFlags(c)
+	c.Flags().StringVar(&role, "role", "admin", "admin, or viewer for a session that can change nothing")
+	cmdutil.CompleteFlag(c, "role", func() []string { return cmdutil.SortedKeys(roles) })
+	c.Flags().StringVar(&req.User, "user", "", "name of the link's recipient, for the audit log (default: your account)")
+	return c
+}

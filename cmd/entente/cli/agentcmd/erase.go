@@ -1,0 +1,269 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+type eraseFlags struct {
+	search              adminv1.FindPersonRequest
+	reason              string
+	deleteLocal, dryRun bool
+}
+
+// erasure is the plan and the result of entente record erase.
+type erasure struct {
+	records  []*adminv1.ErasurePlan
+	found    []*adminv1.PersonRecord
+	warnings []string
+	erased   bool
+
+	requests []*adminv1.EraseRecordsRequest // with the hashes of their dry runs
+	partial  bool                           // the search has failed in part, or a record cannot be erased
+}
+
+func newErase() *cobra.Command {
+	var agents selector
+	var f eraseFlags
+	c := &cobra.Command{
+		Use:   "erase RECORD... | --email ADDRESS",
+		Short: "Erase records from the hub and from every agent",
+		Long: "Erase records from the hub and from every member's agent, with their comments, files, conflicts and history. This\n" +
+			"cannot be undone. RECORD is a ticket number, local key or record ID. --email selects the records that contain a\n" +
+			"person's address, and reads all linked records from your systems for that. The command shows what will happen\n" +
+			"to each copy, and asks first. A partner's copy is deleted if the pact and its binding allow that; otherwise its\n" +
+			"operator gets a task. The exit code is 1 if the search fails in part or a found record cannot be erased.",
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			if (len(args) == 0) == (f.search.Email == "") {
+				return render.Usagef("name either records or --email ADDRESS")
+			}
+			if err := display.CheckErasureReason(f.reason); err != nil {
+				return render.UsageError(err)
+			}
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			return f.run(c, agent.API, args, agent.command("record erase ls"))
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &f.reason)
+	c.Flags().StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
+	c.Flags().StringVar(&f.search.Pact, "pact", "", "only records of this pact")
+	c.Flags().BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")
+	c.Flags().BoolVar(&f.deleteLocal, "delete-local", false, "also delete the records in your own systems, instead of opening a task for each")
+	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be erased")
+	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
+	c.AddCommand(newErasureList())
+	return c
+}
+
+func (f *eraseFlags) run(c *cobra.Command, api *admin.API, names []string, listCommand string) error {
+	e, err := f.plan(c.Context(), api, names)
+	if err != nil {
+		return err
+	}
+	e.warnOfOtherPacts()
+	if yes, _ := c.Flags().GetBool("yes"); !render.Structured(c) {
+		e.write(c.OutOrStdout())
+	} else if !yes && !f.dryRun {
+		e.write(c.ErrOrStderr())
+	}
+	count := render.Count(len(e.records), "record")
+	summary, next, exitCode := "preview only: nothing was changed", "", render.ExitDone
+	switch {
+	case len(e.records) == 0:
+		summary = "found no record to erase"
+	case !f.dryRun:
+		if err := render.Confirm(c, "Permanently erase "+count+" at all sites?"); err != nil {
+			return err
+		}
+		if err := e.apply(c.Context(), api); err != nil {
+			return err
+		}
+		summary, next = "started the erasure of "+count, listCommand
+	}
+	if e.partial {
+		summary, exitCode = summary+"; other records may remain, see the warnings", render.ExitFailed
+	}
+	result := render.Object{"records": e.records, "found": e.found, "warnings": e.warnings, "erased": e.erased}
+	return report(c, summary, result, exitCode, func(w io.Writer) error {
+		fmt.Fprintln(w, summary)
+		render.Next(w, next)
+		return nil
+	})
+}
+
+// plan finds the records, and makes the dry runs.
+func (f *eraseFlags) plan(ctx context.Context, api *admin.API, names []string) (*erasure, error) {
+	e := &erasure{warnings: []string{}}
+	var records []*adminv1.RecordName
+	if len(names) > 0 {
+		for _, name := range names {
+			records = append(records, &adminv1.RecordName{Pact: f.search.Pact, Record: name})
+		}
+		return e, f.addRecords(ctx, api, e, records)
+	}
+	found, err := api.FindPerson(ctx, &f.search)
+	if err != nil {
+		return nil, err
+	}
+	e.found = found.Records
+	for _, gap := range found.Gaps {
+		e.warnings = append(e.warnings, display.SearchGap(gap))
+		e.partial = e.partial || gap.Kind != adminv1.SearchGap_KIND_SEALED && gap.Kind != adminv1.SearchGap_KIND_INACTIVE_PACT
+	}
+	// The right to erase depends on the type, and a missing one must not stop the other types.
+	for i, r := range e.found {
+		records = append(records, &adminv1.RecordName{Pact: r.Pact, Record: r.Record})
+		if i+1 < len(e.found) && e.found[i+1].Pact == r.Pact && e.found[i+1].Type == r.Type {
+			continue
+		}
+		if err := f.addRecords(ctx, api, e, records); adminrpc.CodeOf(err) == "erase.denied" {
+			e.warnings, e.partial = append(e.warnings, fmt.Sprintf("%s cannot be erased: %v", render.Count(len(records), "record"), err)), true
+		} else if err != nil {
+			return nil, err
+		}
+		records = nil
+	}
+	return e, nil
+}
+
+func (f *eraseFlags) addRecords(ctx context.Context, api *admin.API, e *erasure, records []*adminv1.RecordName) error {
+	for batch := range slices.Chunk(records, display.MaxErasures) {
+		req := &adminv1.EraseRecordsRequest{Records: batch, DeleteLocal: f.deleteLocal, Reason: f.reason}
+		resp, err := api.EraseRecords(ctx, req)
+		if err != nil {
+			return err
+		}
+		req.Hash = resp.Hash
+		e.requests, e.records = append(e.requests, req), append(e.records, resp.Records...)
+	}
+	return nil
+}
+
+// warnOfOtherPacts adds a warning for each record that stays in another pact.
+func (e *erasure) warnOfOtherPacts() {
+	planned := map[[2]string]bool{}
+	for _, r := range e.records {
+		planned[[2]string{r.Pact, r.Record}] = true
+	}
+	for _, r := range e.records {
+		for _, other := range r.AlsoShared {
+			if !planned[[2]string{other.Pact, other.Record}] {
+				e.warnings = append(e.warnings, fmt.Sprintf("%s %s is also shared in pact %s, which keeps its data as record %s", r.Type, r.Record, other.Pact, other.Record))
+			}
+		}
+	}
+}
+
+func (e *erasure) apply(ctx context.Context, api *admin.API) error {
+	done := 0
+	for _, req := range e.requests {
+		resp, err := api.EraseRecords(ctx, req)
+		if err == nil && resp.State != adminv1.ChangeState_CHANGE_STATE_DONE {
+			err = render.Usagef("the records have changed since the preview")
+		}
+		if err != nil {
+			return fmt.Errorf("stopped after %d of %d records; run the command again: %w", done, len(e.records), err)
+		}
+		done += len(resp.Records)
+	}
+	e.erased = true
+	return nil
+}
+
+func (e *erasure) write(w io.Writer) {
+	line := func(format string, args ...any) { fmt.Fprintln(w, render.OneLine(fmt.Sprintf(format, args...))) }
+	reasons := map[[2]string]string{}
+	for _, r := range e.found {
+		reasons[[2]string{r.Pact, r.Record}] = display.PersonMatches(r.Matches)
+	}
+	for _, r := range e.records {
+		line("%s %s in pact %s%s", r.Type, r.Record, r.Pact, prefixed(": ", fmt.Sprintf("%.80s", r.Title)))
+		if why := reasons[[2]string{r.Pact, r.Record}]; why != "" {
+			line("  found: %s", why)
+		}
+		if r.MergedWith != "" {
+			line("  merged with %s", r.MergedWith)
+		}
+		if r.AlreadyDone {
+			line("  erased already")
+		}
+		if r.Entries > 0 {
+			line("  comments, worklogs and files: %d", r.Entries)
+		}
+		for _, c := range r.Copies {
+			line("  %s: the copy%s in %s %s", c.Site, prefixed(" ", c.Number), c.System, display.CopyAction(c))
+		}
+	}
+	if len(e.records) > 0 {
+		line("%s", display.ErasureEffect)
+	}
+	for _, warning := range e.warnings {
+		line("warning: %s", warning)
+	}
+}
+
+func newErasureList() *cobra.Command {
+	var agents selector
+	req := &adminv1.ListErasuresRequest{Limit: math.MaxInt32}
+	c := &cobra.Command{
+		Use:   "ls [ID...]",
+		Short: "Show each site's progress with erasures",
+		Long: "List the erasures by all sites, or those of the records with the given IDs, with the report of each agent. An erasure\n" +
+			"is complete when every agent has erased its data, and each copy is deleted or was kept by its operator.",
+		Args: cobra.ArbitraryArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Records = args
+			erasures, err := query(c.Context(), &agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Erasure, error) {
+				resp, err := api.ListErasures(ctx, req)
+				return resp.GetErasures(), err
+			})
+			if err != nil {
+				return err
+			}
+			return showList(c, erasures.items, "no erasures", func(e *adminv1.Erasure) bool { return !e.Complete }, func(w io.Writer) error {
+				for _, e := range erasures.items {
+					writeErasure(w, e)
+				}
+				return nil
+			})
+		},
+	}
+	agents.addFlags(c, "record")
+	c.Flags().StringVar(&req.Pact, "pact", "", "only erasures in this pact")
+	c.Flags().BoolVar(&req.Incomplete, "incomplete", false, "only erasures that are not complete")
+	render.AddExitCodeFlag(c, "an erasure is not complete")
+	return c
+}
+
+func writeErasure(w io.Writer, e *adminv1.Erasure) {
+	state, hub := "in progress", "has not received the erasure yet"
+	if e.Complete {
+		state = "complete"
+	}
+	if e.HubAccepted {
+		hub = "has dropped the record"
+	}
+	fmt.Fprintf(w, "%s %s in pact %s, erased by %s at %s: %s\n  hub: %s\n", e.Type, e.Record, e.Pact, e.ErasedBy, dateTime(e.EraseTime), state, hub)
+	for _, r := range e.Reports {
+		fmt.Fprintf(w, "  %s/%s: %s\n", r.Site, r.Agent, display.ErasureReport(r))
+	}
+	if len(e.LocalRecords) > 0 {
+		fmt.Fprintf(w, "  still in your systems: %s\n", localNames(e.LocalRecords))
+	}
+}

@@ -1,0 +1,260 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newHolds() *cobra.Command {
+	c := newHoldsList("holds", "Review fields and records that could not be synced")
+	c.AddCommand(
+		newHoldsList("ls", "List holds, grouped by cause"), newHoldsShow(),
+		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_RETRY, "retried", "Retry held changes after fixing the cause",
+			"Retry held changes after you have fixed the cause. A change that fails again is held again, so nothing is\n"+
+				"lost."),
+		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_SKIP, "skipped", "Skip held changes",
+			"Close holds without syncing their changes. An incoming value is ignored until a newer one arrives. A local\n"+
+				"edit stays unshared until the field is edited again or overwritten by another site. A hold on a whole record\n"+
+				"can be skipped only if a brake, an erasure or a deletion at another site caused it."),
+		newResolveHolds(adminv1.HoldAction_HOLD_ACTION_ACK, "acknowledged", "Acknowledge holds so that they stop alerting",
+			"Acknowledge holds. They stay open but no longer count as needing action. If a different value is held\n"+
+				"later, it opens a new hold."),
+		newHoldsChoose())
+	return c
+}
+
+func newHoldsChoose() *cobra.Command {
+	var agents selector
+	var all bool
+	req := &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_CHOOSE, Filter: &adminv1.HoldFilter{}}
+	c := &cobra.Command{
+		Use:   "choose mine|theirs|copy|link",
+		Short: "Decide on rows with the same key, or on records that both sides had",
+		Long: "Answer the question of a hold.\n\n" +
+			"key.collision: two sites have different rows with one primary key. If they are the same row, choose mine to\n" +
+			"keep the local values or theirs to take the other site's; entente conflicts lists the replaced values. If they\n" +
+			"are not, give one of them another key in its table instead.\n\n" +
+			"initial_sync.existing: two systems had records before they were bound, and there is no key. Choose copy if\n" +
+			"these are different records, or link if they are copies of each other. Linking matches equal primary keys or\n" +
+			"numbers, or the fields in --link-by, and copies the records without a match.\n\n" +
+			"Select the holds with --record, --system or --all.",
+		Example:   "  entente holds choose theirs --all\n  entente holds choose link --system jira --link-by title",
+		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
+		ValidArgs: []string{string(model.ChooseMine), string(model.ChooseTheirs), string(model.ChooseCopy), string(model.ChooseLink)},
+		RunE: func(c *cobra.Command, args []string) error {
+			if proto.Size(req.Filter) == 0 && !all {
+				return render.Usagef("select holds with --record, --system or --all")
+			}
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			req.Choice = args[0]
+			total, err := agent.ResolveAllHolds(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			if req.DryRun {
+				return render.Done(c, fmt.Sprintf("dry run: would choose %s for %s", req.Choice, render.Count(int(total.Matched), "hold")), "", total)
+			}
+			return render.Done(c, fmt.Sprintf("chose %s for %s", req.Choice, render.Count(int(total.Resolved), "hold")), agent.command("holds ls"), total)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addHoldFilterFlags(c, req.Filter)
+	c.Flags().StringSliceVar(&req.LinkBy, "link-by", nil, "with link: pact fields that must be equal")
+	c.Flags().BoolVar(&all, "all", false, "select all holds that offer the choice")
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
+	return c
+}
+
+func newHoldsList(use, short string) *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   use,
+		Short: short,
+		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that is not being\n" +
+			"synced, for example because a value has no mapping. Everything else keeps syncing.\n" +
+			"HOLDS counts all holds, and NEED ACTION those that need action. The rest are quiet holds, which record a\n" +
+			"setting or have waited for less than 10 minutes, and holds that were acknowledged or skipped.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			groups, err := query(c.Context(), &agents, (*admin.API).HoldGroups)
+			if err != nil {
+				return err
+			}
+			waiting := func(g *adminv1.HoldGroup) bool { return g.Waiting > 0 }
+			return showList(c, groups.items, "no holds", waiting, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "SYSTEM", "CODE", "FIELD", "DIRECTION", "HOLDS", "NEED ACTION", "OLDEST", "EXAMPLE", "MESSAGE")
+				for _, g := range groups.items {
+					message := g.Oldest.Message
+					if needsCauseFlag(groups.items, g) {
+						message += " (--cause " + g.Cause + ")"
+					}
+					t.Row(g.Site, g.System, g.Code, render.OrDash(g.Field), direction(g.Outgoing), g.Holds, g.Waiting,
+						dateTime(g.Oldest.Since), admin.RecordName(g.Oldest), message)
+				}
+				i := max(0, slices.IndexFunc(groups.items, waiting))
+				writeNextSteps(t, groups.agents[i], groups.items[i], needsCauseFlag(groups.items, groups.items[i]))
+				return t.Flush()
+			})
+		},
+	}
+	render.AddExitCodeFlag(c, "a hold needs action")
+	agents.addFlags(c, "code")
+	return c
+}
+
+// needsCauseFlag reports whether only --cause tells g from another group.
+func needsCauseFlag(all []*adminv1.HoldGroup, g *adminv1.HoldGroup) bool {
+	return slices.ContainsFunc(all, func(other *adminv1.HoldGroup) bool {
+		return other != g && other.Site == g.Site && other.System == g.System && other.Code == g.Code && other.Field == g.Field
+	})
+}
+
+// writeNextSteps prints the commands that examine and resolve a group of holds.
+func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bool) {
+	if kind, ok := strings.CutPrefix(g.Code, model.BrakePrefix); ok && g.Waiting > 0 { // a retry would leave the brake engaged
+		render.Next(w, agent.command("brakes show", g.System, kind))
+		return
+	}
+	flag, name := "--code", g.Code
+	if byCause {
+		flag, name = "--cause", g.Cause
+	}
+	render.Next(w, agent.command("holds show", flag, name))
+	if g.Waiting == 0 {
+		fmt.Fprintln(w, "no hold needs action")
+		return
+	}
+	switch g.Code {
+	case "counter.negative": // that hold closes by itself
+	case "conflict.ask", "conflict.merge": // a retry would find the same two values
+		fmt.Fprintln(w, "to choose a value:", agent.command("conflicts show", g.System+":"+admin.RecordName(g.Oldest)))
+	case "key.collision":
+		name := admin.RecordName(g.Oldest)
+		fmt.Fprintln(w, "if it is the same row, keep this site's values:", agent.command("holds choose mine", "--system", g.System, "--record", name))
+		fmt.Fprintln(w, "or take the other site's for all such rows:", agent.command("holds choose theirs", "--all"))
+		fmt.Fprintln(w, "if it is another row, change its primary key in the table")
+	case "initial_sync.existing":
+		fmt.Fprintln(w, "if the two sides have different records:", agent.command("holds choose copy", "--system", g.System))
+		fmt.Fprintln(w, "if they have copies of the same records:", agent.command("holds choose link", "--system", g.System))
+	case "entry.not_removed", "entry.kept_elsewhere":
+		fmt.Fprintln(w, "if a hold stays open after the content was removed:", agent.command("holds ack", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
+	default:
+		fmt.Fprintln(w, "after fixing the cause:", agent.command("holds retry", flag, name))
+	}
+}
+
+func addHoldFilterFlags(c *cobra.Command, f *adminv1.HoldFilter) {
+	c.Flags().StringVar(&f.System, "system", "", "only holds in this system")
+	c.Flags().StringVar(&f.Cause, "cause", "", "only holds with this cause, as entente holds ls shows it for causes with the same code and field")
+	c.Flags().StringVar(&f.Code, "code", "", "only holds with this error code")
+	c.Flags().StringVar(&f.Field, "field", "", "only holds on this field")
+	c.Flags().StringVar(&f.Record, "record", "", "only holds on this record: its number (OPS-12), local key (10042) or record ID (32 hex digits)")
+}
+
+func newHoldsShow() *cobra.Command {
+	var agents selector
+	filter := &adminv1.HoldFilter{}
+	c := &cobra.Command{
+		Use:   "show",
+		Short: "List individual holds",
+		Long: "List individual holds with their record, field, cause and any operator decision. Use the flags to filter the\n" +
+			"list.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if err := agents.checkName(c.Context(), "system", filter.System); err != nil {
+				return err
+			}
+			holds, err := query(c.Context(), &agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Hold, error) { return api.Holds(ctx, filter) })
+			if err != nil {
+				return err
+			}
+			// The code is checked only now, because a newer agent may use codes that this CLI lacks.
+			if len(holds.items) == 0 && filter.Code != "" {
+				if _, err := codes.Lookup(filter.Code); err != nil {
+					return render.UsageError(err)
+				}
+			}
+			return showList(c, holds.items, "no holds", always, func(w io.Writer) error { return writeHolds(w, holds.items) })
+		},
+	}
+	render.AddExitCodeFlag(c, "a hold is listed")
+	agents.addFlags(c, "record")
+	addHoldFilterFlags(c, filter)
+	return c
+}
+
+func writeHolds(w io.Writer, holds []*adminv1.Hold) error {
+	t := render.NewTable(w, "SYSTEM", "KEY", "NUMBER", "FIELD", "CODE", "DIRECTION", "SINCE", "RECORD ID", "RESOLUTION", "MESSAGE")
+	for _, h := range holds {
+		resolution := "-"
+		if h.Resolution != nil {
+			resolution = enumName(h.Resolution.Action) + prefixed(" by ", h.Resolution.By)
+		} else if h.Quiet {
+			resolution = "none needed"
+		}
+		field, _, _ := strings.Cut(render.OrDash(h.Field), "/") // omits the hash of a set element
+		if h.Element != "" {
+			field += fmt.Sprintf(" %q", h.Element)
+		}
+		t.Row(h.System, render.OrDash(h.Key), render.OrDash(h.Number), field, h.Code, direction(h.Outgoing), dateTime(h.Since), h.Record, resolution, h.Message)
+	}
+	return t.Flush()
+}
+
+func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *cobra.Command {
+	var agents selector
+	var all bool
+	req := &adminv1.ResolveHoldsRequest{Action: action, Filter: &adminv1.HoldFilter{}}
+	c := &cobra.Command{
+		Use: enumName(action), Short: short, Long: long + "\nSelect the holds with --cause, --code, --field, --record, --system or --all. Without one of these, the command\n" +
+			"fails and changes nothing.", Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if proto.Size(req.Filter) == 0 && !all {
+				return render.Usagef("select holds with --cause, --code, --field, --record, --system or --all")
+			}
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			total, err := agent.ResolveAllHolds(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			if req.DryRun {
+				return render.Done(c, fmt.Sprintf("dry run: would %s %s", enumName(action), render.Count(int(total.Matched), "hold")), "", total)
+			}
+			summary := pastTense + " " + render.Count(int(total.Resolved), "hold")
+			if total.Refused > 0 && action == adminv1.HoldAction_HOLD_ACTION_RETRY {
+				summary += fmt.Sprintf("; left %d whose records were merged and still exist", total.Refused)
+			} else if total.Refused > 0 {
+				summary += fmt.Sprintf("; left %d on whole records", total.Refused)
+			}
+			if total.Resolved > 0 && action == adminv1.HoldAction_HOLD_ACTION_RETRY {
+				summary += "; a hold reopens if its cause remains"
+			}
+			return render.Done(c, summary, agent.command("holds ls"), total)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addHoldFilterFlags(c, req.Filter)
+	c.Flags().BoolVar(&all, "all", false, "select all holds of the agent")
+	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")
+	return c
+}

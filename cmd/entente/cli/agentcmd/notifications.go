@@ -1,0 +1,55 @@
+package agentcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/health/notify"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+)
+
+func newTestNotifications() *cobra.Command {
+	var file string
+	c := &cobra.Command{
+		Use:   "test-notifications",
+		Short: "Send a test message to each notification destination",
+		Long: "Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n" +
+			"The command fails if a destination does not accept the message.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			loaded, err := config.LoadNotifications(file)
+			if err != nil {
+				return err
+			}
+			if len(loaded.Destinations) == 0 {
+				return render.Usagef("%s has no notifications key; see docs/guides/notifications.md", file)
+			}
+			var failures []error
+			names := slices.Sorted(maps.Keys(loaded.Destinations))
+			for _, name := range names {
+				ctx, cancel := context.WithTimeout(c.Context(), notify.Timeout)
+				err := loaded.Destinations[name].Send(ctx, loaded.TestMessage(time.Now()))
+				cancel()
+				if err != nil {
+					failures = append(failures, fmt.Errorf("%s: %w", name, err))
+				}
+			}
+			if len(failures) > 0 {
+				return render.EnvironmentError(errors.Join(failures...))
+			}
+			return render.Done(c, "sent a test message by "+strings.Join(names, ", "), "", names)
+		},
+	}
+	cmdutil.AddAgentFileFlag(c, &file)
+	render.AddOutputFlag(c)
+	return c
+}

@@ -1,0 +1,86 @@
+package agentcmd
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const pauseNameHelp = "NAME is a system, a binding, or a pact, which selects all of this agent's systems in that pact."
+
+// addPauseFlags adds the flags and the argument check that pause and resume share.
+func addPauseFlags(c *cobra.Command, agents *selector, reason *string) {
+	agents.addFlags(c)
+	addReasonFlag(c, reason)
+	all := c.Flags().Bool("all", false, "select all systems of the agent")
+	c.Args = cobra.MatchAll(cobra.MaximumNArgs(1), func(_ *cobra.Command, args []string) error {
+		if *all == (optionalArg(args, 0) != "") {
+			return errors.New("name a system, a binding or a pact, or add --all for the whole agent")
+		}
+		return nil
+	})
+}
+
+func newPause() *cobra.Command {
+	var agents selector
+	req := &adminv1.PauseSystemsRequest{}
+	c := &cobra.Command{
+		Use:   "pause NAME | --all",
+		Short: "Pause syncing",
+		Long: "Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n" +
+			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n" + pauseNameHelp,
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Name = optionalArg(args, 0)
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.PauseSystems(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			return render.Done(c, pausedSystems(resp.Pauses), agent.command("agent resume", cmp.Or(req.Name, "--all")), resp.Pauses)
+		},
+	}
+	addPauseFlags(c, &agents, &req.Reason)
+	c.Flags().StringVar(&req.Notice, "notice", "", "message for the other sites, shown in their status (default: they are not notified)")
+	c.Flags().Var(&timeValue{target: &req.Until, future: true}, "until", "resume automatically after a duration (2h, 1d), or at a time (RFC 3339) or date (2026-01-31)")
+	return c
+}
+
+func newResume() *cobra.Command {
+	var agents selector
+	req := &adminv1.ResumeSystemsRequest{}
+	c := &cobra.Command{
+		Use:   "resume NAME | --all",
+		Short: "Resume syncing",
+		Long:  "Resume syncing a paused system. Changes made on either side during the pause are synced.\n" + pauseNameHelp,
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Name = optionalArg(args, 0)
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.ResumeSystems(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			return render.Done(c, "resumed; "+pausedSystems(resp.Pauses), agent.command("status"), resp.Pauses)
+		},
+	}
+	addPauseFlags(c, &agents, &req.Reason)
+	return c
+}
+
+func pausedSystems(pauses []*adminv1.Pause) string {
+	var names []string
+	for _, p := range pauses {
+		names = append(names, p.System)
+	}
+	return cmp.Or(prefixed("paused: ", strings.Join(names, ", ")), "nothing is paused")
+}

@@ -1,0 +1,347 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// maxStdinBindingBytes limits a binding that is read from standard input.
+const maxStdinBindingBytes = 1 << 20
+
+func newPlan() *cobra.Command {
+	var p planner
+	c := &cobra.Command{
+		Use:   "plan -f FILE | --system SYSTEM",
+		Short: "Preview the effect of a binding change on live data",
+		Long: "Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's\n" +
+			"records, simulates a sync with both the active and the new binding, and shows the differences. Pass the\n" +
+			"printed hash to entente binding apply.\n" +
+			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n" +
+			"run, each write is validated with it.",
+		Args: cobra.NoArgs,
+		RunE: p.run,
+	}
+	p.addFileFlag(c)
+	p.addFlags(c)
+	c.Flags().StringVar(&p.req.System, "system", "", "plan this system's active binding; with -f, select its binding in a file that has several")
+	c.MarkFlagsOneRequired("file", "system")
+	c.Flags().Uint32Var(&p.req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
+	render.AddExitCodeFlag(c, "the plan has changes")
+	c.AddCommand(newPlanList(), newPlanCancel())
+	return c
+}
+
+func newApply() *cobra.Command {
+	var p planner
+	c := &cobra.Command{
+		Use:   "apply -f FILE --confirm HASH",
+		Short: "Activate a binding change that you have planned",
+		Long: "Activate a changed binding. Preview it first with entente binding plan, then run this command with the hash that\n" +
+			"the preview prints. The agent plans the change again. If the result differs, nothing is applied and the new plan\n" +
+			"is shown. Otherwise the agent writes it to its binding file, and resyncs all records in the background.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, args []string) error {
+			if p.req.Hash == "" { // the agent would apply the binding unconditionally
+				return render.Usagef("--confirm needs the hash printed by entente binding plan")
+			}
+			p.req.Apply = true
+			return p.run(c, args)
+		},
+	}
+	p.addFileFlag(c)
+	p.addFlags(c)
+	addReasonFlag(c, &p.req.Reason)
+	c.Flags().StringVar(&p.req.System, "system", "", "select this system's binding in a file that has several")
+	c.Flags().StringVar(&p.req.Hash, "confirm", "", "hash printed by entente binding plan")
+	cmdutil.RequireFlag(c, "confirm")
+	cmdutil.RequireFlag(c, "file")
+	return c
+}
+
+// planner holds the flags of the commands that run a plan.
+type planner struct {
+	agents   selector
+	req      adminv1.StartPlanRequest
+	selected string // the value of --system if there is also a file
+}
+
+func (p *planner) addFileFlag(c *cobra.Command) {
+	c.Flags().StringVarP(&p.req.File, "file", "f", "", "file with the new binding; - reads standard input")
+}
+
+func (p *planner) addFlags(c *cobra.Command) {
+	p.agents.addFlags(c)
+	addRateFlag(c, &p.req.Rate)
+}
+
+// run starts a plan, shows its progress and prints the outcome.
+func (p *planner) run(c *cobra.Command, _ []string) error {
+	if p.req.File != "" {
+		source, err := readBinding(c.InOrStdin(), p.req.File, p.req.System)
+		if err != nil {
+			return render.UsageError(err)
+		}
+		p.req.Source, p.selected, p.req.System = string(source), p.req.System, ""
+	}
+	agent, err := p.agents.client()
+	if err != nil {
+		return err
+	}
+	started, err := agent.StartPlan(c.Context(), &p.req)
+	if err != nil {
+		return err
+	}
+	plan, err := waitForPlan(c.Context(), agent, started.Plan, render.NewProgress(c.ErrOrStderr()))
+	if err != nil {
+		return err
+	}
+	exitCode := render.ExitFailed
+	switch plan.State {
+	case adminv1.Plan_STATE_DONE, adminv1.Plan_STATE_APPLIED:
+		exitCode = render.ExitDone
+	case adminv1.Plan_STATE_STALE:
+		exitCode = render.ExitInvalid
+	}
+	if err := report(c, planSummary(plan), plan, exitCode, func(w io.Writer) error { return p.writePlan(w, agent, plan) }); err != nil {
+		return err
+	}
+	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0)
+}
+
+// readBinding returns the text of a binding, with the files that it refers to inlined. system selects
+// one of several documents.
+func readBinding(stdin io.Reader, file, system string) (source []byte, err error) {
+	if file == "-" {
+		source, err = io.ReadAll(io.LimitReader(stdin, maxStdinBindingBytes))
+	} else {
+		source, err = os.ReadFile(file)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if source, err = binding.Select(file, source, system); err != nil || file == "-" {
+		return source, err
+	}
+	source, findings := binding.Bundle(file, source, func(path string) ([]byte, error) {
+		return os.ReadFile(filepath.Join(filepath.Dir(file), path))
+	})
+	if len(findings) > 0 {
+		return nil, yamlfile.Err(findings)
+	}
+	return source, nil
+}
+
+// waitForPlan shows the progress of a plan until it ends. If ctx ends first, it cancels the plan.
+func waitForPlan(ctx context.Context, agent *client, plan *adminv1.Plan, bar *render.Progress) (*adminv1.Plan, error) {
+	defer bar.Clear()
+	for plan.State == adminv1.Plan_STATE_RUNNING {
+		time.Sleep(render.ProgressInterval)
+		resp, err := agent.GetPlan(ctx, &adminv1.GetPlanRequest{Id: plan.Id})
+		if ctx.Err() != nil {
+			_, err := agent.CancelPlan(context.WithoutCancel(ctx), &adminv1.CancelPlanRequest{Id: plan.Id})
+			return nil, cmp.Or(err, ctx.Err())
+		}
+		if err != nil {
+			return nil, err
+		}
+		plan = resp.Plan
+		bar.Update(time.Now(), int(plan.Done), int(plan.Total), "")
+	}
+	return plan, nil
+}
+
+func planSummary(p *adminv1.Plan) string {
+	if p.Outcome == nil {
+		return enumName(p.State) + prefixed(": ", p.Error)
+	}
+	n := p.Outcome.Counts
+	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
+		render.Count(int(p.Done), "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
+	if n.Failed > 0 {
+		text += fmt.Sprintf(", %d unreadable", n.Failed)
+	}
+	if p.Outcome.Busy > 0 {
+		text += fmt.Sprintf(", %d not planned because a write is in progress", p.Outcome.Busy)
+	}
+	return text
+}
+
+func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) error {
+	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
+		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
+	fmt.Fprintln(w, planSummary(plan))
+	if plan.Outcome != nil {
+		if err := writeOutcome(w, plan); err != nil {
+			return err
+		}
+	}
+	apply := agent.command("binding apply", "-f", p.req.File, "--confirm", plan.Hash)
+	if p.selected != "" {
+		apply += " --system " + render.Quote(p.selected)
+	}
+	if p.req.System != "" {
+		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--confirm", plan.Hash)
+	}
+	switch plan.State {
+	case adminv1.Plan_STATE_APPLIED:
+		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
+		fmt.Fprintln(w, "to revert:", agent.command("binding rollback", plan.System))
+		render.Next(w, agent.command("backfill status", plan.System))
+		return nil
+	case adminv1.Plan_STATE_STALE:
+		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
+		render.Next(w, apply)
+		return nil
+	}
+	fmt.Fprintln(w, "nothing was written")
+	switch {
+	case plan.State != adminv1.Plan_STATE_DONE:
+	case plan.Sample > 0:
+		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
+	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
+		render.Next(w, agent.command("agent resume", plan.System))
+	case plan.ActiveRevision == plan.CandidateRevision && p.req.System == "":
+		fmt.Fprintln(w, "this binding is already active; a saved binding file applies by itself, so plan a copy, or set manual_reload in the agent's file")
+	case p.req.System == "" || p.req.Version != 0:
+		render.Next(w, apply)
+	}
+	return nil
+}
+
+func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
+	outcome, t := plan.Outcome, render.NewTable(w)
+	if plan.Paused {
+		fmt.Fprintf(t, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
+	}
+	if len(outcome.Effects) > 0 {
+		verb := "would"
+		if plan.State == adminv1.Plan_STATE_APPLIED {
+			verb = "will"
+		}
+		fmt.Fprintf(t, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
+		fmt.Fprintf(t, "at the other sites: %s %s\n", verb, describeTotals(outcome.Outgoing))
+		t.Row("  COUNT", "FIELD", "EFFECT", "EXAMPLES")
+	}
+	for _, e := range outcome.Effects {
+		t.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), describeAction(e.Action), describeExamples(e.Examples, e.Count))
+	}
+	if outcome.ValidatedWrites > 0 {
+		fmt.Fprintf(t, "%s validated %s with its own dry run\n", plan.System, render.Count(int(outcome.ValidatedWrites), "write"))
+	}
+	writeWarnings(t, outcome.Warnings)
+	for _, problem := range plan.Problems {
+		fmt.Fprintln(t, "note: the agent is not ready, so changes from other sites may be missing:", render.OneLine(problem.Message))
+	}
+	return t.Flush()
+}
+
+func describeTotals(t *adminv1.PlanTotals) string {
+	text := fmt.Sprintf("create %s, change %s", render.Count(int(t.Creates), "record"), render.Count(int(t.Fields), "field"))
+	for _, field := range cmdutil.SortedKeys(t.Transitions) {
+		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
+	}
+	if t.Entries > 0 {
+		text += fmt.Sprintf(", write %d comments or other entries", t.Entries)
+	}
+	return text
+}
+
+// describeHolds sums the holds of both directions, because all of them open at this site.
+func describeHolds(outcome *adminv1.PlanOutcome) (text string) {
+	holds := map[string]uint32{}
+	maps.Copy(holds, outcome.Incoming.Holds)
+	for code, n := range outcome.Outgoing.Holds {
+		holds[code] += n
+	}
+	for _, code := range cmdutil.SortedKeys(holds) {
+		text += fmt.Sprintf(", hold %d (%s)", holds[code], code)
+	}
+	return text
+}
+
+func describeAction(a *adminv1.PlanAction) string {
+	return admin.PlanActionText(a) + prefixed(": ", a.Code)
+}
+
+func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
+	var texts []string
+	for _, e := range examples {
+		name := cmp.Or(e.Number, e.Key)
+		switch {
+		case e.From != nil:
+			texts = append(texts, name+": "+cell(e.From)+" -> "+cell(e.To))
+		case e.To != nil:
+			texts = append(texts, name+": "+cell(e.To))
+		default:
+			texts = append(texts, name)
+		}
+	}
+	if int(total) > len(examples) {
+		texts = append(texts, "...")
+	}
+	return strings.Join(texts, "; ")
+}
+
+func newPlanList() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "ls",
+		Short: "List recent plans and their progress",
+		Long:  "List recent plans and their progress. Plans are not kept when the agent restarts.",
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			plans, err := query(c.Context(), &agents, (*admin.API).Plans)
+			if err != nil {
+				return err
+			}
+			return render.Show(c, plans.items, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
+				for _, p := range plans.items {
+					t.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
+						p.ActiveRevision, p.CandidateRevision, render.OrDash(p.Hash), dateTime(p.Started))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	agents.addFlags(c, "id")
+	return c
+}
+
+func newPlanCancel() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "cancel ID",
+		Short: "Cancel a running plan",
+		Long:  "Cancel a running plan. This has no effect on any data, because plans do not write.",
+		Args:  cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			if _, err := agent.CancelPlan(c.Context(), &adminv1.CancelPlanRequest{Id: args[0]}); err != nil {
+				return err
+			}
+			return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)
+		},
+	}
+	agents.addFlags(c)
+	return c
+}

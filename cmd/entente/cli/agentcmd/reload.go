@@ -1,0 +1,83 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+func newReload() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "reload",
+		Short: "Make a running agent read its configuration again",
+		Long: "Make a running agent read its file, its bindings and their people tables again, and wait for the result. If a\n" +
+			"file is invalid, the previous configuration keeps running and the errors are shown. The agent also reloads on\n" +
+			"SIGHUP, and by itself when a file changes, unless its file sets manual_reload.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
+			if err != nil {
+				return err
+			}
+			summary, exitCode := "reloaded the configuration", render.ExitDone
+			if len(resp.Findings) > 0 {
+				summary, exitCode = "nothing was changed; the previous configuration keeps running", render.ExitInvalid
+			}
+			return report(c, summary, resp, exitCode, func(w io.Writer) error {
+				writeReload(w, resp)
+				_, err := fmt.Fprintln(w, summary)
+				return err
+			})
+		},
+	}
+	agents.addFlags(c)
+	return c
+}
+
+// writeReload prints the findings of a reload and the systems that do not run.
+func writeReload(w io.Writer, resp *adminv1.ReloadConfigResponse) {
+	var findings []yamlfile.Finding
+	for _, f := range resp.Findings {
+		findings = append(findings, yamlfile.Finding{
+			Code: f.Code, File: f.File, Line: int(f.Line), Column: int(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion,
+		})
+	}
+	render.Findings(w, findings)
+	for _, stopped := range resp.Stopped {
+		fmt.Fprintln(w, render.OneLine(stopped.Message))
+	}
+}
+
+// reloadOnHangup returns a task that calls reload after each SIGHUP, and a function that restores
+// the signal's default action. The signal no longer ends the process when it returns.
+func reloadOnHangup(reload func(context.Context) error, log *slog.Logger) (task func(context.Context) error, stop func()) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	return func(ctx context.Context) error {
+		for {
+			select {
+			case <-ctx.Done():
+				return nil
+			case <-hangups:
+				if err := reload(ctx); err != nil && ctx.Err() == nil {
+					log.Warn("cannot reload the configuration", "error", err)
+				}
+			}
+		}
+	}, func() { signal.Stop(hangups) }
+}

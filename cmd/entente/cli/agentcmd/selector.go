@@ -1,0 +1,87 @@
+package agentcmd
+
+import (
+	"cmp"
+	"errors"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+)
+
+// selector holds the flags that select the agents to connect to.
+type selector struct {
+	cmd     *cobra.Command
+	paths   []string
+	agent   string
+	context cmdutil.ContextFlag
+}
+
+// add adds the flags to c. Unless c already uses -f for another file, -f is a
+// synonym for --agent.
+func (f *selector) add(c *cobra.Command) {
+	f.cmd = c
+	c.Flags().StringVar(&f.agent, "agent", "", "the agent's configuration file or directory (default: ./"+cmdutil.AgentFile+", the selected context, or entente dev)")
+	c.Flags().StringArrayVar(&f.paths, "socket", nil, "admin socket of an agent; may be repeated")
+	f.context.Add(c)
+	selectors := []string{"agent", "socket", "context"}
+	for _, flag := range selectors {
+		render.MarkSelector(c, "agent", flag, flag)
+	}
+	if c.Flags().Lookup("file") == nil {
+		c.Flags().StringVarP(&f.agent, "file", "f", "", "same as --agent")
+		render.MarkSelector(c, "agent", "file", "agent")
+		selectors = append(selectors, "file")
+	}
+	c.MarkFlagsMutuallyExclusive(selectors...)
+}
+
+// sockets returns the admin sockets of the selected agents. In order of precedence,
+// it uses the flags, ENTENTE_CONTEXT, ENTENTE_CONFIG, agent.yaml in the working directory, the
+// selected context, and a running "entente dev".
+func (f *selector) sockets() ([]string, error) {
+	if len(f.paths) > 0 {
+		return f.paths, nil
+	}
+	agent := f.agent
+	if cmdutil.HasDefaultFile(cmdutil.AgentFile) && f.context.Explicit() == "" {
+		agent = cmp.Or(agent, cmdutil.DefaultFile(cmdutil.AgentFile))
+	}
+	if agent != "" {
+		socket, err := cmdutil.AgentSocket(agent)
+		return []string{socket}, err
+	}
+	saved, name, err := f.context.Resolve()
+	switch {
+	case err != nil:
+		return nil, err
+	case len(saved.Agents) > 0:
+		return saved.Agents, nil
+	case name != "":
+		return nil, render.Usagef("context %s has no agent; select one with --agent or --context", name)
+	}
+	paths, err := filepath.Glob(filepath.Join(cmdutil.DevSocketDir(), "*.sock"))
+	if err == nil && len(paths) == 0 {
+		err = render.EnvironmentError(errors.New("no agent found: there is no " + cmdutil.AgentFile + " here; start an agent with entente up, or select an agent with --agent PATH"))
+	}
+	return paths, err
+}
+
+// Selector selects one running agent, for the commands of other packages.
+type Selector struct{ flags selector }
+
+// AddFlags adds the flags that select the agent and the output format. nameKeys are as in
+// render.AddOutputFlag.
+func (s *Selector) AddFlags(c *cobra.Command, nameKeys ...string) { s.flags.addFlags(c, nameKeys...) }
+
+// API returns the admin API of the selected agent. It fails if several are selected.
+func (s *Selector) API() (*admin.API, error) {
+	agent, err := s.flags.client()
+	if err != nil {
+		return nil, err
+	}
+	return agent.API, nil
+}

@@ -1,0 +1,256 @@
+package agentcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/platform/retry"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+func newStatus() *cobra.Command {
+	var agents selector
+	var every time.Duration
+	c := &cobra.Command{
+		Use:   "status",
+		Short: "Show whether each agent is syncing, and if not, why",
+		Long: `Show the state of each agent and its systems. Below the table is the agent's list of problems, each with
+its cause, code, start and remedy. A problem is critical if changes do not sync, a warning if somebody should
+act, and info if it is an ordinary wait. The console, notifications and metrics show the same list.
+
+  READY      whether edits can sync now; a pause or a hold does not count against it. A standby
+             shows standby if it could take over
+  HUB        connected, disconnected, or reachable if the hub responds but none of the pacts can run
+  FEED       how far the agent has read the pact's changes on the hub, and the latest position
+  OUTBOX     local changes that the hub has not confirmed yet
+  CONFLICTS  open conflicts of the pact
+  LINKED     records of the system that sync
+  WAITING    queued reads and unfinished writes in the system
+  IN DOUBT   writes with an unknown result, such as after a timeout; the agent checks them before it retries
+  HOLDS      holds of the system that need your action
+
+For each partner, a line gives the result of its latest entente verify. Changes of yours that it
+has not applied are a problem; entente record unapplied lists them.
+
+With -o wide, DETACHED counts the records that were linked but no longer sync. Further lines give a
+digest of all that the agent has received in each pact, and tell when each partner's agent had the
+same. That checks the hub, not the systems. If you suspect the hub, compare the digest with your
+partner's by phone while nobody edits.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			switch {
+			case render.Nagios(c):
+				return checkAgents(c, &agents)
+			case every == 0:
+				return showStatus(c, &agents)
+			case every < minWatchInterval:
+				return render.Usagef("--watch must be at least %s", minWatchInterval)
+			}
+			return watchStatus(c, &agents, every)
+		},
+	}
+	render.AddExitCodeFlag(c, "an agent has a warning or a critical problem")
+	agents.addFlags(c, "site", "agent")
+	render.AllowNagios(c)
+	c.Flags().DurationVar(&every, "watch", 0, "repeat at this interval, such as 2s, until interrupted")
+	c.MarkFlagsMutuallyExclusive("watch", "exit-code")
+	return c
+}
+
+func showStatus(c *cobra.Command, agents *selector) error {
+	statuses, err := queryOne(c.Context(), agents, (*admin.API).Status)
+	if err != nil {
+		return err
+	}
+	needsAction := func(s *adminv1.AgentStatus) bool { return problem.NeedsAction(s.Problems) }
+	return showList(c, statuses.items, "no agents", needsAction, func(w io.Writer) error {
+		if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
+			return err
+		}
+		for i, status := range statuses.items {
+			writeProblems(w, statuses.agents[i], status)
+			writeStatusDetails(w, status)
+			writePartnerChecks(w, status, time.Now())
+			if render.Wide(c) {
+				writeHeads(w, status)
+			}
+		}
+		return nil
+	})
+}
+
+const (
+	minWatchInterval = 100 * time.Millisecond
+	// clearScreen moves the cursor home and erases the terminal.
+	clearScreen = "\x1b[H\x1b[J"
+)
+
+// watchStatus repeats showStatus until the command is interrupted. Only the first attempt must succeed: later, an
+// agent that does not respond may be restarting.
+func watchStatus(c *cobra.Command, agents *selector, every time.Duration) error {
+	for ctx, first := c.Context(), true; ; first = false {
+		if render.IsTerminal(c.OutOrStdout()) && !render.Structured(c) {
+			fmt.Fprint(c.OutOrStdout(), clearScreen)
+		}
+		switch err := showStatus(c, agents); {
+		case err == nil, ctx.Err() != nil:
+		case first:
+			return err
+		default:
+			fmt.Fprintln(c.ErrOrStderr(), render.OneLine(err.Error()))
+		}
+		if !retry.Sleep(ctx, every) {
+			return nil
+		}
+	}
+}
+
+func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) error {
+	t := render.NewTable(w)
+	row := func(cells ...any) {
+		if !wide {
+			cells = cells[:len(cells)-1]
+		}
+		t.Row(cells...)
+	}
+	row("SITE", "AGENT", "READY", "HUB", "PACT", "FEED", "OUTBOX", "CONFLICTS", "SYSTEM", "LINKED", "WAITING", "IN DOUBT", "HOLDS", "DETACHED")
+	for _, s := range statuses {
+		site, agent, ready, hub := s.Site, s.Agent, render.YesNo(s.Ready), "connected"
+		if s.Ready && s.Failover.GetStandby() {
+			ready = "standby"
+		}
+		if slices.ContainsFunc(admin.Hubs(s), func(h *adminv1.UplinkStatus) bool { return !h.GetConnected() }) {
+			hub = "disconnected"
+			if problem.Has(s.Problems, admin.CodePactRefused) && !problem.Has(s.Problems, admin.CodeHubDisconnected) {
+				hub = "reachable"
+			}
+		}
+		add := func(pact, system []any) {
+			row(slices.Concat([]any{site, agent, ready, hub}, pact, system)...)
+			site, agent, ready, hub = "", "", "", "" // shown only in the agent's first row
+		}
+		pactCells := func(p *adminv1.PactStatus) []any {
+			return []any{fmt.Sprintf("%s@%d", p.Pact, p.Version), fmt.Sprintf("%d/%d", p.Cursor, p.Head), p.Outbox, p.Conflicts}
+		}
+		dashes := []any{"-", "-", "-", "-", "-", "-"}
+		systems := slices.SortedStableFunc(slices.Values(s.Systems), func(a, b *adminv1.SystemStatus) int { return cmp.Compare(a.Pact, b.Pact) })
+		for i, system := range systems {
+			pact := []any{"", "", "", ""} // shown only in the pact's first row
+			if i == 0 || systems[i-1].Pact != system.Pact {
+				pact = pactCells(findPact(s, system.Pact))
+			}
+			add(pact, []any{system.System, system.Linked, system.PendingReads + system.PendingWrites, system.InDoubt, system.Holds, system.Detached})
+		}
+		for _, p := range s.Pacts {
+			if !slices.ContainsFunc(s.Systems, func(system *adminv1.SystemStatus) bool { return system.Pact == p.Pact }) {
+				add(pactCells(p), dashes)
+			}
+		}
+		if len(s.Systems)+len(s.Pacts) == 0 {
+			add(dashes[:4], dashes)
+		}
+	}
+	return t.Flush()
+}
+
+// writeProblems prints the problems of an agent, and the command for each that needs action.
+func writeProblems(w io.Writer, agent *client, s *adminv1.AgentStatus) {
+	suggested := map[string]bool{"": true}
+	for _, p := range s.Problems {
+		fmt.Fprintf(w, "%s/%s: %s\n", s.Site, s.Agent, problem.Text(p))
+		next := ""
+		switch {
+		case len(p.Command) == 0, p.Severity < problem.Warning && !p.Blocking && p.Code != admin.CodeSystemPaused:
+		case p.Command[0] != "doctor":
+			next = agent.command(p.Command[0], p.Command[1:]...)
+		case s.ConfigFile != "":
+			next = "entente doctor -f " + render.Quote(s.ConfigFile)
+		}
+		if !suggested[next] {
+			suggested[next] = true
+			render.Next(w, next)
+		}
+	}
+}
+
+// writeStatusDetails prints a line for each notable fact about an agent that is not a problem.
+func writeStatusDetails(w io.Writer, s *adminv1.AgentStatus) {
+	name := s.Site + "/" + s.Agent
+	line := func(format string, args ...any) {
+		fmt.Fprintf(w, "%s: %s\n", name, render.OneLine(fmt.Sprintf(format, args...)))
+	}
+	if s.Failover != nil {
+		line("%s", describeFailover(s.Failover))
+	}
+	for _, h := range admin.Hubs(s) {
+		label := "the hub"
+		if len(s.FurtherHubs) > 0 {
+			label = "hub " + cmp.Or(h.GetName(), admin.FirstHub)
+		}
+		if path := h.GetPath(); h.GetConnected() && path != "" && path != (hubdial.Path{}).String() {
+			line("connected to %s by %s", label, path)
+		}
+	}
+	for _, p := range s.Pacts {
+		if len(s.FurtherHubs) > 0 {
+			line("pact %s is on hub %s", p.Pact, cmp.Or(p.Hub, admin.FirstHub))
+		}
+		if !p.Reseeding && p.ReseedRefused > 0 {
+			line("pact %s: the last reseed has finished: the hub accepted %d registers and refused %d", p.Pact, p.ReseedAccepted, p.ReseedRefused)
+		}
+	}
+	for _, c := range s.Connections {
+		writeConnection(w, name, c)
+	}
+	for _, system := range s.Systems {
+		if n := system.PendingAttachments; n > 0 {
+			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
+		}
+	}
+}
+
+func describeFailover(f *adminv1.FailoverStatus) string {
+	switch {
+	case f.Standby && f.ActiveCopy != "":
+		return fmt.Sprintf("copy %s is a standby; %s is active", f.Copy, f.ActiveCopy)
+	case f.Standby:
+		return fmt.Sprintf("copy %s is a standby; no copy is known to be active", f.Copy)
+	case f.StandbyCopy != "":
+		return fmt.Sprintf("copy %s is active; %s is a standby", f.Copy, f.StandbyCopy)
+	}
+	return fmt.Sprintf("copy %s is active; no standby is connected", f.Copy)
+}
+
+// writeHeads prints the digest of each pact, and the last match with each partner.
+func writeHeads(w io.Writer, s *adminv1.AgentStatus) {
+	for _, p := range s.Pacts {
+		prefix := fmt.Sprintf("%s/%s: pact %s:", s.Site, s.Agent, p.Pact)
+		fmt.Fprintln(w, prefix, "state digest", p.Digest)
+		for _, partner := range p.PartnerHeads {
+			switch {
+			case partner.Matched == nil:
+				fmt.Fprintln(w, prefix, "no head of", partner.Partner, "has matched yet")
+			case partner.Digest == p.Digest:
+				fmt.Fprintln(w, prefix, partner.Partner, "had received the same changes at", rfc3339(partner.Matched))
+			default:
+				fmt.Fprintln(w, prefix, partner.Partner, "last matched at", rfc3339(partner.Matched), "with the earlier digest", partner.Digest)
+			}
+		}
+	}
+}
+
+func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {
+	if i := slices.IndexFunc(s.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == name }); i >= 0 {
+		return s.Pacts[i]
+	}
+	return &adminv1.PactStatus{Pact: name}
+}

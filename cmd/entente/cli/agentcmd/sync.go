@@ -1,0 +1,74 @@
+package agentcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newSync() *cobra.Command {
+	var agents selector
+	var timeout time.Duration
+	req := &adminv1.SyncRecordRequest{}
+	c := &cobra.Command{
+		Use:   "sync RECORD",
+		Short: "Share or refresh one record now",
+		Long: "Share or refresh one record now, and wait for the outcome. If the binding has manual: true, only this command\n" +
+			"shares a record, which then stays in sync. The binding's match, restrictions and brakes still apply. The exit\n" +
+			"code is 1 if the record is not shared or the wait ends first.\n" +
+			recordHelp,
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Record, req.Wait = args[0], durationpb.New(timeout)
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.SyncRecord(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			exitCode := render.ExitFailed
+			if resp.State == adminv1.SyncRecordResponse_STATE_SHARED || resp.State == adminv1.SyncRecordResponse_STATE_REFRESHED {
+				exitCode = render.ExitDone
+			}
+			summary := display.SyncSummary(resp, display.SyncCause(resp)) + prefixed("; ", syncAdvice(resp))
+			return report(c, summary, resp, exitCode, func(w io.Writer) error {
+				fmt.Fprintln(w, render.OneLine(summary))
+				for _, r := range resp.Copies {
+					fmt.Fprintf(w, "  copy: %s (%s) %s%s\n", r.Site, r.System, r.Number, prefixed(" ", r.Url))
+				}
+				for _, h := range resp.Holds {
+					fmt.Fprintf(w, "  held: %s: %s (%s)\n", cmp.Or(h.Field, "the record"), render.OneLine(h.Message), h.Code)
+				}
+				return nil
+			})
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	c.Flags().BoolVar(&req.ShareErased, "share-erased", false, "share the copy of an erased record again, as a new record")
+	c.Flags().StringVar(&req.System, "system", "", "the record's system; required if several could have it")
+	c.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait for the outcome; the sync continues afterward")
+	return c
+}
+
+// syncAdvice returns the next step for a record that was not synced, or "".
+func syncAdvice(r *adminv1.SyncRecordResponse) string {
+	return map[adminv1.SyncRecordResponse_Cause]string{
+		adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS: "see entente status",
+		adminv1.SyncRecordResponse_CAUSE_PAUSED:      "run entente agent resume SYSTEM, then try again",
+		adminv1.SyncRecordResponse_CAUSE_ERASED:      "add --share-erased to share it as a new record",
+		adminv1.SyncRecordResponse_CAUSE_UNLINKED:    "run entente record link to link it",
+		adminv1.SyncRecordResponse_CAUSE_HELD:        "see entente holds",
+		adminv1.SyncRecordResponse_CAUSE_DELETED:     "see entente record trace",
+	}[r.Cause]
+}

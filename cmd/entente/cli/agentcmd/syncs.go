@@ -1,0 +1,295 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+// NewSync returns "entente sync".
+func NewSync() *cobra.Command {
+	return cmdutil.NewGroup("sync", "Create, list and remove syncs without a browser",
+		"Create, list and remove syncs without a browser. A sync is a pact together with your bindings for it. These\n"+
+			"commands need a running agent, such as that of entente up, and write its ordinary files.",
+		newSyncConnect(), newSyncCreate(), newSyncList(), newSyncShow(), newSyncRemove())
+}
+
+// syncSummary is the structured output of "sync ls", and a part of that of "sync show".
+type syncSummary struct {
+	Name  string `json:"name"`
+	Title string `json:"title"`
+	State string `json:"state"`
+	// Linked is the number of shared records that have a local one.
+	Linked   uint32   `json:"linked"`
+	Files    []string `json:"files"`
+	Problems []string `json:"problems,omitempty"`
+
+	needsAction bool
+}
+
+func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
+	out := syncSummary{Name: s.Name, Title: s.Title(), Files: []string{}}
+	for _, side := range s.Sides {
+		for _, m := range side.Mappings {
+			if !slices.Contains(out.Files, m.File) {
+				out.Files = append(out.Files, m.File)
+			}
+		}
+	}
+	problems := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool { return len(p.Pacts) > 0 && !slices.Contains(p.Pacts, s.Name) })
+	for _, p := range problems {
+		out.Problems = append(out.Problems, problem.Line(p))
+	}
+	linked, paused := map[string]uint32{}, false // by record type, because the systems of one type have copies of the same records
+	for _, system := range status.Systems {
+		if system.Pact == s.Name {
+			linked[system.RecordType], paused = max(linked[system.RecordType], system.Linked), paused || system.Pause != nil
+		}
+	}
+	for _, n := range linked {
+		out.Linked += n
+	}
+	switch out.needsAction = problem.NeedsAction(problems); {
+	case s.Pending():
+		out.State = "not started"
+	case s.Pact.State != adminv1.PactState_PACT_STATE_ACTIVE:
+		out.State = display.StateName(s.Pact.State)
+	case problem.Worst(problems) == problem.Critical:
+		out.State = "interrupted"
+	case paused:
+		out.State = "paused"
+	case out.needsAction:
+		out.State = "needs attention"
+	default:
+		out.State = "syncing"
+	}
+	return out
+}
+
+func listSyncs(api *admin.API, ctx context.Context) (summaries []syncSummary, err error) { //nolint:revive // the form of a method expression
+	all, err := display.ListSyncs(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	status, err := api.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		summaries = append(summaries, summarizeSync(s, status))
+	}
+	return summaries, nil
+}
+
+func newSyncList() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "ls",
+		Short: "List the syncs and their state",
+		Long:  "List the syncs, with their systems, their state and the number of records that they have linked.",
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			all, err := query(c.Context(), &agents, listSyncs)
+			if err != nil {
+				return err
+			}
+			needsAction := func(s syncSummary) bool { return s.needsAction }
+			return showList(c, all.items, "there are no syncs; create one with entente sync create", needsAction, func(w io.Writer) error {
+				t := render.NewTable(w, "NAME", "STATE", "RECORDS", "SYSTEMS")
+				for _, s := range all.items {
+					t.Row(s.Name, s.State, s.Linked, s.Title)
+				}
+				if i := slices.IndexFunc(all.items, needsAction); i >= 0 {
+					render.Next(t, all.agents[i].command("sync show", all.items[i].Name))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	render.AddExitCodeFlag(c, "a sync needs attention")
+	agents.addFlags(c, "name")
+	return c
+}
+
+// syncDetails is the structured output of "sync show".
+type syncDetails struct {
+	syncSummary
+	// Verified has a line for the latest verification of each system.
+	Verified []string `json:"verified"`
+	// Columns names the sides, and then the shared record if there is a partner.
+	Columns []string    `json:"columns"`
+	Fields  []syncField `json:"fields"`
+}
+
+// syncField is one field of the pact.
+type syncField struct {
+	Name string `json:"name"`
+	// Local and Direction have an element for each side. They are empty if the side does not sync the field.
+	Local     []string `json:"local"`
+	Direction []string `json:"direction"`
+}
+
+// arrow shows the ways in which the field flows between the first side and the second, or else the partner.
+func (f *syncField) arrow() string {
+	sends := func(side int) bool {
+		return side >= len(f.Local) || f.Local[side] != "" && f.Direction[side] != "receive"
+	}
+	receives := func(side int) bool { return side >= len(f.Local) || f.Local[side] != "" && f.Direction[side] != "send" }
+	return map[[2]bool]string{{true, true}: "<->", {true, false}: "->", {false, true}: "<-"}[[2]bool{sends(0) && receives(1), sends(1) && receives(0)}]
+}
+
+func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetails, error) {
+	s, err := display.FindSync(ctx, api, name)
+	if err != nil {
+		return nil, err
+	}
+	status, err := api.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d := &syncDetails{syncSummary: summarizeSync(s, status), Verified: []string{}}
+	verifications, err := api.Verifications(ctx, &adminv1.ListVerificationsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range verifications {
+		if v.Pact == s.Name && v.State == adminv1.Verification_STATE_DONE {
+			summary, _ := summarizeVerifications([]*adminv1.Verification{v})
+			d.Verified = append(d.Verified, fmt.Sprintf("%s: %s (%s)", v.System, summary, dateTime(v.Finished)))
+		}
+	}
+	for i, side := range s.Sides {
+		d.Columns = append(d.Columns, side.Title)
+		for _, m := range side.Mappings {
+			if m.RecordType == "" { // its pact has ended
+				continue
+			}
+			resp, err := api.EditDraft(ctx, &adminv1.EditDraftRequest{System: m.System})
+			if err != nil {
+				return nil, err
+			}
+			d.addRules(resp, i, len(s.Sides), slices.ContainsFunc(side.Mappings, func(other *adminv1.Mapping) bool { return other.RecordType != m.RecordType }))
+		}
+	}
+	if len(s.Sides) == 1 {
+		d.Columns = append(d.Columns, "Shared")
+	}
+	return d, nil
+}
+
+// addRules adds the fields of one binding of a side. qualify puts the record type before their names.
+func (d *syncDetails) addRules(binding *adminv1.EditDraftResponse, side, sides int, qualify bool) {
+	for _, rule := range binding.Rules {
+		name := rule.Field
+		if qualify {
+			name = binding.Mapping.RecordType + "." + name
+		}
+		i := slices.IndexFunc(d.Fields, func(f syncField) bool { return f.Name == name })
+		if i < 0 {
+			i, d.Fields = len(d.Fields), append(d.Fields, syncField{name, make([]string, sides), make([]string, sides)})
+		}
+		if d.Fields[i].Local[side] = strings.Join(rule.LocalFields, ", "); rule.Source == "" {
+			continue
+		}
+		if d.Fields[i].Direction[side] = rule.Keys["direction"]; rule.Keys["direction"] == "" {
+			d.Fields[i].Direction[side] = rule.Directions[0]
+		}
+	}
+}
+
+func (d *syncDetails) write(w io.Writer) error {
+	fmt.Fprintf(w, "%s: %s, %s linked\n", render.OneLine(d.Title), d.State, render.Count(int(d.Linked), "record"))
+	for _, line := range d.Problems {
+		fmt.Fprintf(w, "! %s\n", render.OneLine(line))
+	}
+	if len(d.Verified) == 0 {
+		fmt.Fprintln(w, "verified: not yet; run entente verify")
+	}
+	for _, line := range d.Verified {
+		fmt.Fprintln(w, "verified: "+line)
+	}
+	fmt.Fprintf(w, "files: %s\n", render.OneLine(strings.Join(d.Files, ", ")))
+	if len(d.Fields) == 0 {
+		return nil
+	}
+	fmt.Fprintln(w)
+	t := render.NewTable(w, slices.Insert(append([]string{"FIELD"}, d.Columns...), 2, "")...)
+	for _, f := range d.Fields {
+		cells := []any{f.Name}
+		for _, local := range append(f.Local, f.Name)[:len(d.Columns)] {
+			cells = append(cells, render.OrDash(local))
+		}
+		t.Row(slices.Insert(cells, 2, any(f.arrow()))...)
+	}
+	return t.Flush()
+}
+
+func newSyncShow() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "show NAME",
+		Short: "Show the health and the fields of a sync",
+		Long:  "Show the problems of a sync, its last verification, its files, and the fields of both sides. NAME is as in entente sync ls.",
+		Args:  cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			d, err := describeSync(c.Context(), agent.API, args[0])
+			if err != nil {
+				return err
+			}
+			return render.Show(c, d, d.write)
+		},
+	}
+	agents.addFlags(c)
+	return c
+}
+
+func newSyncRemove() *cobra.Command {
+	var agents selector
+	req := &adminv1.RemoveSyncRequest{}
+	c := &cobra.Command{
+		Use:   "rm NAME",
+		Short: "End a sync, and delete its bindings",
+		Long: "End a sync for good, and delete its binding files and the agent's history of its records. The records stay in their\n" +
+			"systems, and the connections in the agent's file. A new sync needs another name, and does not inherit the links\n" +
+			"between the records: it copies back a record that was deleted on one side in between. To stop only for a while, use\n" +
+			"entente agent pause.",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			s, err := display.FindSync(c.Context(), agent.API, args[0])
+			if err != nil {
+				return err
+			}
+			if err := render.Confirm(c, "End "+render.OneLine(s.Title())+" for good?"); err != nil {
+				return err
+			}
+			req.Pact = s.Name
+			if _, err := agent.RemoveSync(c.Context(), req); err != nil {
+				return err
+			}
+			return render.Done(c, "removed "+s.Title()+"; its records stay in their systems", "", nil)
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
+	return c
+}

@@ -1,0 +1,295 @@
+package agentcmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/setup"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// sqlitePath matches the argument for an SQLite file, and optionally its tables.
+var sqlitePath = regexp.MustCompile(`(?i)^(?:sqlite:)?(.+\.(?:db3?|sqlite3?)|[./].+?)(?::([^/\\]+))?$`)
+
+func newSyncConnect() *cobra.Command {
+	var agents selector
+	var address, username, clientID, secretFile string
+	var others []string
+	c := &cobra.Command{
+		Use:   "connect NAME",
+		Short: "Connect one of your systems",
+		Long: `Test the account of a system, and save it as a connection of the running agent. Nothing is shared yet: give NAME to
+entente sync create, or to --from of entente pact invite or entente pact accept.
+
+NAME is a connector, such as jira, or the path of an SQLite file. For a second system of one product, choose any name,
+and add --connector. To change a connection, use the console or edit the agent's file.`,
+		Args: cobra.ExactArgs(1),
+	}
+	connector := c.Flags().String("connector", "", "the product, if NAME is not one; see entente connector ls")
+	c.Flags().StringVar(&address, "url", "", "address of the system")
+	c.Flags().StringVar(&username, "username", "", "user name of its account")
+	c.Flags().StringVar(&clientID, "client-id", "", "OAuth client ID of its account")
+	c.Flags().StringVar(&secretFile, "secret-file", "", "file with its token or password; - is standard input")
+	c.Flags().StringArrayVar(&others, "set", nil, "any other setting as `KEY=VALUE`, such as options.deployment=datacenter; may be repeated")
+	agents.addFlags(c)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		settings := map[string]string{}
+		for _, text := range others {
+			key, value, ok := strings.Cut(text, "=")
+			if !ok {
+				return render.Usagef("--set: write KEY=VALUE")
+			}
+			settings[key] = value
+		}
+		for key, value := range map[string]string{"connector": *connector, "url": address, "auth.username": username, "auth.client_id": clientID, "secret_file": secretFile} {
+			if value != "" {
+				settings[key] = value
+			}
+		}
+		agent, err := agents.client()
+		if err != nil {
+			return err
+		}
+		s, err := connect(c, agent, args[0], settings, false)
+		if err != nil {
+			return err
+		}
+		summary := "connected " + s.side.Connection
+		if s.wasConnected {
+			summary = s.side.Connection + " is connected already, so nothing was changed; to change its account, use the console or edit the agent's file"
+		}
+		return render.Done(c, summary, "", map[string]string{"name": s.side.Connection})
+	}
+	return c
+}
+
+// accounts has the flags that connect the systems of "sync create". Each value begins with a system's name.
+type accounts struct{ urls, usernames, clientIDs, secretFiles, settings []string }
+
+func (a *accounts) addFlags(c *cobra.Command) {
+	c.Flags().StringArrayVar(&a.urls, "url", nil, "address of a new system, as `NAME=URL`")
+	c.Flags().StringArrayVar(&a.usernames, "username", nil, "user name of its account, as `NAME=USER`")
+	c.Flags().StringArrayVar(&a.clientIDs, "client-id", nil, "OAuth client ID of its account, as `NAME=ID`")
+	c.Flags().StringArrayVar(&a.secretFiles, "secret-file", nil, "file with its token or password, as `NAME=FILE`; - is standard input")
+	c.Flags().StringArrayVar(&a.settings, "set", nil,
+		"any other setting as `NAME.KEY=VALUE`, such as jira.options.deployment=datacenter, eu.connector=jira or csv.scope.key=sku; may be repeated")
+}
+
+// settingsOf returns the settings that the flags give to the system of an argument.
+func (a *accounts) settingsOf(arg string) map[string]string {
+	name, _, _ := strings.Cut(arg, ":")
+	settings := map[string]string{}
+	for key, values := range map[string][]string{"url": a.urls, "auth.username": a.usernames, "auth.client_id": a.clientIDs, "secret_file": a.secretFiles} {
+		for _, text := range values {
+			if value, ok := strings.CutPrefix(text, name+"="); ok {
+				settings[key] = value
+			}
+		}
+	}
+	for _, text := range a.settings {
+		if setting, ok := strings.CutPrefix(text, name+"."); ok {
+			key, value, _ := strings.Cut(setting, "=")
+			settings[key] = value
+		}
+	}
+	return settings
+}
+
+// system is a connected argument of "sync create".
+type system struct {
+	connector    *adminv1.ConnectorInfo
+	side         *adminv1.SetupSide
+	isEmptyFile  bool
+	wasConnected bool
+}
+
+// is reports whether a side has the system's connection and, unless that is a database, its project.
+func (s *system) is(side display.Side) bool {
+	if side.Connection.Name != s.side.Connection {
+		return false
+	}
+	return s.connector.Database || len(s.connector.Scope) == 0 || side.Mappings[0].Scope[s.connector.Scope[0].Key] == s.side.Scope[s.connector.Scope[0].Key]
+}
+
+// connect returns the system that an argument names, and adds its connection to the agent if that is new. mayCreate
+// allows an SQLite file that does not exist.
+func connect(c *cobra.Command, agent *client, arg string, settings map[string]string, mayCreate bool) (*system, error) {
+	list, err := agent.ListConnections(c.Context(), &adminv1.ListConnectionsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	all, err := agent.ListConnectors(c.Context(), &adminv1.ListConnectorsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	name, scope, _ := strings.Cut(arg, ":")
+	known := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Name == name })
+	s := &system{side: &adminv1.SetupSide{Scope: map[string]string{}}, wasConnected: known >= 0}
+	connector, file := cmp.Or(settings["connector"], name), sqlitePath.FindStringSubmatch(arg)
+	if known >= 0 {
+		connector = list.Connections[known].Connector
+	} else if file != nil {
+		if name, s.isEmptyFile, err = connectSQLite(c, agent, list, file[1], mayCreate); err != nil {
+			return nil, err
+		}
+		connector, scope = "sqlite", file[2]
+	}
+	i := slices.IndexFunc(all.Connectors, func(info *adminv1.ConnectorInfo) bool { return info.Name == connector })
+	if i < 0 {
+		return nil, render.Usagef("%s is neither a connection of the agent, nor a connector, nor an SQLite file; see entente connector ls", connector)
+	}
+	s.connector, s.side.Connection = all.Connectors[i], name
+	for key, value := range settings {
+		if setting, ok := strings.CutPrefix(key, "scope."); ok {
+			s.side.Scope[setting] = value
+			delete(settings, key)
+		}
+	}
+	if scope != "" && len(s.connector.Scope) == 0 {
+		return nil, render.Usagef("%s has no projects or tables to choose from; write only %s", s.connector.Title, name)
+	} else if scope != "" {
+		s.side.Scope[s.connector.Scope[0].Key] = scope
+	}
+	switch {
+	case known < 0 && file == nil:
+		settings["auth.method"] = cmp.Or(settings["auth.method"], fittingMethod(s.connector, settings))
+		err = saveConnection(c, agent, &adminv1.SaveConnectionRequest{Name: name, Connector: connector, Revision: list.Revision}, settings)
+	case known >= 0 && settings["url"] != "" &&
+		setup.CompleteAddress(connector, settings["url"]) != setup.CompleteAddress(connector, list.Connections[known].Settings["url"]):
+		err = render.Usagef("%s is connected to another address; connect this system under a new name, with entente sync connect NAME --connector %s", name, connector)
+	}
+	return s, err
+}
+
+// fittingMethod returns the first authentication method that needs exactly the user name and client ID that settings
+// has, or else the connector's first.
+func fittingMethod(c *adminv1.ConnectorInfo, settings map[string]string) string {
+	for _, method := range c.Auth {
+		fits := func(key string) bool {
+			return slices.ContainsFunc(method.Settings, func(s *adminv1.ConnectorSetting) bool { return s.Key == key }) == (settings[key] != "")
+		}
+		if fits("auth.username") && fits("auth.client_id") && !method.Login {
+			return method.Method
+		}
+	}
+	return c.Auth[0].Method
+}
+
+// saveConnection completes req from the flags, and sends it.
+func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnectionRequest, settings map[string]string) (err error) {
+	if settings["url"] == "" {
+		return render.Usagef("%s is not connected yet; run entente sync connect %[1]s --url ADDRESS --secret-file FILE, with --username USER or --client-id ID", req.Name)
+	}
+	if file := settings["secret_file"]; file != "" {
+		if req.Secret, err = cmdutil.ReadSecret(c, file); err != nil {
+			return render.Usagef("--secret-file: %w", err)
+		}
+	}
+	delete(settings, "secret_file")
+	delete(settings, "connector")
+	req.Settings = settings
+	resp, err := agent.SaveConnection(c.Context(), req)
+	switch {
+	case err != nil:
+		return err
+	case len(resp.Problems) > 0:
+		return settingError(c, req.Name, resp.Problems[0])
+	case resp.Test.GetResult() == adminv1.ConnectionTest_RESULT_FAILED:
+		return render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
+	}
+	return nil
+}
+
+// settingError names the flag that a problem is about.
+func settingError(c *cobra.Command, name string, p *adminv1.SettingProblem) error {
+	of, prefix := " "+name, name+"."
+	if c.Name() == "connect" { // its flags are for one system
+		of, prefix = "", ""
+	}
+	flag, known := map[string]string{
+		"url": "--url" + of, "auth.username": "--username" + of, "auth.client_id": "--client-id" + of,
+		"secret": "--secret-file" + of, "allow_private": "--set " + prefix + "allow_private=true",
+		"template": "--template", "label": "--label", "public": "--public", "name": "--name", "": name, "prepare": name,
+	}[p.Key]
+	if c.Name() == "connect" && p.Key == "name" {
+		flag = name
+	}
+	if !known {
+		flag = name + ": " + p.Key
+	}
+	return render.Usagef("%s: %s", flag, p.Message)
+}
+
+// connectSQLite returns the name of the connection to a file. It adds one to the agent's file itself, because the
+// admin API lets nobody name a path.
+func connectSQLite(c *cobra.Command, agent *client, list *adminv1.ListConnectionsResponse, path string, mayCreate bool) (name string, isEmpty bool, err error) {
+	if path, err = filepath.Abs(path); err != nil {
+		return "", false, err
+	}
+	info, err := os.Stat(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		if !mayCreate {
+			return "", false, render.Usagef("%s: no such file; check the path, or create an empty file for a new database", path)
+		}
+		err = createDatabase(path, list.File)
+	}
+	if err != nil {
+		return "", false, render.UsageError(err)
+	}
+	address := (&url.URL{Scheme: "file", Path: "/" + strings.TrimPrefix(filepath.ToSlash(path), "/")}).String()
+	base := cmp.Or(builtin.ValidName(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))), "sqlite")
+	isEmpty, name = info == nil || info.Size() == 0, base
+	if i := slices.IndexFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return info.Settings["url"] == address }); i >= 0 {
+		return list.Connections[i].Name, isEmpty, nil
+	}
+	for n := 2; slices.ContainsFunc(list.Connections, func(info *adminv1.ConnectionInfo) bool { return strings.EqualFold(info.Name, name) }); n++ {
+		name = fmt.Sprintf("%s-%d", base, n)
+	}
+	old, err := os.ReadFile(list.File)
+	if err != nil {
+		return "", false, render.EnvironmentError(err)
+	}
+	text, err := yamlfile.Set(string(old), "{connector: sqlite, url: "+yamlfile.FormatText(address)+"}", "connections", name)
+	if err != nil {
+		return "", false, fmt.Errorf("%s: %w", list.File, err)
+	}
+	if err := atomicfile.Rewrite(list.File, []byte(text)); err != nil {
+		return "", false, render.EnvironmentError(err)
+	}
+	resp, err := agent.ReloadConfig(c.Context(), &adminv1.ReloadConfigRequest{})
+	if err == nil && len(resp.Findings) > 0 {
+		err = errors.Join(render.Usagef("%s:%d: %s", resp.Findings[0].File, resp.Findings[0].Line, resp.Findings[0].Message), atomicfile.Rewrite(list.File, old))
+	}
+	return name, isEmpty, err
+}
+
+// createDatabase creates an SQLite database without tables, which is an empty file. Under sudo, it belongs to the owner
+// of the agent's file.
+func createDatabase(path, agentFile string) error {
+	info, err := os.Stat(agentFile)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	atomicfile.CopyOwner(f, info)
+	return f.Close()
+}

@@ -1,0 +1,248 @@
+package agentcmd
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// syncCreation is one run of "sync create".
+type syncCreation struct {
+	accounts
+	agents                                         selector
+	template, label, kind, name, existing          string
+	renumber, try, noStart, skipStatements, public bool
+}
+
+func newSyncCreate() *cobra.Command {
+	var f syncCreation
+	c := &cobra.Command{
+		Use:   "create SYSTEM SYSTEM",
+		Short: "Sync two of your own systems",
+		Long: `Connect two of your own systems, check them, and start syncing. SYSTEM is NAME[:SCOPE], such as jira:OPS, or the path
+of an SQLite file. NAME is a connection from entente sync connect, or else a connector, which is then connected with
+--url, --secret-file, and --username or --client-id. SCOPE is a project or queue, or a list of tables. A database
+without one syncs all tables.
+
+Templates:
+  escalate  tickets of the first system that get the label escalate are copied to the second
+  mirror    each system gets a copy of every record of the other
+  copy      the second system gets every record of the first, and nothing is sent back
+The default is escalate from a help desk to another system, and otherwise mirror.
+
+If a check fails, nothing is shared; correct the cause, and run the command again. To sync with another company, use
+the console or entente pact invite.`,
+		Args: cobra.ExactArgs(2),
+		RunE: f.run,
+	}
+	flags := c.Flags()
+	flags.StringVar(&f.template, "template", "", "how the systems work together; see the list above")
+	flags.StringVar(&f.label, "label", "", "share only the tickets that have this label or tag")
+	flags.StringVar(&f.kind, "kind", "", "a built-in pact such as ticket, or fields for all fields of the first system (default: the first that fits both)")
+	flags.StringVar(&f.name, "name", "", "name of the sync (default: the names of the systems)")
+	flags.StringVar(&f.existing, "existing", "", "also share the existing records: copy them, or ask if both sides have some (default: none, except from databases and files)")
+	flags.BoolVar(&f.public, "public", false, "write to a system even if everybody can read it, as with a public repository")
+	flags.BoolVar(&f.renumber, "renumber", false, "let each database assign its own ids, and translate the foreign keys")
+	flags.BoolVar(&f.try, "try", false, "after the start, take a marked record through the sync, as entente doctor --trial does")
+	flags.Bool("outside", false, display.OutsideUsage)
+	flags.BoolVar(&f.noStart, "no-start", false, "only write and check the files; the same command without this flag starts the sync")
+	flags.BoolVar(&f.skipStatements, "skip-statements", false, "continue although a database lacks something that needs SQL statements")
+	flags.BoolP("yes", "y", false, "run the SQL statements that a database needs without asking")
+	f.accounts.addFlags(c)
+	f.agents.addFlags(c)
+	return c
+}
+
+func (f *syncCreation) run(c *cobra.Command, args []string) error {
+	if _, ok := display.FindTemplate(f.template); !ok && f.template != "" {
+		return render.Usagef("--template: choose escalate, mirror or copy")
+	}
+	if !slices.Contains([]string{"", "copy", "ask"}, f.existing) {
+		return render.Usagef("--existing: choose copy or ask")
+	}
+	agent, err := f.agents.client()
+	if err != nil {
+		return err
+	}
+	var systems []*system
+	for i, arg := range args {
+		s, err := connect(c, agent, arg, f.settingsOf(arg), i > 0)
+		if err != nil {
+			return err
+		}
+		systems = append(systems, s)
+	}
+	s, err := findUnfinished(c, agent, systems)
+	if err == nil && s == nil {
+		s, err = f.create(c, agent, systems)
+	}
+	if err != nil {
+		return err
+	}
+	preview, err := f.check(c, agent, s)
+	if err != nil {
+		return err
+	}
+	result, next := map[string]string{"name": s.Name, "title": s.Title()}, agent.command("sync show", s.Name)
+	if f.noStart {
+		if err := f.runTrial(c, agent, s); err != nil { // it only says that it needs a running sync
+			return err
+		}
+		return render.Done(c, "wrote the files of "+s.Title()+", which has not been started", next, result)
+	}
+	req := &adminv1.StartSetupRequest{Pact: s.Name, Revision: preview.Revision, Distinct: f.existing == "copy"}
+	req.Existing = f.existing != "" || display.IsUntimed(preview) || slices.ContainsFunc(systems, func(s *system) bool { return s.connector.Database })
+	if _, err := display.StartSync(c.Context(), agent.API, req, preview); err != nil {
+		return err
+	}
+	if err := f.runTrial(c, agent, s); err != nil {
+		return err
+	}
+	summary := "started " + s.Title() + "; a record is shared when it is created or next changed"
+	if req.Existing {
+		summary = "started " + s.Title() + "; the existing records are being shared"
+	}
+	return render.Done(c, summary, next, result)
+}
+
+// findUnfinished returns the sync of these systems that an earlier run has not started, or nil.
+func findUnfinished(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
+	all, err := display.ListSyncs(c.Context(), agent.API)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		lacks := func(one *system) bool { return !slices.ContainsFunc(s.Sides, one.is) }
+		if len(s.Sides) != len(systems) || !s.Pending() || slices.ContainsFunc(systems, lacks) {
+			continue
+		}
+		fmt.Fprintf(c.ErrOrStderr(), "continuing the setup of %s with the settings in its files; to begin again, run: %s\n", s.Name, agent.command("sync rm", s.Name))
+		return s, nil
+	}
+	return nil, nil
+}
+
+// create writes the pact and the bindings, after it has prepared the databases.
+func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system) (*display.Sync, error) {
+	req := &adminv1.CreateSetupRequest{Builtin: f.kind, Name: f.name, Renumber: f.renumber}
+	if fitting := display.Builtins(systems[0].connector, systems[1].connector); f.kind == "fields" {
+		req.Builtin = ""
+	} else if f.kind == "" && len(fitting) > 0 {
+		req.Builtin = fitting[0]
+	}
+	name, reversed := display.DefaultTemplate(systems[0].connector, systems[1].connector, req.Builtin)
+	if f.template == "" && reversed {
+		systems = []*system{systems[1], systems[0]}
+	}
+	template, _ := display.FindTemplate(cmp.Or(f.template, name))
+	fmt.Fprintf(c.ErrOrStderr(), "template %s, from %s to %s\n", template.Name, systems[0].side.Connection, systems[1].side.Connection)
+	for i, s := range systems {
+		s.side.Template, s.side.Label, s.side.Public = template.Sides[i], f.label, f.public
+		req.Sides = append(req.Sides, s.side)
+	}
+	if f.skipStatements {
+		req.Prepare = adminv1.CreateSetupRequest_PREPARE_SKIP
+	}
+	resp, err := agent.CreateSetup(c.Context(), req)
+	var printed []string
+	if len(resp.GetPreparations()) > 0 {
+		printed = resp.Notes // those about new tables do not come again once the tables exist
+		printNotes(c, printed)
+		if err := confirmStatements(c, resp.Preparations, systems); err != nil {
+			return nil, err
+		}
+		req.Prepare = adminv1.CreateSetupRequest_PREPARE_RUN
+		resp, err = agent.CreateSetup(c.Context(), req)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(resp.Problems) > 0 {
+		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
+	}
+	printNotes(c, slices.DeleteFunc(resp.Notes, func(note string) bool { return slices.Contains(printed, note) }))
+	return display.FindSync(c.Context(), agent.API, resp.Pact)
+}
+
+func printNotes(c *cobra.Command, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))
+	}
+}
+
+// confirmStatements shows the statements and asks, unless they only fill empty SQLite files.
+func confirmStatements(c *cobra.Command, all []*adminv1.Preparation, systems []*system) error {
+	ask := false
+	for _, p := range all {
+		if !slices.ContainsFunc(systems, func(s *system) bool { return s.side.Connection == p.Connection && s.isEmptyFile }) {
+			fmt.Fprintf(c.ErrOrStderr(), "-- %s needs these statements:\n%s\n", p.Connection, render.Printable(p.Sql))
+			ask = true
+		}
+	}
+	if !ask {
+		return nil
+	}
+	return render.Confirm(c, "Run them now? Otherwise an administrator can run them.")
+}
+
+// check prints what the preflight has found, and fails if the sync must not start.
+func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (*adminv1.PreviewSetupResponse, error) {
+	preview, err := agent.PreviewSetup(c.Context(), &adminv1.PreviewSetupRequest{Pact: s.Name})
+	if err != nil {
+		return nil, err
+	}
+	resp, err := agent.CheckSetup(c.Context(), &adminv1.CheckSetupRequest{Pact: s.Name})
+	if err != nil {
+		return nil, err
+	}
+	var failures []string
+	for _, p := range preview.Previews {
+		for _, message := range p.Errors {
+			failures = append(failures, p.System+": "+message)
+		}
+	}
+	for _, one := range resp.Checks {
+		line := strings.TrimSuffix(one.System+": "+one.Message+"; "+one.Next, "; ")
+		if one.Outcome == adminv1.SetupCheck_OUTCOME_FAILED {
+			failures = append(failures, line)
+		} else if one.Outcome == adminv1.SetupCheck_OUTCOME_WARNING {
+			fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(line))
+		}
+	}
+	if len(failures) == 0 {
+		return preview, nil
+	}
+	return nil, render.EnvironmentError(fmt.Errorf("%s was not started, and has shared nothing:\n  %s\ncorrect that in the system, the console or the files "+
+		"that %s lists, and run this command again", s.Title(), strings.Join(failures, "\n  "), agent.command("sync show", s.Name)))
+}
+
+// runTrial prints the steps of the trial, if the user has asked for one, and fails if a step does.
+func (f *syncCreation) runTrial(c *cobra.Command, agent *client, s *display.Sync) error {
+	if !f.try {
+		return nil
+	}
+	steps, err := display.RunTrial(c.Context(), agent.API, s.Name, "", func(question string) bool { return render.Permits(c, "outside", question) })
+	if err != nil {
+		return err
+	}
+	var failures []string
+	for _, step := range steps {
+		line := strings.TrimSuffix(cmp.Or(step.System, s.Name)+": "+step.Message+"; "+step.Next, "; ")
+		fmt.Fprintf(c.ErrOrStderr(), "trial: %s\n", render.Printable(line))
+		if step.Outcome == adminv1.SetupCheck_OUTCOME_FAILED {
+			failures = append(failures, line)
+		}
+	}
+	if len(failures) == 0 {
+		return nil
+	}
+	return render.EnvironmentError(fmt.Errorf("%s was started, but its trial has failed:\n  %s\nthe sync keeps running; to pause it, run: %s",
+		s.Title(), strings.Join(failures, "\n  "), agent.command("agent pause", s.Name)))
+}

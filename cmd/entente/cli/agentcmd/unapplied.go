@@ -1,0 +1,82 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newUnapplied() *cobra.Command {
+	var agents selector
+	req := &adminv1.ListUnappliedRequest{}
+	c := &cobra.Command{
+		Use:   "unapplied",
+		Short: "List your changes that a partner has not applied",
+		Long: "List your changes that a partner has not applied, oldest first, with a coarse reason. The partner's operator\n" +
+			"can see the details. A change appears after about a minute, or after three if the partner's agent is connected\n" +
+			"but silent. Changes that the hub does not have yet are counted in entente status, under OUTBOX.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			lists, err := queryOne(c.Context(), &agents, func(api *admin.API, ctx context.Context) (*adminv1.ListUnappliedResponse, error) {
+				return api.ListUnapplied(ctx, req)
+			})
+			if err != nil {
+				return err
+			}
+			found := func(l *adminv1.ListUnappliedResponse) bool { return len(l.Changes) > 0 }
+			return showList(c, lists.items, "no agents", found, func(w io.Writer) error {
+				if !slices.ContainsFunc(lists.items, found) {
+					_, err := fmt.Fprintln(w, "no change is known to be unapplied")
+					return err
+				}
+				return writeUnappliedTable(w, lists.items)
+			})
+		},
+	}
+	render.AddExitCodeFlag(c, "there is such a change")
+	agents.addFlags(c)
+	addPactFlag(c, &req.Pact)
+	return c
+}
+
+func writeUnappliedTable(w io.Writer, lists []*adminv1.ListUnappliedResponse) error {
+	t := render.NewTable(w, "SITE", "PACT", "SYSTEM", "RECORD", "FIELD", "PARTNER", "SINCE", "REASON")
+	for _, l := range lists {
+		for _, c := range l.Changes {
+			t.Row(l.Site, c.Pact, render.OrDash(c.System), cmp.Or(c.Number, c.Record), admin.ChangeText(c), c.Partner, dateTime(c.Since), admin.ReasonText(c.Reason))
+		}
+	}
+	if slices.ContainsFunc(lists, (*adminv1.ListUnappliedResponse).GetMore) {
+		fmt.Fprintln(t, "there are more changes than are listed")
+	}
+	return t.Flush()
+}
+
+// writeUnapplied prints a line for each of a record's changes that a partner has not applied.
+func writeUnapplied(w io.Writer, changes []*adminv1.UnappliedChange) {
+	for _, c := range changes {
+		fmt.Fprintf(w, "  not applied by %s since %s UTC: %s: %s\n", c.Partner, dateTime(c.Since), admin.ChangeText(c), admin.ReasonText(c.Reason))
+	}
+}
+
+// writePartnerChecks prints the latest check of each partner, unless a problem has shown it.
+func writePartnerChecks(w io.Writer, s *adminv1.AgentStatus, now time.Time) {
+	for _, p := range s.Pacts {
+		for _, partner := range p.PartnerSummaries {
+			if !slices.ContainsFunc(s.Problems, func(shown *adminv1.Problem) bool {
+				return shown.Code == admin.CodePartnerDiffers && shown.Subject == p.Pact && shown.Instance == partner.Partner
+			}) {
+				fmt.Fprintf(w, "%s/%s: pact %s: %s: %s\n", s.Site, s.Agent, p.Pact, partner.Partner, admin.CheckText(partner, now))
+			}
+		}
+	}
+}

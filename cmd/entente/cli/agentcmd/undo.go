@@ -1,0 +1,92 @@
+package agentcmd
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newUndo() *cobra.Command {
+	var agents selector
+	req := &adminv1.UndoEditsRequest{}
+	c := &cobra.Command{
+		Use:   "undo",
+		Short: "Revert the edits of a site, user or binding revision",
+		Long: "Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n" +
+			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n" +
+			"reverted. The pact's limits.history_days must be above 0. To revert an undo itself, pass its ID to --id.\n" +
+			previewHelp,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			agent, err := agents.client()
+			if err != nil {
+				return err
+			}
+			resp, err := agent.UndoEdits(c.Context(), req)
+			if err != nil {
+				return err
+			}
+			hash := resp.Hash
+			if display.CountReverts(resp) == 0 {
+				hash = ""
+			}
+			return reportChange(c, display.UndoSummary(resp), resp, resp.State, hash, func(w io.Writer) error {
+				t := render.NewTable(w, "RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
+				for _, f := range resp.Fields {
+					t.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
+						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
+				}
+				fmt.Fprintf(t, "%s: %s\n", resp.Site, display.UndoSummary(resp))
+				if resp.Number != 0 {
+					fmt.Fprintln(t, "to revert this undo:", agent.command("record undo", "--id", fmt.Sprint(resp.Number)))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addConfirmFlag(c, &req.Hash)
+	c.Flags().Var(pastTime(&req.Since), "since", "only edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().Var(pastTime(&req.Until), "until", "only edits before a date, time or duration ago")
+	c.Flags().StringVar(&req.Site, "site", "", "only edits from this site")
+	c.Flags().StringVar(&req.User, "user", "", "only edits by this user, as named in this agent's system")
+	c.Flags().StringVar(&req.Binding, "binding-revision", "", "only edits made with this binding revision, as listed by entente binding ls")
+	c.Flags().Uint32Var(&req.Undo, "id", 0, "revert the undo with this ID, as listed by entente record undo ls")
+	c.Flags().StringVar(&req.Pact, "pact", "", "only edits in this pact; required if the agent has several")
+	c.Flags().StringVar(&req.Record, "record", "", "only edits of this record: its ticket number (OPS-12), local key (10042) or record ID")
+	c.Flags().StringVar(&req.Field, "field", "", "only edits of this field")
+	c.AddCommand(newUndoList())
+	return c
+}
+
+func newUndoList() *cobra.Command {
+	var agents selector
+	c := &cobra.Command{
+		Use:   "ls",
+		Short: "List earlier undos",
+		Long:  "List earlier undos with their ID, operator and reason.",
+		Args:  cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			undos, err := query(c.Context(), &agents, (*admin.API).Undos)
+			if err != nil {
+				return err
+			}
+			return render.Show(c, undos.items, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "ID", "TIME", "BY", "PACT", "FIELDS", "SELECTION", "REASON")
+				for _, u := range undos.items {
+					t.Row(u.Site, u.Number, dateTime(u.At), u.By, u.Pact, u.Fields, u.Selection, render.OrDash(u.Reason))
+				}
+				return t.Flush()
+			})
+		},
+	}
+	agents.addFlags(c, "number")
+	return c
+}

@@ -1,0 +1,324 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// verifier holds the flags of "entente verify".
+type verifier struct {
+	agents                    selector
+	req                       adminv1.StartVerificationRequest
+	all, last, repair, cancel bool
+}
+
+// verifications are the verifications that a command deals with, and their agents.
+type verifications = listing[*adminv1.Verification]
+
+func newVerify() *cobra.Command {
+	var v verifier
+	c := &cobra.Command{
+		Use:   "verify [SYSTEM|PACT]",
+		Short: "Compare systems with the shared records, and list every difference",
+		Long: "Read all records of a system afresh and compare them with the shared records. List each differing field and\n" +
+			"reference, and each missing or extra record, comment and file, with its reason and remedy. Nothing is changed\n" +
+			"without --repair. Intended differences and changes under way are counted apart.\n\n" +
+			"The check runs in the agent, within the API quota, and continues after a restart. Ctrl-C leaves it running; repeat\n" +
+			"the command to wait for it again.\n\n" +
+			"The exit code is 0 only if everything is equal or differs as intended. It is 1 if records differ, 3 if something\n" +
+			"was not compared, and 4 if the only differences are changes under way.",
+		Args: cobra.MaximumNArgs(1),
+		RunE: v.run,
+	}
+	v.agents.addFlags(c, "system")
+	render.AddCSVFormat(c)
+	c.Flags().Uint32Var(&v.req.Sample, "sample", 0, "compare only this many shared records, chosen at random (0: all)")
+	c.Flags().Var(pastTime(&v.req.Since), "since", "only records changed on either side since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	c.Flags().BoolVar(&v.all, "all", false, "also list the intended differences and the converted values")
+	c.Flags().StringSliceVar(&v.req.Acknowledge, "ack", nil, "accept from now on that the system cannot store or return this field, or that this system can only be written")
+	c.Flags().BoolVar(&v.last, "last", false, "show the last check, or wait for the running one, instead of starting another")
+	c.Flags().BoolVar(&v.repair, "repair", false, "show what syncing the differing records would do, and do that after a confirmation")
+	c.Flags().BoolP("yes", "y", false, "repair without asking")
+	c.Flags().BoolVar(&v.cancel, "cancel", false, "cancel the running check")
+	c.MarkFlagsMutuallyExclusive("sample", "since", "last", "cancel")
+	c.MarkFlagsMutuallyExclusive("ack", "last", "cancel")
+	c.MarkFlagsMutuallyExclusive("repair", "cancel")
+	return c
+}
+
+func (v *verifier) run(c *cobra.Command, args []string) error {
+	v.req.Name = optionalArg(args, 0)
+	if v.cancel {
+		return v.runCancel(c)
+	}
+	all, err := v.start(c.Context())
+	if err != nil {
+		return err
+	}
+	switch {
+	case len(all.items) == 0 && v.last:
+		return render.Usagef("there has been no check yet; run the command without --last")
+	case len(all.items) == 0:
+		return render.Usagef("there is no system; see entente status")
+	}
+	if err := awaitVerifications(c, all); err != nil {
+		return err
+	}
+	var repaired []differenceRow
+	if v.repair && slices.ContainsFunc(all.items, isRepairable) {
+		if repaired, err = runRepair(c, all); err != nil {
+			return err
+		}
+	}
+	return v.report(c, all, repaired)
+}
+
+// start starts the verifications, or with --last finds them.
+func (v *verifier) start(ctx context.Context) (verifications, error) {
+	return query(ctx, &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Verification, error) {
+		if v.last {
+			return api.Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.req.Name})
+		}
+		resp, err := api.StartVerification(ctx, &v.req)
+		return resp.GetVerifications(), err
+	})
+}
+
+func (v *verifier) runCancel(c *cobra.Command) error {
+	canceled, err := query(c.Context(), &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Verification, error) {
+		resp, err := api.CancelVerification(ctx, &adminv1.CancelVerificationRequest{Name: v.req.Name})
+		return resp.GetVerifications(), err
+	})
+	if err != nil {
+		return err
+	}
+	return render.Done(c, "canceled "+render.Count(len(canceled.items), "check"), "", canceled.items)
+}
+
+func isVerifying(v *adminv1.Verification) bool {
+	return v.State == adminv1.Verification_STATE_READING || v.State == adminv1.Verification_STATE_CONFIRMING
+}
+
+func isRepairable(v *adminv1.Verification) bool {
+	return v.State == adminv1.Verification_STATE_DONE && v.Differing > 0
+}
+
+// awaitVerifications shows the progress of verifications until all have ended, and updates them in place.
+func awaitVerifications(c *cobra.Command, all verifications) error {
+	bar, ctx := render.NewProgress(c.ErrOrStderr()), c.Context()
+	defer bar.Clear()
+	for slices.ContainsFunc(all.items, isVerifying) {
+		done, total := 0, 0
+		for _, v := range all.items {
+			done, total = done+int(v.Done), total+int(v.Total)
+		}
+		bar.Update(time.Now(), done, total, describeWait(all.items[slices.IndexFunc(all.items, isVerifying)]))
+		time.Sleep(render.ProgressInterval)
+		for i, v := range all.items {
+			if !isVerifying(v) {
+				continue
+			}
+			resume := all.agents[i].command("verify", v.System, "--last")
+			now, err := all.agents[i].Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.System})
+			if ctx.Err() != nil { // exit code 0 would claim that all is equal
+				return errors.New("stopped waiting; the check continues, and its result is shown by: " + resume)
+			}
+			if err != nil {
+				return render.EnvironmentError(fmt.Errorf("%w; the check continues when the agent runs, and its result is shown by: %s", err, resume))
+			}
+			at := slices.IndexFunc(now, func(n *adminv1.Verification) bool { return n.System == v.System && proto.Equal(n.Started, v.Started) })
+			if at < 0 {
+				return errors.New("another check has replaced this one; see " + resume)
+			}
+			all.items[i] = now[at]
+		}
+	}
+	return nil
+}
+
+// describeWait returns the end of the progress line.
+func describeWait(v *adminv1.Verification) string {
+	switch {
+	case v.WaitCode == "verify.awaiting_poll":
+		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", v.System, render.Count(int(v.Unsettled), "change"))
+	case v.WaitCode != "":
+		return fmt.Sprintf(", waiting for %s until %s", v.WaitCode, v.WaitUntil.AsTime().Local().Format(time.TimeOnly))
+	case v.State == adminv1.Verification_STATE_CONFIRMING:
+		return ", checking " + render.Count(int(v.Unsettled), "record") + " again"
+	}
+	return ""
+}
+
+// runRepair previews the repair, asks, and runs it. It updates all in place, and returns the differences from before.
+func runRepair(c *cobra.Command, all verifications) (before []differenceRow, err error) {
+	w := c.OutOrStdout()
+	if render.Structured(c) || render.CSV(c) {
+		w = c.ErrOrStderr()
+	}
+	t, records, buffered := render.NewTable(w, "SITE", "SYSTEM", "RECORD", "WHAT", "REPAIR"), 0, 0
+	err = eachDifference(c.Context(), all, false, func(page []differenceRow) error {
+		for _, row := range page {
+			if row.Outcome != outcomeDiffering {
+				continue
+			}
+			t.Row(row.Site, row.System, row.name(), row.what(), row.Repair)
+			if render.Structured(c) {
+				before = append(before, row)
+			}
+		}
+		return flushLong(t, &buffered, len(page))
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := t.Flush(); err != nil {
+		return nil, err
+	}
+	for _, v := range all.items {
+		records += int(v.Differing)
+	}
+	if err := render.Confirm(c, "Sync "+render.Count(records, "record")+" like this? Holds and brakes apply as usual."); err != nil {
+		return nil, err
+	}
+	for i, v := range all.items {
+		if !isRepairable(v) {
+			continue
+		}
+		resp, err := all.agents[i].RepairVerification(c.Context(), &adminv1.RepairVerificationRequest{System: v.System, Started: v.Started})
+		if err != nil {
+			return nil, err
+		}
+		all.items[i] = resp.Verification
+	}
+	if err := awaitVerifications(c, all); err != nil {
+		return nil, err
+	}
+	fmt.Fprint(w, "\nafter the repair:\n")
+	return before, nil
+}
+
+// report prints the differences and the counts, and returns the error for the exit code.
+func (v *verifier) report(c *cobra.Command, all verifications, repaired []differenceRow) error {
+	counts, err := mergeCopies(c.Context(), all)
+	if err != nil {
+		return err
+	}
+	summary, exitCode := summarizeVerifications(counts)
+	if render.CSV(c) {
+		if err := writeDifferencesCSV(c.Context(), c.OutOrStdout(), all, v.all); err != nil {
+			return err
+		}
+		if fmt.Fprintln(c.ErrOrStderr(), summary); exitCode != render.ExitDone {
+			return render.Exit(exitCode)
+		}
+		return nil
+	}
+	result := render.Object{"verifications": all.items}
+	if render.Structured(c) {
+		rows := []differenceRow{}
+		if err := eachDifference(c.Context(), all, v.all, func(page []differenceRow) error { rows = append(rows, page...); return nil }); err != nil {
+			return err
+		}
+		if result["differences"] = rows; repaired != nil {
+			result["before_repair"] = repaired
+		}
+	}
+	return report(c, summary, result, exitCode, func(w io.Writer) error {
+		if err := writeDifferences(c.Context(), w, all, v.all); err != nil {
+			return err
+		}
+		t := render.NewTable(w, "SITE", "SYSTEM", "EQUAL", "DIFFERING", "UNREADABLE", "UNDER WAY", "INTENDED", "NOT SHARED", "CHECKED (UTC)")
+		for _, v := range all.items {
+			t.Row(v.Site, v.System, v.Equal, v.Differing, v.Unreadable, v.UnderWay, v.Intended, v.Unshared, describeEnd(v))
+		}
+		fmt.Fprintln(t, render.OneLine(summary))
+		return t.Flush()
+	})
+}
+
+// describeEnd returns when a verification finished, or else how it ended, since its counts are then incomplete.
+func describeEnd(v *adminv1.Verification) string {
+	if v.State != adminv1.Verification_STATE_DONE {
+		return enumName(v.State)
+	}
+	return dateTime(v.Finished)
+}
+
+// describeUnfinished returns a sentence for each cause that ended verifications early. The tables of a database share one.
+func describeUnfinished(all []*adminv1.Verification) (sentences []string) {
+	var causes []string
+	systems := map[string][]string{}
+	for _, v := range all {
+		var cause string
+		switch v.State {
+		case adminv1.Verification_STATE_FAILED:
+			cause = fmt.Sprintf("failed (%s: %s), so run it again when the system is back", v.ErrorCode, cmp.Or(v.ErrorMessage, "no reason given"))
+		case adminv1.Verification_STATE_CANCELED:
+			cause = "was canceled"
+		default:
+			continue
+		}
+		if systems[cause] == nil {
+			causes = append(causes, cause)
+		}
+		systems[cause] = append(systems[cause], v.System)
+	}
+	for _, cause := range causes {
+		sentences = append(sentences, "the check of "+strings.Join(systems[cause], ", ")+" "+cause)
+	}
+	return sentences
+}
+
+// summarizeVerifications returns the conclusion from verifications that have ended, and its exit code.
+func summarizeVerifications(all []*adminv1.Verification) (summary string, exitCode int) {
+	var matching, intended, differing, unreadable, underWay int
+	var uncompared, leftOut []string
+	noun := "record"
+	for _, v := range all {
+		matching, intended, differing = matching+int(v.Equal), intended+int(v.Intended), differing+int(v.Differing)
+		uncompared, leftOut = append(uncompared, v.Uncompared...), append(leftOut, v.LeftOut...)
+		unreadable, underWay = unreadable+int(v.Unreadable), underWay+int(v.UnderWay)
+		if v.Sample > 0 {
+			noun = "sampled record"
+		} else if v.Since != nil {
+			noun = "recently changed record"
+		}
+	}
+	parts := []string{fmt.Sprintf("%d of %s match", matching, render.Count(matching+intended+differing+unreadable+underWay, noun))}
+	if intended > 0 {
+		parts = append(parts, fmt.Sprintf("%d differing as intended", intended))
+	}
+	if differing > 0 {
+		parts, exitCode = append(parts, fmt.Sprintf("%d differing", differing)), render.ExitFailed
+	}
+	if unreadable > 0 {
+		parts, exitCode = append(parts, fmt.Sprintf("%d could not be read", unreadable)), cmp.Or(exitCode, render.ExitEnvironment)
+	}
+	if unfinished := describeUnfinished(all); len(unfinished) > 0 {
+		return strings.Join(unfinished, "; "), cmp.Or(exitCode, render.ExitEnvironment)
+	}
+	note := ""
+	if len(uncompared) > 0 {
+		note, exitCode = "; not compared: "+strings.Join(uncompared, "; "), cmp.Or(exitCode, render.ExitEnvironment)
+	}
+	if slices.Sort(leftOut); len(leftOut) > 0 {
+		note += "; left out on purpose: " + strings.Join(slices.Compact(leftOut), ", ")
+	}
+	if underWay > 0 {
+		parts, exitCode = append(parts, fmt.Sprintf("%d under way", underWay)), cmp.Or(exitCode, render.ExitFound)
+	}
+	return strings.Join(parts, ", ") + note, exitCode
+}

@@ -1,0 +1,241 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"encoding/csv"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const outcomeDiffering = "differing"
+
+// differenceRow is one difference of one record, with its explanation.
+type differenceRow struct {
+	Site    string `json:"site"`
+	System  string `json:"system"`
+	Key     string `json:"key"`
+	Number  string `json:"number"`
+	Record  string `json:"record"`
+	Outcome string `json:"outcome"`
+	Kind    string `json:"kind"`
+	Field   string `json:"field"`
+	Entry   string `json:"entry"`
+	Reason  string `json:"reason"`
+	Code    string `json:"code"`
+	Detail  string `json:"detail"`
+	Remedy  string `json:"remedy"`
+	Repair  string `json:"repair"` // what --repair does, or "" if nothing
+}
+
+func (r *differenceRow) name() string { return cmp.Or(r.Number, r.Key, r.Record, "-") }
+
+// what returns the part of the record that differs.
+func (r *differenceRow) what() string {
+	switch r.Kind {
+	case "field", "reference":
+		return r.Kind + " " + r.Field
+	case "entry", "missing_entry", "extra_entry":
+		return strings.ReplaceAll(r.Kind, "_", " ") + " " + r.Entry + " in " + r.Field
+	}
+	return strings.ReplaceAll(r.Kind, "_", " ")
+}
+
+// cause returns the reason, with its code if it has one.
+func (r *differenceRow) cause() string {
+	if r.Code == "" {
+		return r.Reason
+	}
+	return r.Reason + " (" + r.Code + ")"
+}
+
+// explanation describes a reason. If repair is set and remedy is not, the remedy is --repair.
+type explanation struct{ detail, remedy, repair string }
+
+const remedyWait = "Nothing; the agent is working on it."
+
+// explanations are keyed by a reason, which may be followed by a code, a kind or "outgoing".
+var explanations = map[string]explanation{
+	"unsent":                {"a change here was never reported to the agent", "", "send the change"},
+	"unsent extra_record":   {"the binding selects the record, but it is not shared", "", "share the record"},
+	"unsent extra_entry":    {"the entry was never sent", "", "send the entry"},
+	"unsent missing_entry":  {"the entry was removed here, but the other sites still have it", "", "withdraw the entry"},
+	"unsent missing_record": {"the system no longer returns the record", "", "send the delete if the system confirms it, or else open a hold"},
+	"unwritten":             {"another site's change was not written here", "", "write the change"},
+	"unwritten extra_record": {
+		"another site deleted the record, but it is still here", "", "apply the binding's on_delete",
+	},
+	"unwritten missing_record": {"the shared record was never created here", "", "create the record"},
+	"unwritten missing_entry":  {"another site's entry was never copied here", "", "add the entry"},
+	"unwritten extra_entry":    {"the entry was withdrawn or is a duplicate, but is still here", "", "remove the entry"},
+	"drifted": {
+		"the value differs, although the agent took it for synced", "", "write the shared value; the local one stays in entente conflicts",
+	},
+	"drifted overwritten.reaction": {
+		"a rule of the system has replaced the shared value; that is not sent, so that it undoes no edit",
+		"Edit the field on either side, or exempt the agent's account from the rule.", "write the shared value again",
+	},
+	"drifted outgoing": {"the value differs, although the agent took it for sent", "", "send the local value"},
+	"drifted entry":    {"the copy differs, although the agent took it for synced", "", "open a hold; a person must correct or accept the copy"},
+	"held":             {"", "", "retry; a person must act if the hold stays"},
+	"unsupported":      {"the system cannot store the shared value; see entente doctor", "Change the system or the binding.", "nothing; a person must act"},
+	"key_missing":      {"the key of the shared value has not arrived", "See entente explain key.missing.", "nothing until the key arrives"},
+	"stalled":          {"syncing the record keeps failing, and is retried", "See the system's error in entente status.", "nothing until the system recovers"},
+	"paused":           {"the change waits, because the system is paused", "Resume the system with entente agent resume SYSTEM.", "nothing until the system is resumed"},
+	"sending":          {"a change here is on its way to the other sites", remedyWait, ""},
+	"writing":          {"another site's change is on its way here", remedyWait, ""},
+	"waiting":          {"", remedyWait, ""},
+	"unread":           {"the record could not be read", "Let the agent's account see it, or remove it from the binding.", ""},
+	"kept":             {"the binding keeps this local value, or maps the shared one to it", "", ""},
+	"one_way":          {"the binding does not sync this in that direction", "", ""},
+	"converted":        {"the system has the shared value in its own format, or as much of a text as fits", "", ""},
+	"out_of_scope":     {"the record is not shared here now", "", ""},
+	"deleted_kept":     {"another site deleted the record, and this copy is kept", "", ""},
+	"excluded":         {"the binding leaves it out", "", ""},
+	"accepted":         {"an operator has accepted the difference", "", ""},
+}
+
+// explainDifference fills in the sentences of a row.
+func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *client, repaired bool) {
+	e := cmp.Or(explanations[d.Reason+" "+d.Code], explanations[d.Reason+" "+d.Kind], explanations[d.Reason])
+	if d.Outgoing {
+		e = cmp.Or(explanations[d.Reason+" outgoing"], e)
+	}
+	row.Detail, row.Remedy, row.Repair = cmp.Or(d.Message, e.detail), e.remedy, e.repair
+	switch entry, err := codes.Lookup(d.Code); {
+	case d.Field != "" && (d.Reason == "unread" || d.Reason == "unsupported"):
+		row.Remedy += " To accept it, run: " + agent.command("verify", row.System, "--ack", d.Field)
+	case err == nil && (d.Reason == "held" || d.Reason == "unread"):
+		row.Remedy = entry.Next
+	case d.Reason == "held":
+		row.Remedy = "See " + agent.command("holds") + "."
+	case e.remedy != "" || e.repair == "":
+	case !repaired:
+		row.Remedy = "To " + e.repair + ", run: " + agent.command("verify", row.System, "--last", "--repair")
+	case d.Reason == "drifted":
+		row.Remedy = "The system changes the value when it is written. Change its rule or the mapping, or set the same value on both sides."
+	default:
+		row.Remedy = "The repair did not end it. See why with " + agent.command("record why") + " RECORD."
+	}
+}
+
+// eachDifference calls fn with successive pages of the differences that the verifications have found.
+func eachDifference(ctx context.Context, all verifications, intended bool, fn func([]differenceRow) error) error {
+	for i, v := range all.items {
+		if v.State == adminv1.Verification_STATE_SKIPPED {
+			continue
+		}
+		req := &adminv1.ListDifferingRecordsRequest{PageSize: adminrpc.MaxPageSize, System: v.System, Started: v.Started, Intended: intended}
+		for more := true; more; more = req.PageToken != "" {
+			resp, err := all.agents[i].ListDifferingRecords(ctx, req)
+			if err != nil {
+				return err
+			}
+			var page []differenceRow
+			for _, record := range resp.Records {
+				page = append(page, rowsOf(all.agents[i], v, record)...)
+			}
+			if len(page) > 0 {
+				if err := fn(page); err != nil {
+					return err
+				}
+			}
+			req.PageToken = resp.NextPageToken
+		}
+	}
+	return nil
+}
+
+func rowsOf(agent *client, v *adminv1.Verification, record *adminv1.DifferingRecord) (rows []differenceRow) {
+	base := differenceRow{Site: v.Site, System: v.System, Key: record.Key, Number: record.Number, Record: record.Record}
+	for _, d := range record.Differences {
+		row := base
+		row.Outcome = strings.ToLower(strings.TrimPrefix(d.Outcome.String(), "OUTCOME_"))
+		row.Kind, row.Field, row.Entry, row.Reason, row.Code = d.Kind, d.Field, d.Entry, d.Reason, d.Code
+		explainDifference(&row, d, agent, v.Repaired)
+		rows = append(rows, row)
+	}
+	if record.Omitted > 0 && len(rows) > 0 {
+		base.Outcome, base.Kind, base.Reason = rows[len(rows)-1].Outcome, "record", "more"
+		base.Detail = "the record has " + render.Count(int(record.Omitted), "further difference")
+		rows = append(rows, base)
+	}
+	return slices.Compact(rows) // the elements of one set
+}
+
+// flushLong adds rows to the count of those that t has buffered, and flushes t once they are many. Columns are aligned
+// only between two flushes.
+func flushLong(t render.Table, buffered *int, rows int) error {
+	if *buffered += rows; *buffered < adminrpc.MaxPageSize {
+		return nil
+	}
+	*buffered = 0
+	return t.Flush()
+}
+
+// writeDifferences prints a table of the differences, followed by each remedy once.
+func writeDifferences(ctx context.Context, w io.Writer, all verifications, intended bool) error {
+	var t render.Table
+	var remedies []string
+	buffered := 0
+	err := eachDifference(ctx, all, intended, func(page []differenceRow) error {
+		if t.Writer == nil {
+			t = render.NewTable(w, "SITE", "SYSTEM", "RECORD", "WHAT", "OUTCOME", "REASON", "DETAIL")
+		}
+		for _, row := range page {
+			t.Row(row.Site, row.System, row.name(), row.what(), strings.ReplaceAll(row.Outcome, "_", " "), row.cause(), row.Detail)
+			if line := row.cause() + ": " + row.Remedy; row.Remedy != "" && !slices.Contains(remedies, line) {
+				remedies = append(remedies, line)
+			}
+		}
+		return flushLong(t, &buffered, len(page))
+	})
+	if t.Writer == nil {
+		return err
+	}
+	if err := cmp.Or(err, t.Flush()); err != nil {
+		return err
+	}
+	if len(remedies) > 0 {
+		fmt.Fprint(w, "\nremedies:\n")
+	}
+	for _, line := range remedies {
+		fmt.Fprintln(w, "  "+render.OneLine(line))
+	}
+	_, err = fmt.Fprintln(w)
+	return err
+}
+
+func writeDifferencesCSV(ctx context.Context, w io.Writer, all verifications, intended bool) error {
+	out := csv.NewWriter(w)
+	header := []string{"site", "system", "key", "number", "record", "outcome", "kind", "field", "entry", "reason", "code", "detail", "remedy", "repair"}
+	if err := out.WriteAll([][]string{header}); err != nil {
+		return err
+	}
+	return eachDifference(ctx, all, intended, func(page []differenceRow) error {
+		lines := make([][]string, len(page))
+		for i, r := range page {
+			for _, cell := range []string{r.Site, r.System, r.Key, r.Number, r.Record, r.Outcome, r.Kind, r.Field, r.Entry, r.Reason, r.Code, r.Detail, r.Remedy, r.Repair} {
+				lines[i] = append(lines[i], inertCell(cell))
+			}
+		}
+		return out.WriteAll(lines)
+	})
+}
+
+// inertCell keeps a spreadsheet from running a cell as a formula, because others choose keys and messages.
+func inertCell(text string) string {
+	text = render.OneLine(text)
+	if _, err := strconv.ParseFloat(text, 64); err != nil && strings.IndexAny(text, "=+-@") == 0 {
+		return "'" + text
+	}
+	return text
+}

@@ -1,0 +1,37 @@
+package agentcmd
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func TestChecksThatFailAlikeAreReportedOnce(t *testing.T) {
+	var all []*adminv1.Verification
+	for _, system := range []string{"albums", "artists"} {
+		all = append(all, &adminv1.Verification{System: system, State: adminv1.Verification_STATE_FAILED, ErrorCode: "system.denied", ErrorMessage: "no"})
+	}
+	const want = "the check of albums, artists failed (system.denied: no), so run it again when the system is back"
+	if got, exitCode := summarizeVerifications(all); got != want || exitCode != render.ExitEnvironment {
+		t.Errorf("got %q and exit code %d", got, exitCode)
+	}
+	if got := describeEnd(all[0]); got != "failed" {
+		t.Errorf("the row of a failed check ends with %q", got)
+	}
+}
+
+func TestTheSummaryCountsOnlyEqualRecordsAndNamesWhatWasLeftOut(t *testing.T) {
+	all := []*adminv1.Verification{
+		{State: adminv1.Verification_STATE_DONE, Equal: 3, Intended: 1},
+		{State: adminv1.Verification_STATE_SKIPPED, Uncompared: []string{"system chat"}},
+	}
+	const counts = "3 of 4 records match, 1 differing as intended"
+	if got, exitCode := summarizeVerifications(all); got != counts+"; not compared: system chat" || exitCode != render.ExitEnvironment {
+		t.Errorf("got %q and exit code %d", got, exitCode)
+	}
+	all[1].Uncompared = nil
+	if got, exitCode := summarizeVerifications(all); got != counts || exitCode != render.ExitDone {
+		t.Errorf("after the acknowledgment: got %q and exit code %d", got, exitCode)
+	}
+}

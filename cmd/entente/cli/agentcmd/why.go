@@ -1,0 +1,88 @@
+package agentcmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxPartsShown limits the parts of a set, counter or collection to the newest ones.
+const maxPartsShown = 10
+
+func newWhy() *cobra.Command {
+	var agents selector
+	req := &adminv1.ExplainFieldRequest{}
+	c := &cobra.Command{
+		Use:   "why RECORD FIELD",
+		Short: "Explain why a field has its current value",
+		Long: "Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n" +
+			"which other edit it overrode. It also tells if a partner has not applied your edit.\n" +
+			recordHelp,
+		Args: cobra.ExactArgs(2),
+		RunE: func(c *cobra.Command, args []string) error {
+			req.Record, req.Field = args[0], args[1]
+			fields, err := queryOne(c.Context(), &agents, func(api *admin.API, ctx context.Context) (*adminv1.ExplainFieldResponse, error) {
+				return api.ExplainField(ctx, req)
+			})
+			if err != nil {
+				return err
+			}
+			return render.Show(c, fields.items, func(w io.Writer) error {
+				for i, f := range fields.items {
+					writeExplanation(w, f)
+					render.Next(w, fields.agents[i].command("record trace", recordArg(f.Record, f.LocalRecords), "--field", f.Field))
+				}
+				return nil
+			})
+		},
+	}
+	agents.addFlags(c)
+	addPactFlag(c, &req.Pact)
+	return c
+}
+
+func writeExplanation(w io.Writer, f *adminv1.ExplainFieldResponse) {
+	line := func(format string, args ...any) { fmt.Fprintln(w, render.OneLine(fmt.Sprintf(format, args...))) }
+	line("%s: %s of record %s (%s) %s", f.Site, f.Field, f.Record, localNames(f.LocalRecords), display.DescribeField(f))
+	if e := f.Current; e != nil {
+		line("  set by %s at %s UTC%s%s", author(e.Version, e.By), dateTime(e.Version.At), display.TimeSource(e), display.Uncertainty(e))
+		line("  op %s (the ID of this change), %s%s", e.Version.Op, cmp.Or(prefixed("based on ", e.Base), "made without an earlier synced value"), prefixed(", rule ", e.Rule))
+	}
+	omitted := max(0, len(f.Parts)-maxPartsShown)
+	if omitted > 0 {
+		line("  (%d older parts are not shown)", omitted)
+	}
+	for _, e := range f.Parts[omitted:] {
+		line("  %s is %s, set by %s at %s UTC, op %s", fieldAndPart(f.Field, e.Part), display.Quoted(e.Version.Value), author(e.Version, e.By), dateTime(e.Version.At), e.Version.Op)
+	}
+	if f.Pending {
+		line("  the hub has not confirmed the edit yet")
+	}
+	writeUnapplied(w, f.Unapplied)
+	for _, c := range f.Conflicts {
+		line("  conflict (%s): %s by %s at %s UTC (op %s) lost against a concurrent edit by %s (op %s)",
+			conflictState(c), display.Quoted(c.Loser.Value), author(c.Loser, ""), dateTime(c.Loser.At), c.Loser.Op, author(c.Winner, ""), c.Winner.Op)
+		if c.OrderUncertain {
+			line("    order uncertain: the edit that lost may have been the later one")
+		}
+	}
+	for _, s := range f.Systems {
+		line("  %s %s%s", s.System, display.FieldState(s), prefixed(", rule ", s.Rule))
+		if h := s.Hold; h != nil {
+			line("    held since %s UTC: %s: %s", dateTime(h.Since), h.Code, h.Message)
+		} else if e := s.LastEvent; e != nil {
+			line("    last event at %s UTC: %s%s", dateTime(e.At), display.Event(e.Kind), prefixed(", ", codeAndNote(e)))
+		}
+		if e := s.LastCall; e != nil {
+			line("    last write at %s UTC: %s", dateTime(e.At), e.Note)
+		}
+	}
+}

@@ -1,0 +1,106 @@
+package authoring
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/setup"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+)
+
+// prepareFlags holds the flags of "binding prepare".
+type prepareFlags struct {
+	agent, from, pact, template string
+	apply                       bool
+}
+
+// prepareResult is the structured output of "binding prepare".
+type prepareResult struct {
+	Statements []string `json:"statements"`
+	Notes      []string `json:"notes,omitempty"`
+	Applied    bool     `json:"applied"`
+}
+
+func newBindingPrepare() *cobra.Command {
+	var f prepareFlags
+	c := &cobra.Command{
+		Use:   "prepare --from CONNECTION[:TABLES] --pact PACT",
+		Short: "Print or run the SQL that a database needs for a pact",
+		Long: "Print the SQL for everything that a database still lacks to sync a pact: missing tables and columns with their\n" +
+			"constraints, a range for each sequence so that the sites' ids cannot collide, grants for the connection's user,\n" +
+			"and the publication. Read it, then run it as an administrator, as in: entente binding prepare ... | psql shop.\n" +
+			"No SQL is printed if the database is ready. Remarks, such as values that a column cannot hold, go to standard error.\n" +
+			"--apply runs the SQL as the connection's user, which needs the rights for that. No table or row is ever removed.\n" +
+			"A database whose binding only sends needs only what reading takes, and its sequences and triggers stay as they are.\n" +
+			"TABLES limits it to some record types, or names their tables, as in entente binding init.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+	}
+	cmdutil.AddAgentFlag(c, &f.agent)
+	c.Flags().StringVar(&f.from, "from", "", "connection of a database in the agent's file")
+	c.Flags().StringVar(&f.pact, "pact", "", "pact file, or the name of an active or proposed pact of the agent")
+	c.Flags().StringVar(&f.template, "template", "", "copy-from or copy-to, if the binding does not exist yet and will have that template")
+	c.Flags().BoolVar(&f.apply, "apply", false, "run the statements instead of printing them")
+	render.AddOutputFlag(c)
+	cmdutil.RequireFlag(c, "from")
+	cmdutil.RequireFlag(c, "pact")
+	return c
+}
+
+// prepareCommand returns the "binding prepare" command for a connection and a pact.
+func prepareCommand(agentFile, connection, pact string) string {
+	line := "entente binding prepare --from " + render.Quote(connection) + " --pact " + render.Quote(pact)
+	if agentFile != cmdutil.AgentFile {
+		line += " --agent " + render.Quote(agentFile)
+	}
+	return line
+}
+
+func (f *prepareFlags) run(c *cobra.Command) error {
+	rt, err := runtimeFor(f.agent)
+	if err != nil {
+		return err
+	}
+	s, err := setup.OpenSource(c.Context(), setup.DraftOptions{AgentFile: f.agent, Runtime: rt, Part: config.ParsePart(f.from), Template: f.template, Prepare: true})
+	if err != nil {
+		return withExitCode(err)
+	}
+	defer s.Close()
+	p, err := s.Pact(f.pact)
+	if err != nil {
+		return err
+	}
+	if !p.IsMember(s.Site) {
+		return render.Usagef("site %s is not a member of pact %s", s.Site, p.Name)
+	}
+	plan, err := s.Prepare(c.Context(), p, nil)
+	if err != nil {
+		return withExitCode(err)
+	}
+	printNotes(c, plan.Remarks)
+	out := prepareResult{Statements: append([]string{}, plan.Statements...), Notes: plan.Remarks, Applied: f.apply}
+	summary := fmt.Sprintf("the database needs %s for pact %s", render.Count(len(plan.Statements), "statement"), p.Name)
+	switch {
+	case len(plan.Statements) == 0:
+		summary = fmt.Sprintf("the database needs no statement for pact %s", p.Name)
+		if !f.apply {
+			fmt.Fprintln(c.ErrOrStderr(), summary)
+		}
+	case f.apply:
+		if err := plan.Apply(c.Context()); err != nil {
+			return render.EnvironmentError(fmt.Errorf("%w; run the command without --apply to print what is left, and give that to an administrator", err))
+		}
+		summary = fmt.Sprintf("ran %s for pact %s", render.Count(len(plan.Statements), "statement"), p.Name)
+	}
+	if f.apply {
+		return render.Done(c, summary, "", &out)
+	}
+	return render.Show(c, render.Result{OK: true, Summary: summary, Result: &out}, func(w io.Writer) error {
+		_, err := io.WriteString(w, plan.SQL())
+		return err
+	})
+}

@@ -1,0 +1,56 @@
+package authoring
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// lintResult is the structured output of "config lint".
+type lintResult struct {
+	Documents int                `json:"documents"`
+	Errors    int                `json:"errors"`
+	Warnings  int                `json:"warnings"`
+	Findings  []yamlfile.Finding `json:"findings"`
+}
+
+func newLint() *cobra.Command {
+	var strict, offline bool
+	c := &cobra.Command{
+		Use:   "lint PATH...",
+		Short: "Validate pacts, bindings and people tables offline",
+		Long: "Validate pacts, bindings and people tables, including YAML blocks in Markdown files. A directory, or DIR/..., is searched\n" +
+			"recursively. No network or credentials are needed, and no file is changed.\n" +
+			"The exit code is 2 if there are errors.",
+		Args: cobra.MinimumNArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			w, err := OpenWorkspace(args, WorkspaceOptions{NoSchema: offline})
+			if err != nil {
+				return render.UsageError(err)
+			}
+			out := lintResult{Documents: w.Documents, Findings: w.Findings()}
+			out.Warnings = len(yamlfile.Warnings(out.Findings))
+			out.Errors = len(out.Findings) - out.Warnings
+			return out.report(c, out.Errors == 0 && (!strict || out.Warnings == 0))
+		},
+	}
+	render.AddOutputFlag(c)
+	c.Flags().BoolVar(&strict, "strict", false, "treat warnings as errors")
+	c.Flags().BoolVar(&offline, "offline", false, "do not compare bindings with saved schemas of their systems")
+	return c
+}
+
+func (l lintResult) report(c *cobra.Command, ok bool) error {
+	if l.Findings == nil {
+		l.Findings = []yamlfile.Finding{}
+	}
+	summary := fmt.Sprintf("%s: %s, %s", render.Count(l.Documents, "document"), render.Count(l.Errors, "error"), render.Count(l.Warnings, "warning"))
+	return render.Report(c, render.Result{OK: ok, Summary: summary, Result: l}, render.ExitInvalid, func(w io.Writer) error {
+		render.Findings(w, l.Findings)
+		return nil
+	})
+}

@@ -1,0 +1,137 @@
+package authoring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/connectors/all"
+	hubconfig "github.com/entente-sync/entente/hub/config"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// schemaOf maps each KIND argument to the function that builds its schema.
+var schemaOf = map[string]func(binding.SchemaOptions) (*yamlfile.Schema, error){
+	"agent":    agentSchema,
+	"hub":      func(binding.SchemaOptions) (*yamlfile.Schema, error) { return hubconfig.HubSchema(), nil },
+	"pact":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return pactfile.Schema(), nil },
+	"binding":  bindingSchema,
+	"people":   func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.PeopleSchema(), nil },
+	"contexts": func(binding.SchemaOptions) (*yamlfile.Schema, error) { return cmdutil.ContextsSchema(), nil },
+	"test":     func(binding.SchemaOptions) (*yamlfile.Schema, error) { return binding.TestSchema(), nil },
+}
+
+func agentSchema(binding.SchemaOptions) (*yamlfile.Schema, error) {
+	specs, err := all.Specs()
+	if err != nil {
+		return nil, err
+	}
+	return config.AgentSchema(specs), nil
+}
+
+func bindingSchema(opts binding.SchemaOptions) (*yamlfile.Schema, error) {
+	specs, err := all.Specs()
+	if err != nil {
+		return nil, err
+	}
+	return config.BindingSchema(opts, specs)
+}
+
+func newSchema() *cobra.Command {
+	var configFile, from, pactName string
+	kinds := cmdutil.SortedKeys(schemaOf)
+	c := &cobra.Command{
+		Use:   "schema [KIND]",
+		Short: "Print the reference or JSON Schema of a kind of file",
+		Long: "Print the keys that a kind of file accepts. The default format, table, prints them as Markdown tables;\n" +
+			"--json prints a JSON Schema.\n" +
+			"KIND is agent, hub, pact, binding, people (a table that maps e-mail addresses to local users), test (test cases\n" +
+			"for a binding) or contexts. Without KIND, all kinds are printed as Markdown.\n" +
+			"\n" +
+			"With --pact, a binding's schema includes the pact's fields and values. With --from, it includes the system's\n" +
+			"current fields and their values. Only --from connects to a system. Save the schema next to the binding:\n" +
+			"  entente config schema binding --json --from jira:OPS > binding.json\n" +
+			"and start the binding with this line:\n" +
+			"  # yaml-language-server: $schema=./binding.json\n" +
+			"Editors then offer completion, and entente config lint reads the same file to check the system's field names.",
+		Args:      cobra.MaximumNArgs(1),
+		ValidArgs: kinds,
+		RunE: func(c *cobra.Command, args []string) error {
+			isBinding := slices.Equal(args, []string{"binding"})
+			switch {
+			case len(args) == 0 && render.Structured(c):
+				return render.UsageError(errors.New("specify a kind: " + strings.Join(kinds, ", ")))
+			case len(args) == 1 && schemaOf[args[0]] == nil:
+				return render.Usagef("unknown kind %q; %s", args[0], yamlfile.DidYouMean(args[0], kinds))
+			case !isBinding && (from != "" || pactName != ""):
+				return render.Usagef("--from and --pact apply only to the kind binding")
+			case len(args) == 0:
+				args = kinds
+			}
+			opts, err := loadBindingContext(c.Context(), configFile, from, pactName)
+			if err != nil {
+				return err
+			}
+			return writeSchemas(c, args, opts)
+		},
+	}
+	cmdutil.AddAgentFlag(c, &configFile)
+	c.Flags().StringVar(&from, "from", "", "include the fields of this connection in the agent's file and its project, queue or table, such as jira:OPS")
+	c.Flags().StringVar(&pactName, "pact", "", "pact file, or the name of an active pact of the agent")
+	render.AddOutputFlag(c)
+	c.Flag("output").Usage = "output format: table or wide for Markdown; json, jsonl or yaml for a JSON Schema"
+	return c
+}
+
+func writeSchemas(c *cobra.Command, kinds []string, opts binding.SchemaOptions) error {
+	w := c.OutOrStdout()
+	for i, kind := range kinds {
+		s, err := schemaOf[kind](opts)
+		switch {
+		case err != nil:
+			return err
+		case render.Structured(c):
+			return render.Print(c, s)
+		case i > 0:
+			fmt.Fprintln(w)
+		}
+		if _, err := io.WriteString(w, s.Reference()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loadBindingContext loads the connectors, system fields and pact for a binding's schema.
+func loadBindingContext(ctx context.Context, configFile, from, pactName string) (binding.SchemaOptions, error) {
+	specs, err := all.Specs()
+	if err != nil {
+		return binding.SchemaOptions{}, err
+	}
+	out := binding.SchemaOptions{Connectors: cmdutil.SortedKeys(specs)}
+	s := &config.System{}
+	if from != "" {
+		if s, err = openSystem(configFile, config.ParsePart(from)); err != nil {
+			return out, err
+		}
+		schema, err := discoverFields(ctx, s)
+		if err != nil {
+			return out, err
+		}
+		out.System = &schema
+	}
+	if pactName != "" {
+		out.Pact, err = s.Pact(pactName)
+	}
+	return out, err
+}

@@ -1,0 +1,153 @@
+// Package hubcmd implements "entente hub": the commands that run and administer hub nodes.
+//
+// Within cmd/entente, it may import console/..., cmdutil, daemon and render.
+package hubcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/console/access"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
+	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/admin"
+	"github.com/entente-sync/entente/hub/config"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
+)
+
+// New returns "entente hub".
+func New() *cobra.Command {
+	return cmdutil.NewGroup("hub", "Run and administer a hub",
+		`Run and administer a hub, the cluster of one or more nodes that merges changes and
+distributes them to agents.
+
+Most commands call a running node through its admin socket. They use hub.yaml in the current
+directory, unless you select a node with -f, --socket or --context.`,
+		newInit(), newRun(), newStatus(), newConsole(), newToken(), newAgents(), newRevoke(), newMembers(), newRemove(), newTransfer(),
+		newPacts(), newErase(), newDigest(), newBackup(), newRecover())
+}
+
+func newRun() *cobra.Command {
+	var file string
+	var logs cmdutil.LogFlags
+	c := &cobra.Command{
+		Use:   "run",
+		Short: "Run a hub node",
+		Long: `Run a hub node in the foreground until it receives SIGINT or SIGTERM.
+
+The configuration is validated before any port is opened. If the node detects disk corruption, or
+that its state differs from the other nodes', it prints the cause and exits.`,
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			log, err := logs.Logger(c.ErrOrStderr())
+			if err != nil {
+				return err
+			}
+			go cmdutil.TuneMemory(c.Context())
+			cmdutil.LogEnvWarnings(log, file, nil)
+			node, err := OpenNode(c.Context(), file, log)
+			if err != nil {
+				return err
+			}
+			cmdutil.NotifyStarted(log)
+			return node.Run(c.Context())
+		},
+	}
+	addConfigFlag(c, &file)
+	logs.Add(c, "info")
+	return c
+}
+
+// Node is a hub node in this process.
+type Node struct {
+	hub     *hub.Hub
+	loaded  *config.Hub
+	agents  *movableListener
+	client  *admin.Client
+	console *access.Server
+	fatal   chan error
+	log     *slog.Logger
+}
+
+// OpenNode starts the node of a config file. The caller must call Run.
+func OpenNode(ctx context.Context, file string, log *slog.Logger) (*Node, error) {
+	loaded, err := config.LoadHub(file, log, cmdutil.NewRegistry())
+	if err != nil {
+		return nil, err
+	}
+	if err := daemon.ListenHub(loaded); err != nil {
+		return nil, render.EnvironmentError(err)
+	}
+	if err := loaded.IssueCertificate(); err != nil {
+		return nil, err
+	}
+	n := &Node{loaded: loaded, console: newConsoleServer(access.ConfigFrom(loaded.Console, loaded.Config.Dir), log), fatal: make(chan error, 1), log: log}
+	n.agents, n.client = &movableListener{current: loaded.Config.AgentListener}, admin.NewClient(loaded.Config.AdminSocket)
+	loaded.Config.AgentListener = n.agents
+	loaded.Config.SoftwareVersion = cmdutil.Software()
+	loaded.Config.OnFatal = func(err error) { n.fatal <- err }
+	loaded.Config.AdminServices = n.console.Handle
+	// A signal during the start takes effect afterward, as an ordinary shutdown.
+	if n.hub, err = hub.Open(context.WithoutCancel(ctx), loaded.Config); err != nil {
+		return nil, err
+	}
+	log.Info("hub node started", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes, "admin", loaded.Config.AdminSocket)
+	return n, nil
+}
+
+// Run serves the node's metrics and console until ctx ends, and then closes the node.
+func (n *Node) Run(ctx context.Context) error {
+	return cmdutil.RunWithMetrics(ctx, n.loaded.MetricsListener, n.hub.Handler(), cmdutil.LogShutdown(n.log, "hub node", func(ctx context.Context) error {
+		go logWhenReady(ctx, n.log, n.hub)
+		consoleDone := make(chan error, 1)
+		go func() { consoleDone <- runConsole(ctx, n.console, n.hub, n.log) }()
+		select {
+		case err := <-consoleDone: // ctx has ended, and no page reads the node's state any more
+			return errors.Join(err, n.hub.Close())
+		case err := <-n.fatal: // no Close: after a fatal error, nothing more may be written
+			return fmt.Errorf("the node stopped itself: %w", err)
+		}
+	}))
+}
+
+// CreateAgentToken creates a join token, as soon as the node can.
+func (n *Node) CreateAgentToken(ctx context.Context, req *adminv1.CreateAgentTokenRequest) (*adminv1.CreateAgentTokenResponse, error) {
+	return requestAgentToken(ctx, n.Client(), req)
+}
+
+// Client returns a client of the node's admin API.
+func (n *Node) Client() *admin.Client { return n.client }
+
+// Problems returns the node's problems. The caller must not change them.
+func (n *Node) Problems() []*adminv1.Problem { return n.hub.Problems() }
+
+// MakeExtraBackup calls [hub.Hub.MakeExtraBackup].
+func (n *Node) MakeExtraBackup(ctx context.Context) error { return n.hub.MakeExtraBackup(ctx) }
+
+// PublicAddresses returns cluster.public_addresses as it was at the node's start.
+func (n *Node) PublicAddresses() []string { return n.loaded.Config.PublicAddresses }
+
+// Addr returns the address on which the node accepts agents.
+func (n *Node) Addr() *net.TCPAddr { return n.agents.Addr().(*net.TCPAddr) }
+
+// Listen makes the node accept agents on another address. After an error, it keeps the old one.
+func (n *Node) Listen(address string) error { return n.agents.move(address) }
+
+// logWhenReady logs the first time that the node can serve agents.
+func logWhenReady(ctx context.Context, log *slog.Logger, h *hub.Hub) {
+	for retry.Sleep(ctx, 100*time.Millisecond) {
+		if h.Readyz() == nil {
+			log.Info("hub node is ready", "leader", h.Status().Leader)
+			return
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package hubcmd
+
+import (
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/hub/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func newPacts() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "pacts",
+		Short: "List the pacts at the hub",
+		Long: `List the pacts that one node has. Only their members can create and change them.
+
+STATE is invited (no version yet), active, revoked (all its agents are), ended, moved (to another hub),
+erasing (this node's files may still have its data) or erased. PENDING counts the open proposals and
+invitations. BYTES is the size of the members' data and of the ledger.`,
+		Args: cobra.NoArgs,
+	}
+	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
+		resp, err := client.Pacts(c.Context())
+		if err != nil {
+			return err
+		}
+		return render.Show(c, resp, func(w io.Writer) error {
+			t := render.NewTable(w, "PACT", "VERSION", "MEMBERS", "STATE", "PENDING", "REGISTERS", "BYTES")
+			for _, p := range resp.Pacts {
+				state := strings.ToLower(strings.TrimPrefix(p.State.String(), "HUB_PACT_STATE_"))
+				t.Row(p.Pact, p.Version, strings.Join(p.Members, ","), state, p.Proposals+p.Invitations, p.Registers, p.StoredBytes+p.LedgerBytes)
+			}
+			return t.Flush()
+		})
+	})
+}
+
+func newErase() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "erase PACT",
+		Short: "Delete the data of a pact that is no longer in use",
+		Long: `Delete the records and the history of a pact that has ended or moved, or whose agents are all revoked.
+This cannot be undone. The pact's ledger stays, so its name cannot be used again.
+
+Each node removes the data from its files within about two minutes; until then, entente hub pacts
+shows the state "erasing" on that node. Backups keep the data until you delete them.`,
+		Args: cobra.ExactArgs(1),
+	}
+	addYesFlag(c)
+	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
+		if err := render.Confirm(c, "Permanently erase the data of pact "+args[0]+"?"); err != nil {
+			return err
+		}
+		if _, err := client.EraseHubPact(c.Context(), &adminv1.EraseHubPactRequest{Pact: args[0]}); err != nil {
+			return err
+		}
+		return render.Done(c, "erased pact "+args[0], render.Command(c, "entente hub pacts"), nil)
+	})
+}

@@ -1,0 +1,272 @@
+package pactcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	agentpacts "github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/ledger"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+type acceptFlags struct {
+	fingerprint, hash, reason, codeFile string
+	dryRun                              bool
+	binding                             bindingFlags
+}
+
+func newAccept() *cobra.Command {
+	var f acceptFlags
+	c := withAgent(&cobra.Command{
+		Use:   "accept CODE | PACT",
+		Short: "Accept an invitation or a proposed version",
+		Long: "With an invitation code, show what the pact would share and in which direction, and join it if you agree. To read\n" +
+			"the code from standard input, give - and --yes.\n" +
+			"\n" +
+			"With the name of a pact, show what the proposed version changes, and sign it if you agree. It takes effect when\n" +
+			"every member has signed it. Until then, the previous version keeps syncing.",
+		Args: func(c *cobra.Command, args []string) error {
+			if f.codeFile != "" {
+				return cobra.ExactArgs(0)(c, args)
+			}
+			return cobra.ExactArgs(1)(c, args)
+		},
+	}, func(s *session, args []string) error {
+		switch {
+		case f.codeFile != "" || args[0] == "-":
+			code, err := cmdutil.ReadSecret(s.cmd, cmp.Or(f.codeFile, "-"))
+			if err != nil {
+				return err
+			}
+			return f.acceptInvitation(s, code)
+		case ledger.IsCode(args[0]):
+			return f.acceptInvitation(s, args[0])
+		}
+		return f.acceptProposal(s, args[0])
+	})
+	c.Flags().StringVar(&f.fingerprint, "fingerprint", "", "accept only if the inviter, or the agent that a proposal adds, has this fingerprint")
+	c.Flags().StringVar(&f.hash, "confirm", "", "accept without asking, but only the invitation or proposal with this hash")
+	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only show what would be accepted")
+	c.Flags().StringVar(&f.codeFile, "code-file", "", "file with the invitation code, instead of the argument")
+	cmdutil.AddIfNeededFlag(c, "this agent has joined with the code already")
+	f.binding.add(c)
+	addYesFlag(c)
+	addPrivateReasonFlag(c, &f.reason)
+	return c
+}
+
+// previewOutput returns where to print what the user is asked about.
+func (s *session) previewOutput() io.Writer {
+	if render.Structured(s.cmd) {
+		return s.cmd.ErrOrStderr()
+	}
+	return s.cmd.OutOrStdout()
+}
+
+func (f *acceptFlags) confirm(s *session, question string) error {
+	if f.hash != "" {
+		return nil
+	}
+	return render.Confirm(s.cmd, question)
+}
+
+// preview returns what a code offers. If the code admits to the inviter's hub, the agent joins that first.
+func (f *acceptFlags) preview(s *session, text string) (*adminv1.PreviewInvitationResponse, error) {
+	code, _ := agentpacts.ParseCode(text) // the agent reports a malformed code
+	if code.Token != nil && !f.dryRun {
+		if _, err := s.OpenInvitation(s.ctx, &adminv1.OpenInvitationRequest{Code: text}); err != nil {
+			return nil, err
+		}
+	}
+	preview, err := s.PreviewInvitation(s.ctx, &adminv1.PreviewInvitationRequest{Code: text, Fingerprint: f.fingerprint})
+	if code.Token != nil && f.dryRun && adminrpc.CodeOf(err) == string(wire.ReasonInviteUnknown) {
+		return nil, render.Usagef("--dry-run does not join the inviter's hub, which has the invitation; without it, the command still asks before it accepts")
+	}
+	return preview, err
+}
+
+func (f *acceptFlags) acceptInvitation(s *session, code string) error {
+	preview, err := f.preview(s, code)
+	if adminrpc.CodeOf(err) == "invite.accepted" {
+		if cmdutil.IfNeeded(s.cmd) {
+			return render.Done(s.cmd, "this agent has joined with this code already, so nothing was changed", "", nil)
+		}
+		return f.withBindingHint(s, err)
+	}
+	if err != nil {
+		return err
+	}
+	inv := preview.Invitation
+	terms, err := display.DecodePact(inv.Document)
+	if err != nil {
+		return err
+	}
+	pacts, err := s.PactsWithHistories(s.ctx)
+	if err != nil {
+		return err
+	}
+	binding, err := f.binding.prepare(s, terms, inv.Agents)
+	if err != nil {
+		return err
+	}
+	w := s.previewOutput()
+	fmt.Fprintf(w, "%s invites %s to pact %s (invitation hash %s), with the members %s.\n\n",
+		display.AgentName(inv.Inviter.GetSigner()), inv.Site, inv.Pact, short(inv.Hash), display.Join(terms.Members))
+	if warning := display.OwnSiteWarning(inv); warning != "" {
+		fmt.Fprintf(w, "WARNING: %s\n\n", warning)
+	}
+	if err := writeSharing(w, terms, crdt.Site(inv.Site)); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	f.binding.writeSends(w, binding)
+	fmt.Fprintln(w)
+	if err := writeAgents(w, append(inv.Agents, preview.Self), preview.Self); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	s.warnOfMisfits(w, inv.Document)
+	warnOfDuplicates(w, pacts, inv.Pact)
+	writeWarnings(w, display.NamesakeWarnings(pacts, inv.Agents, inv.Site))
+	binding.Warn(s.cmd)
+	if f.dryRun {
+		source := s.cmd.Flags().Args()
+		if f.codeFile != "" {
+			source = []string{"--code-file", f.codeFile}
+		}
+		next := s.command("pact accept", slices.Concat(source, []string{"--confirm", short(inv.Hash)}, f.binding.Args())...)
+		return render.Done(s.cmd, "preview only: nothing was changed", next, inv)
+	}
+	if err := f.confirm(s, "Join pact "+inv.Pact+"?"); err != nil {
+		return err
+	}
+	req := &adminv1.AcceptInvitationRequest{Code: code, Fingerprint: f.fingerprint, Hash: inv.Hash, Reason: f.reason}
+	if f.hash != "" {
+		req.Hash = f.hash
+	}
+	resp, err := s.AcceptInvitation(s.ctx, req)
+	if err != nil {
+		return err
+	}
+	note, next := f.binding.install(s, binding, inv.Pact), s.command("status")
+	if binding != nil && binding.IsDraft() {
+		next = ""
+	}
+	info := s.awaitActive(resp.Pact, terms.Version)
+	return render.Done(s.cmd, strings.TrimSpace(note+"\n"+describeOutcome(info, preview.Self, terms.Version)), next, info)
+}
+
+// withBindingHint adds the commands that write the missing bindings to the error for a code that this
+// agent has used already.
+func (f *acceptFlags) withBindingHint(s *session, used error) error {
+	pacts, _ := s.Pacts(s.ctx) // without them, the error has no hint
+	for _, p := range pacts {
+		if p.State == adminv1.PactState_PACT_STATE_ACTIVE && s.lacksBinding(p.Name) {
+			used = fmt.Errorf("%w; to write the binding of pact %s, run %s", used, p.Name, f.binding.initCommand(s, p.Name))
+		}
+	}
+	return used
+}
+
+func (f *acceptFlags) acceptProposal(s *session, name string) error {
+	info, self, err := s.get(name)
+	switch hasBinding := len(f.binding.Args()) > 0; {
+	case adminrpc.CodeOf(err) == "pact.no_match" && (hasBinding || f.fingerprint != ""):
+		return render.Usagef("%q is neither a pact of this agent nor an invitation code; copy the whole code", name)
+	case err != nil:
+		return err
+	case hasBinding:
+		return render.Usagef("--from and its related flags apply only to an invitation code; to write the binding of pact %s, run %s", name, f.binding.initCommand(s, name))
+	}
+	proposal, err := selectProposal(info, f.hash, "--confirm HASH", (*adminv1.PactVersion).GetNeedsAcceptance)
+	if err != nil {
+		return err
+	}
+	d, err := differenceOf(info.History, info.Active, proposal)
+	if err != nil {
+		return err
+	}
+	if err := checkNewAgents(info.Active, proposal, f.fingerprint); err != nil {
+		return err
+	}
+	pacts, err := s.PactsWithHistories(s.ctx)
+	if err != nil {
+		return err
+	}
+	d.write(s.previewOutput())
+	s.writeNewHub(s.previewOutput(), d.Difference)
+	s.writeConsequences(s.previewOutput(), info.Active, proposal)
+	writeWarnings(s.previewOutput(), display.NamesakeWarnings(pacts, proposal.Agents, display.AllMembers(info)...))
+	if f.dryRun {
+		return render.Done(s.cmd, "preview only: nothing was changed", s.command("pact accept", name, "--confirm", short(proposal.Hash)), d)
+	}
+	if err := f.confirm(s, fmt.Sprintf("Sign version %d of pact %s?", proposal.Number, name)); err != nil {
+		return err
+	}
+	resp, err := s.AcceptProposal(s.ctx, &adminv1.AcceptProposalRequest{Pact: name, Hash: proposal.Hash, Reason: f.reason})
+	if err != nil {
+		return err
+	}
+	return render.Done(s.cmd, describeOutcome(resp.Pact, self, proposal.Number), "", resp.Pact)
+}
+
+// checkNewAgents returns an error unless the only key that a proposal adds has the given fingerprint.
+// An empty one matches every proposal.
+func checkNewAgents(active, proposal *adminv1.PactVersion, fingerprint string) error {
+	if fingerprint == "" {
+		return nil
+	}
+	want, err := ledger.ParseFingerprint(fingerprint)
+	if err != nil {
+		return render.Usagef("--fingerprint: a fingerprint has 64 hexadecimal digits")
+	}
+	added := slices.DeleteFunc(slices.Clone(proposal.Agents), func(a *adminv1.PactAgent) bool {
+		return slices.ContainsFunc(active.GetAgents(), func(old *adminv1.PactAgent) bool { return old.Fingerprint == a.Fingerprint })
+	})
+	if len(added) == 0 {
+		return render.Usagef("version %d adds no agent, so --fingerprint does not apply", proposal.Number)
+	}
+	for _, a := range added {
+		if a.Fingerprint != want.String() {
+			return adminrpc.Errorf(adminrpc.Refused, "invite.fingerprint", "version %d adds %s with the fingerprint %s, not the expected one", proposal.Number, display.AgentName(a), a.Fingerprint).
+				WithHint("do not accept; compare the fingerprint with that site again")
+		}
+	}
+	return nil
+}
+
+// minHashDigits is the shortest prefix of a hash that selects a proposal.
+const minHashDigits = 8
+
+// selectProposal returns the proposal whose hash starts with prefix or, if that is empty, the only
+// eligible one. usage tells the user how to give a hash.
+func selectProposal(info *adminv1.PactInfo, prefix, usage string, eligible func(*adminv1.PactVersion) bool) (*adminv1.PactVersion, error) {
+	if prefix != "" && len(prefix) < minHashDigits {
+		return nil, render.Usagef("give at least %d digits of the proposal's hash", minHashDigits)
+	}
+	found := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool {
+		return !strings.HasPrefix(v.Hash, prefix) || prefix == "" && !eligible(v)
+	})
+	switch {
+	case len(found) > 1:
+		return nil, render.Usagef("pact %s has %d open proposals; compare them with entente pact diff, and choose one with %s", info.Name, len(found), usage)
+	case len(found) == 0 && display.CheckHub(info) != nil:
+		return nil, display.CheckHub(info)
+	case len(found) == 0 && prefix != "":
+		return nil, render.Usagef("pact %s has no proposal %s; it may have taken effect or been replaced; see entente pact show", info.Name, prefix)
+	case len(found) == 0:
+		return nil, render.Usagef("pact %s has no proposal that waits for this site; see entente pact show", info.Name)
+	}
+	return found[0], nil
+}

@@ -1,0 +1,96 @@
+package pactcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// writeConsequences describes what follows if next replaces the version active. It returns whether
+// that removes a member or stops a system.
+func (s *session) writeConsequences(w io.Writer, active, next *adminv1.PactVersion) (disruptive bool) {
+	added, removed := display.MemberChanges(active, next)
+	for _, site := range added {
+		fmt.Fprintln(w, display.NewMember(site))
+	}
+	for _, site := range removed {
+		fmt.Fprintln(w, display.RemovedMember(site))
+	}
+	return s.warnOfMisfits(w, next.Document) || len(removed) > 0
+}
+
+// writeNewHub prints the name and address of the hub to which a version moves the pact, if it does. The
+// version contains only the hub's ID.
+func (s *session) writeNewHub(w io.Writer, d display.Difference) {
+	if d.NewHub == "" {
+		return
+	}
+	status, err := s.Status(s.ctx)
+	if err != nil {
+		fmt.Fprintf(w, "WARNING: cannot look up the address of the new hub: %s\n", render.OneLine(err.Error()))
+		return
+	}
+	for _, hub := range admin.Hubs(status) {
+		if hub.GetConnected() && hub.Id == d.NewHub {
+			fmt.Fprintf(w, "The new hub is %q, at %s.\n", cmp.Or(hub.Name, admin.FirstHub), render.OneLine(hub.Address))
+			return
+		}
+	}
+	fmt.Fprintln(w, "This agent has not joined the new hub, or is not connected to it.")
+}
+
+// warnOfMisfits names the systems whose binding files do not fit a pact document, and returns whether
+// there are any.
+func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
+	resp, err := s.CheckPactBindings(s.ctx, &adminv1.CheckPactBindingsRequest{Document: document})
+	if err != nil {
+		fmt.Fprintf(w, "WARNING: cannot check whether your bindings fit this version: %s\n", render.OneLine(err.Error()))
+	}
+	for _, m := range resp.GetMisfits() {
+		fmt.Fprintf(w, "WARNING: with this version, system %s stops syncing until you correct its binding:\n", m.System)
+		for _, f := range m.Findings {
+			finding := yamlfile.Finding{Code: f.Code, File: shorten(f.File), Line: int(f.Line), Column: int(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion}
+			fmt.Fprintf(w, "  %s\n", render.OneLine(finding.Error()))
+		}
+	}
+	return len(resp.GetMisfits()) > 0
+}
+
+// warnOfDuplicates warns if the agent has had other pacts than the named one, which is new to it. The
+// agent no longer knows which systems an erased pact has synced.
+func warnOfDuplicates(w io.Writer, pacts []*adminv1.PactInfo, name string) {
+	if over := display.EarlierPacts(pacts, name); len(over) > 0 {
+		fmt.Fprintf(w, "WARNING: this agent has synced before, in pact %s, and a new pact does not inherit its links.\n"+
+			"If the same systems are paired again, records or comments are DUPLICATED. To prevent that, the accepting site\n"+
+			"starts its agent with --paused before it accepts, and links the records: see\n%sdocs/tutorials/switch-from-another-tool.md\n", display.Join(over), render.RepositoryURL)
+	}
+}
+
+// checkCurrent returns an error unless a pact file is based on the active version, whose changes it
+// would otherwise undo.
+func (s *session) checkCurrent(file string, terms *pact.Pact, info *adminv1.PactInfo) error {
+	if !display.IsCurrent(terms, info) {
+		return render.Usagef("%s has version %d, but version %d of pact %s is active, so the file may undo other changes; get a current file with %s, and repeat your edits in it",
+			file, terms.Version, info.Active.Number, info.Name, s.command("pact show", info.Name, "--document"))
+	}
+	return nil
+}
+
+// invitationWarnings returns the warnings for the version that an invitation offers.
+func (s *session) invitationWarnings(offered *pact.Pact) ([]string, error) {
+	if offered.Version == 1 {
+		return nil, nil
+	}
+	info, _, err := s.get(string(offered.Name))
+	if err != nil {
+		return nil, err
+	}
+	return display.PactWarnings(info.History, offered)
+}

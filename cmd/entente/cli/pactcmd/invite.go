@@ -1,0 +1,339 @@
+package pactcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/durationpb"
+
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+type inviteFlags struct {
+	request    adminv1.CreateInvitationRequest
+	pact, name string
+	hubAddress string
+	ttl        time.Duration
+	binding    bindingFlags
+	save       cmdutil.SaveFlag
+	addMember  bool
+	mayRename  bool // the pact's name is only that of a built-in pact
+}
+
+func newInvite() *cobra.Command {
+	var f inviteFlags
+	c := withAgent(&cobra.Command{
+		Use:   "invite SITE",
+		Short: "Invite a site to a new or existing pact",
+		Long: "Invite a site to a pact, and print the code that it needs to accept. Give the code to the partner directly, and not\n" +
+			"through the hub's operator: it proves to each of you that the other's keys are genuine. It works once.\n" +
+			"Under entente up, the code also admits the partner to your hub, so that it only needs to run entente up CODE.\n" +
+			"\n" +
+			"Each partner gets a new pact, which takes effect when it accepts. --pact is a pact file or a built-in pact\n" +
+			"(" + strings.Join(builtin.Names(), ", ") + ").\n" +
+			"\n" +
+			"With --add-member, the site joins one of this agent's pacts instead, and gets the records of all its members. They\n" +
+			"must accept too.\n" +
+			"\n" +
+			"To add a second agent to your own site, give your site as SITE. To replace the keys of a member that has run\n" +
+			"entente agent init --rekey with its recovery key, add --replace.",
+		Args: cobra.ExactArgs(1),
+	}, f.run)
+	c.Flags().StringVar(&f.pact, "pact", "", "built-in pact, pact file or existing pact (default: "+builtin.Ticket+", or the agent's only pact where an existing one is needed)")
+	c.Flags().BoolVar(&f.addMember, "add-member", false, "add the site to an existing pact, whose records it then gets from all members")
+	c.Flags().StringVar(&f.name, "name", "", "create a new pact with this name, which must be unique at the hub (default: that of --pact, or a free variant of a built-in name)")
+	c.Flags().DurationVar(&f.ttl, "ttl", 72*time.Hour, "how long the code is valid, at most 720h")
+	c.Flags().StringVar(&f.request.Fingerprint, "fingerprint", "", "admit only the agent with this fingerprint, even if another has the code")
+	c.Flags().BoolVar(&f.request.Replace, "replace", false, "the invited agent replaces all agents of SITE")
+	c.Flags().StringVar(&f.request.Hub, "hub", "", "put a new pact on this hub, as named with entente agent join (default: the first hub)")
+	c.Flags().StringVar(&f.hubAddress, "hub-address", "", "under entente up, open the hub to other machines, which reach it at this HOST or HOST:PORT; it is remembered")
+	c.MarkFlagsMutuallyExclusive("add-member", "name")
+	c.MarkFlagsMutuallyExclusive("hub", "hub-address")
+	f.binding.add(c)
+	f.save.Add(c, "code")
+	f.save.Wrap(c)
+	addYesFlag(c)
+	addPrivateReasonFlag(c, &f.request.Reason)
+	return c
+}
+
+func (f *inviteFlags) run(s *session, args []string) error {
+	site, err := crdt.ParseSite(args[0])
+	if err != nil {
+		return render.UsageError(err)
+	}
+	self, err := s.self()
+	if err != nil {
+		return err
+	}
+	pacts, err := s.Pacts(s.ctx)
+	if err != nil {
+		return err
+	}
+	terms, err := f.resolveTerms(s, pacts, crdt.Site(self.Site), site)
+	if err != nil {
+		return err
+	}
+	f.request.Site, f.request.Ttl = string(site), durationpb.New(f.ttl)
+	checked, err := f.setHubAddress(s)
+	if err != nil {
+		return err
+	}
+	wanted, bound := terms.Name, s.bindingFiles()
+	resp, binding, err := f.create(s, terms, pacts, bound, self.Site)
+	if err != nil {
+		return err
+	}
+	inv, code, reach := resp.Invitation, resp.Code, display.DescribeReach(resp.HubAddress, checked)
+	if checked == nil && display.IsLoopback(resp.HubAddress) {
+		reach += " For a partner elsewhere, invite again with --hub-address HOST."
+	}
+	if f.save.Path != "" {
+		if err := f.save.Write(code); err != nil {
+			return fmt.Errorf("%w; cancel the invitation with %s, and invite again", err, s.command("pact cancel", inv.Pact, inv.Id))
+		}
+		resp.Code, code = "", "(in "+f.save.Path+")"
+	}
+	offered, err := display.DecodePact(inv.Document)
+	if err != nil {
+		return err
+	}
+	warnings, err := s.invitationWarnings(offered)
+	if err != nil {
+		return err
+	}
+	note, summary := f.binding.install(s, binding, inv.Pact), fmt.Sprintf("invited %s to pact %s", inv.Site, inv.Pact)
+	if terms.Name != wanted {
+		why := fmt.Sprintf("the name %s is taken at this hub, so the pact is", wanted)
+		if isWithOthers(pacts, wanted, inv.Site) {
+			why = fmt.Sprintf("pact %s is not with %s, so this is a separate pact,", wanted, inv.Site)
+		} else if files := bound[wanted]; binding != nil && len(files) > 0 {
+			why = fmt.Sprintf("%s is bound to pact %s, so this is a separate pact,", files[0], wanted)
+		}
+		note = strings.TrimSpace(fmt.Sprintf("%s named %s; use that name in later commands\n%s", why, terms.Name, note))
+	}
+	var warning strings.Builder
+	if offered.Version == 1 {
+		warnOfDuplicates(&warning, pacts, inv.Pact)
+		for _, file := range bound[offered.Name] {
+			fmt.Fprintf(&warning, "%s will get the records of the existing binding %s\n", inv.Site, file)
+		}
+	} else if !isWith(pacts, offered.Name, inv.Site) {
+		fmt.Fprintln(&warning, display.NewMember(inv.Site))
+	}
+	for _, text := range warnings {
+		fmt.Fprintln(&warning, "WARNING:", text)
+	}
+	note = strings.TrimSpace(note + "\n" + warning.String())
+	return render.Show(s.cmd, render.Result{OK: true, Summary: strings.TrimSpace(summary + "\n" + note), Result: resp}, func(w io.Writer) error {
+		fmt.Fprintf(w, "%s, which shares:\n\n", summary)
+		if err := writeSharing(w, offered, crdt.Site(self.Site)); err != nil {
+			return err
+		}
+		if binding != nil {
+			fmt.Fprintln(w)
+			f.binding.writeSends(w, binding)
+		}
+		if note != "" {
+			fmt.Fprintf(w, "\n%s\n", note)
+		}
+		fmt.Fprintf(w, "\nYour fingerprint is %s.\nTo compare it by phone, read aloud: %s\n", self.Fingerprint, display.Words(self.Fingerprint))
+		if resp.HubAddress == "" {
+			fmt.Fprintf(w, "Give this code to %s directly, not through the hub's operator. It works once, until %s:\n\n", inv.Site, dateTime(inv.ExpiresAt))
+		} else {
+			fmt.Fprintf(w, "\n%s\nGive this code to %s, which runs entente up CODE. It works once, until %s:\n\n", reach, inv.Site, dateTime(inv.ExpiresAt))
+		}
+		_, err := fmt.Fprintf(w, "  %s\n", code)
+		return err
+	})
+}
+
+// setHubAddress applies --hub-address, and returns nil without that flag.
+func (f *inviteFlags) setHubAddress(s *session) (checked *adminv1.SetOwnHubAddressResponse, err error) {
+	if f.hubAddress != "" {
+		checked, err = s.SetOwnHubAddress(s.ctx, &adminv1.SetOwnHubAddressRequest{Address: f.hubAddress})
+	}
+	return checked, err
+}
+
+// maxRenames limits the other names that are tried if that of a built-in pact is taken.
+const maxRenames = 9
+
+// create prepares the binding and creates the invitation. If it chooses another name, it changes terms.
+// bound is the result of bindingFiles.
+func (f *inviteFlags) create(s *session, terms *pact.Pact, pacts []*adminv1.PactInfo, bound map[crdt.Pact][]string, self string) (*adminv1.CreateInvitationResponse, *authoring.NewBinding, error) {
+	names := []crdt.Pact{terms.Name}
+	if f.mayRename {
+		names = append(names, variantsOf(terms.Name, self, f.request.Site)...)
+	}
+	warned := false
+	var refusal error
+	for _, terms.Name = range names {
+		if !f.needsActivePact(self) && isWithOthers(pacts, terms.Name, f.request.Site) {
+			refusal = render.Usagef("%s is not a member of pact %s. To keep it apart from the other partners, invite it to a new pact, with a built-in pact "+
+				"or a file as --pact and a new --name. To share all records of pact %[2]s with it, add --add-member", f.request.Site, terms.Name)
+			continue
+		}
+		// After an invitation has expired, only its binding is left of the pact.
+		if files := bound[terms.Name]; f.mayRename && f.binding.From != "" && len(files) > 0 && !isWith(pacts, terms.Name, f.request.Site) {
+			refusal = render.Usagef("%s is bound to pact %s; choose another --name", files[0], terms.Name)
+			continue
+		}
+		binding, err := f.binding.prepare(s, terms, nil)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !warned && binding.Warn(s.cmd) {
+			if err := render.Confirm(s.cmd, "Invite "+f.request.Site+" with this binding?"); err != nil {
+				return nil, nil, err
+			}
+			warned = true
+		}
+		if f.request.Pact == "" {
+			f.request.Document = terms.Encode()
+		}
+		resp, err := s.CreateInvitation(s.ctx, &f.request)
+		if adminrpc.CodeOf(err) != "pact.name_taken" {
+			return resp, binding, err
+		}
+		refusal = err
+	}
+	return nil, nil, refusal
+}
+
+// variantsOf returns the names to try if that of a built-in pact is taken.
+func variantsOf(name crdt.Pact, self, invited string) (names []crdt.Pact) {
+	for n := 1; n <= maxRenames; n++ {
+		text := fmt.Sprintf("%s-%s-%s", name, self, invited)
+		if n > 1 {
+			text += fmt.Sprintf("-%d", n)
+		}
+		if variant, err := crdt.ParsePact(text); err == nil {
+			names = append(names, variant)
+		}
+	}
+	return names
+}
+
+// needsActivePact reports whether the invitation is meant to change an existing pact.
+func (f *inviteFlags) needsActivePact(self string) bool {
+	return f.addMember || f.request.Replace || f.request.Site == self
+}
+
+// isWith reports whether site is a member of the named pact.
+func isWith(pacts []*adminv1.PactInfo, name crdt.Pact, site string) bool {
+	return slices.ContainsFunc(pacts, func(p *adminv1.PactInfo) bool {
+		return p.Name == string(name) && slices.Contains(p.Active.GetMembers(), site)
+	})
+}
+
+// isWithOthers reports whether the named pact is active without site, or is offered to another site.
+func isWithOthers(pacts []*adminv1.PactInfo, name crdt.Pact, site string) bool {
+	return slices.ContainsFunc(pacts, func(p *adminv1.PactInfo) bool {
+		if p.Name != string(name) {
+			return false
+		}
+		if p.State == adminv1.PactState_PACT_STATE_ACTIVE {
+			return !slices.Contains(p.Active.GetMembers(), site)
+		}
+		return slices.ContainsFunc(p.Invitations, func(inv *adminv1.PactInvitation) bool { return inv.Site != site })
+	})
+}
+
+// resolveTerms returns the terms to offer. If they are those of an active pact, it names that in the
+// request.
+func (f *inviteFlags) resolveTerms(s *session, pacts []*adminv1.PactInfo, self, invited crdt.Site) (terms *pact.Pact, err error) {
+	pacts = slices.DeleteFunc(slices.Clone(pacts), func(p *adminv1.PactInfo) bool { return p.State != adminv1.PactState_PACT_STATE_ACTIVE })
+	if !f.needsActivePact(string(self)) {
+		f.pact = cmp.Or(f.pact, builtin.Ticket)
+	}
+	if f.pact == "" && f.name == "" && len(pacts) > 1 {
+		return nil, render.Usagef("the agent has %d pacts; choose one with --pact", len(pacts))
+	}
+	// The first pact made from a built-in one has its name, but the next partner must not land in it.
+	isTemplate := !f.needsActivePact(string(self)) && slices.Contains(builtin.Names(), f.pact)
+	existing := slices.IndexFunc(pacts, func(p *adminv1.PactInfo) bool { return p.Name == f.pact || f.pact == "" })
+	if existing >= 0 && f.name == "" && !isTemplate {
+		f.request.Pact = pacts[existing].Name
+		return display.Terms(pacts[existing].Active)
+	}
+	switch source := cmp.Or(f.pact, builtin.Ticket); {
+	case isFile(source):
+		if terms, err = loadFile(source); err != nil {
+			return nil, err
+		}
+	case self == invited:
+		return nil, render.Usagef("%s is this agent's own site, and a new pact needs a partner; to add an agent to an existing pact, give its name with --pact", self)
+	default:
+		if _, terms, err = builtin.Pact(source, crdt.Pact(source), self, invited); err != nil {
+			return nil, render.Usagef("--pact is not an active pact of this agent or a file, and there is %w", err)
+		}
+		f.mayRename = f.name == "" && !f.request.Replace
+	}
+	if terms.Name, err = crdt.ParsePact(cmp.Or(f.name, string(terms.Name))); err != nil {
+		return nil, render.Usagef("--name: %w", err)
+	}
+	switch i := slices.IndexFunc(pacts, func(p *adminv1.PactInfo) bool { return p.Name == string(terms.Name) }); {
+	case f.addMember && i < 0:
+		return nil, render.Usagef("--add-member: this agent has no active pact %s; see %s", terms.Name, s.command("pact list"))
+	case f.needsActivePact(string(self)) && i >= 0 && isFile(f.pact):
+		return terms, s.checkCurrent(f.pact, terms, pacts[i])
+	}
+	return terms, nil
+}
+
+func newCancel() *cobra.Command {
+	req := &adminv1.CancelInvitationRequest{}
+	c := withAgent(&cobra.Command{
+		Use:   "cancel PACT [INVITATION]",
+		Short: "Cancel an invitation",
+		Long: "Cancel an invitation, so that its code no longer works. INVITATION is the ID that entente pact show prints. It may\n" +
+			"be left out if this site has only one open invitation to the pact. For an invitation that has lapsed, the command\n" +
+			"dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.",
+		Args: cobra.RangeArgs(1, 2),
+	}, func(s *session, args []string) error {
+		req.Pact, req.Id = args[0], optionalArg(args, 1)
+		return s.cancel(req)
+	})
+	addPrivateReasonFlag(c, &req.Reason)
+	return c
+}
+
+func (s *session) cancel(req *adminv1.CancelInvitationRequest) error {
+	resp, err := s.CancelInvitation(s.ctx, req)
+	if err != nil {
+		return err
+	}
+	inv := resp.Invitation
+	if inv == nil {
+		return render.Done(s.cmd, "dismissed the notice about the lapsed invitation to pact "+req.Pact, "", nil)
+	}
+	summary := fmt.Sprintf("canceled the invitation of %s to pact %s", inv.Site, inv.Pact)
+	info, _, _ := s.get(inv.Pact) // nil if the pact consisted only of the invitation
+	warning, err := display.CheckCanceled(info, inv)
+	if err != nil {
+		return err
+	}
+	if warning != "" {
+		summary += "\n" + warning + "; entente status then reports that"
+	}
+	for _, a := range info.GetActive().GetAgents() {
+		if a.Site == inv.Site && a.Revoked {
+			summary += fmt.Sprintf("\nagent %s stays revoked and gets no new keys; if its keys are safe, run: %s", display.AgentName(a), s.command("pact trust", inv.Pact, a.Fingerprint))
+		}
+	}
+	return render.Done(s.cmd, summary, "", inv)
+}

@@ -1,0 +1,133 @@
+// Package pactcmd implements the subcommands of "entente pact" that call a running agent: inviting
+// and joining, proposing and accepting versions, leaving and erasing.
+//
+// The text of a pact, and every comment and reason, may come from a partner. It is printed only
+// through render.Printable or a render.Table.
+//
+// Within cmd/entente, it may import agentcmd, authoring, cmdutil, display and render.
+package pactcmd
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/retry"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
+)
+
+// New returns "entente pact".
+func New() *cobra.Command {
+	return cmdutil.NewGroup("pact", "Invite partners, and agree on what is shared",
+		"Invite partners, and agree on what is shared. A pact lists the sites that sync and the fields that they share. Each\n"+
+			"version takes effect when all members have signed it. Except for init, these commands need a running agent.",
+		newInvite(), newAccept(), newCancel(), newList(), newShow(), newDiff(), newPropose(), newReject(),
+		newMove(), newLeave(), newRemove(), newRotate(), newTrust(), newErase())
+}
+
+// session is one run of a command, with its agent.
+type session struct {
+	*admin.API
+	cmd *cobra.Command
+	ctx context.Context
+}
+
+// withAgent adds the flags that select an agent to c, and makes c call run.
+func withAgent(c *cobra.Command, run func(s *session, args []string) error, nameKeys ...string) *cobra.Command {
+	var selector agentcmd.Selector
+	selector.AddFlags(c, nameKeys...)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		api, err := selector.API()
+		if err != nil {
+			return err
+		}
+		return run(&session{api, c, c.Context()}, args)
+	}
+	return c
+}
+
+func addPrivateReasonFlag(c *cobra.Command, reason *string) {
+	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log")
+}
+
+func addSharedReasonFlag(c *cobra.Command, reason *string) {
+	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log; the other members and the hub can read it too")
+}
+
+func addYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
+
+// command returns the shell command line that runs "entente NAME ARGS..." on this agent.
+func (s *session) command(name string, args ...string) string {
+	line := "entente " + name
+	for _, arg := range args {
+		line += " " + render.Quote(arg)
+	}
+	return render.Command(s.cmd, line)
+}
+
+// get returns a pact and this agent. name may be empty if the agent has only one pact.
+func (s *session) get(name string) (*adminv1.PactInfo, *adminv1.PactAgent, error) {
+	resp, err := s.GetPact(s.ctx, &adminv1.GetPactRequest{Pact: name})
+	return resp.GetPact(), resp.GetSelf(), err
+}
+
+// activationWait is how long a command waits for a version that needs only automatic steps, such as
+// the inviter's signature and the exchange of keys.
+const activationWait = 5 * time.Second
+
+// awaitActive returns the pact once its version is at least number and it is active, or else its
+// state after activationWait.
+func (s *session) awaitActive(info *adminv1.PactInfo, number uint32) *adminv1.PactInfo {
+	ctx, cancel := context.WithTimeout(s.ctx, activationWait)
+	defer cancel()
+	for (info.Active.GetNumber() < number || info.State != adminv1.PactState_PACT_STATE_ACTIVE) && !awaitsPerson(info) && retry.Sleep(ctx, 50*time.Millisecond) {
+		if newer, _, err := s.get(info.Name); err == nil { // the change was made, so an error must not fail the command
+			info = newer
+		}
+	}
+	return info
+}
+
+// awaitsPerson reports whether the pact has a confirmed proposal that others have yet to accept.
+func awaitsPerson(info *adminv1.PactInfo) bool {
+	for _, v := range info.Proposals {
+		if v.Rejection == nil && !v.Unconfirmed {
+			return true
+		}
+	}
+	return false
+}
+
+// isFile reports whether an argument is a path and not the name of a pact, which has no dot or slash.
+func isFile(arg string) bool { return filepath.Ext(arg) != "" || strings.ContainsAny(arg, `/\`) }
+
+func loadFile(file string) (*pact.Pact, error) {
+	src, err := os.ReadFile(file)
+	if err != nil {
+		return nil, render.UsageError(err)
+	}
+	p, findings := pactfile.Load(file, src)
+	if p == nil {
+		return nil, render.UsageError(yamlfile.Err(findings))
+	}
+	return p, nil
+}
+
+// optionalArg returns args[i], or "" if there is no such argument.
+func optionalArg(args []string, i int) string {
+	if i < len(args) {
+		return args[i]
+	}
+	return ""
+}

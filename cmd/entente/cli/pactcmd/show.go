@@ -1,0 +1,269 @@
+package pactcmd
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const optionalPactHelp = "PACT may be left out if the agent has only one."
+
+func newList() *cobra.Command {
+	return withAgent(&cobra.Command{
+		Use:     "list",
+		Aliases: []string{"ls"},
+		Short:   "List the agent's pacts",
+		Long:    "List the agent's pacts with their members and open proposals, and print the fingerprint of the agent's keys.",
+		Args:    cobra.NoArgs,
+	}, func(s *session, _ []string) error {
+		pacts, err := s.Pacts(s.ctx)
+		if err != nil {
+			return err
+		}
+		self, err := s.self()
+		if err != nil {
+			return err
+		}
+		return render.Show(s.cmd, pacts, func(w io.Writer) error {
+			if err := writeList(w, pacts); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(w, "this agent is %s, with the fingerprint %s\nread aloud: %s\n", display.AgentName(self), self.Fingerprint, display.Words(self.Fingerprint))
+			return err
+		})
+	}, "name")
+}
+
+func (s *session) self() (*adminv1.PactAgent, error) {
+	resp, err := s.ListPacts(s.ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	return resp.GetSelf(), err
+}
+
+func writeList(w io.Writer, pacts []*adminv1.PactInfo) error {
+	if len(pacts) == 0 {
+		_, err := fmt.Fprintln(w, "no pacts; create one with entente pact invite, or join one with entente pact accept")
+		return err
+	}
+	table := render.NewTable(w, "PACT", "STATE", "VERSION", "MEMBERS", "OPEN")
+	var unreachable error
+	for _, p := range pacts {
+		var open []string
+		for _, v := range p.Proposals {
+			if v.Rejection == nil {
+				open = append(open, fmt.Sprintf("version %d waits for %s", v.Number, display.Join(v.Missing)))
+			}
+		}
+		for _, inv := range p.Invitations {
+			open = append(open, inv.Site+" is invited")
+		}
+		version := "-"
+		if p.Active != nil {
+			version = fmt.Sprint(p.Active.Number)
+		}
+		state := display.StateName(p.State)
+		if display.IsOutdated(p) {
+			state = "unknown (this agent is revoked)"
+		}
+		unreachable = cmp.Or(unreachable, display.CheckHub(p))
+		table.Row(p.Name, state, version, render.OrDash(display.Join(p.Active.GetMembers())), render.OrDash(strings.Join(open, "; ")))
+	}
+	err := table.Flush()
+	if err == nil && unreachable != nil {
+		_, err = fmt.Fprintln(w, unreachable)
+	}
+	return err
+}
+
+func newShow() *cobra.Command {
+	var document bool
+	c := withAgent(&cobra.Command{
+		Use:   "show [PACT]",
+		Short: "Show a pact's fields, members, fingerprints and history",
+		Long: "Show what a pact shares and in which direction, the fingerprints of its members, who signed each version, and the\n" +
+			"open proposals and invitations. With --document, print the active version as a pact file, which you can edit and\n" +
+			"pass to entente pact propose.\n" + optionalPactHelp,
+		Args: cobra.MaximumNArgs(1),
+	}, func(s *session, args []string) error {
+		info, self, err := s.get(optionalArg(args, 0))
+		if err != nil {
+			return err
+		}
+		if !document {
+			return render.Show(s.cmd, info, func(w io.Writer) error { return s.writePact(w, info, self) })
+		}
+		if info.Active == nil {
+			return render.Usagef("%s, so it has no version yet", display.DescribeState(info))
+		}
+		terms, err := display.Terms(info.Active)
+		if err != nil {
+			return err
+		}
+		_, err = s.cmd.OutOrStdout().Write(pactfile.Format(terms)) // Format escapes control characters
+		return err
+	})
+	c.Flags().BoolVar(&document, "document", false, "print only the active version, as a pact file")
+	return c
+}
+
+func (s *session) writePact(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
+	fmt.Fprintln(w, display.DescribeState(info)+uploadNote(info))
+	if info.Hub != "" {
+		fmt.Fprintf(w, "it is on hub %s\n", info.Hub)
+	}
+	if info.Active != nil {
+		if err := writeActive(w, info, self); err != nil {
+			return err
+		}
+	}
+	if len(info.Invitations)+len(info.Proposals)+len(info.Notices) > 0 {
+		fmt.Fprintln(w)
+	}
+	for _, inv := range info.Invitations {
+		fmt.Fprintf(w, "invitation %s: %s has invited %s, until %s\n", short(inv.Id), display.AgentName(inv.Inviter.GetSigner()), inv.Site, dateTime(inv.ExpiresAt))
+	}
+	for _, v := range info.Proposals {
+		fmt.Fprintf(w, "proposal: %s\n  %s\n", describeVersion(info.Active, v), describeProgress(v))
+	}
+	for _, n := range info.Notices {
+		fmt.Fprintf(w, "%s: %s\n", n.Code, render.OneLine(n.Message))
+	}
+	if slices.ContainsFunc(info.Proposals, (*adminv1.PactVersion).GetNeedsAcceptance) {
+		render.Next(w, s.command("pact diff", info.Name))
+	}
+	return nil
+}
+
+func writeActive(w io.Writer, info *adminv1.PactInfo, self *adminv1.PactAgent) error {
+	terms, err := display.Terms(info.Active)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(w, "version %d (%s) has the members %s\n\n", info.Active.Number, short(info.Active.Hash), display.Join(info.Active.Members))
+	if err := writeSharing(w, terms, crdt.Site(self.Site)); err != nil {
+		return err
+	}
+	for _, k := range info.Keys {
+		fmt.Fprintf(w, "This agent encrypts %s with key %s, created on %s.\n", cmp.Or(k.Scope, "values"), k.Id, dateTime(k.CreatedAt))
+	}
+	fmt.Fprintln(w)
+	if err := writeAgents(w, info.Active.Agents, self); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	table := render.NewTable(w, "VERSION", "PROPOSED", "BY", "SIGNED BY", "COMMENT")
+	var prev *adminv1.PactVersion
+	for _, v := range info.History {
+		var signers []string
+		for _, signature := range v.Signatures {
+			signers = append(signers, display.AgentName(signature.Signer))
+		}
+		table.Row(v.Number, dateTime(v.ProposedAt), display.Proposer(prev, v), strings.Join(signers, ", "), v.Comment)
+		prev = v
+	}
+	return table.Flush()
+}
+
+func newDiff() *cobra.Command {
+	return withAgent(&cobra.Command{
+		Use:   "diff [PACT | FILE] [VERSION]",
+		Short: "Show what a proposal, a version or a pact file changes",
+		Long: "Compare the open proposals of a pact with its active version. With a version number, show what that version\n" +
+			"changed. With a pact file, compare the file with the active version.\n" + optionalPactHelp,
+		Args: cobra.MaximumNArgs(2),
+	}, func(s *session, args []string) error {
+		if len(args) == 1 && isFile(args[0]) {
+			return s.diffFile(args[0])
+		}
+		info, _, err := s.get(optionalArg(args, 0))
+		if err != nil {
+			return err
+		}
+		if len(args) == 2 {
+			return s.diffVersion(info, args[1])
+		}
+		return s.diffProposals(info)
+	})
+}
+
+func (s *session) diffFile(file string) error {
+	terms, err := loadFile(file)
+	if err != nil {
+		return err
+	}
+	info, _, err := s.get(string(terms.Name))
+	if err != nil {
+		return err
+	}
+	active, err := display.Terms(info.Active)
+	if err != nil {
+		return err
+	}
+	from := info.Active.GetNumber()
+	d := difference{display.Difference{Pact: info.Name, From: from, To: from + 1, Changes: pactfile.Diff(active, terms)}, fmt.Sprintf("%s, compared with version %d", file, from)}
+	terms.Version = d.To
+	if d.Warnings, err = display.PactWarnings(info.History, terms); err != nil {
+		return err
+	}
+	return render.Show(s.cmd, []difference{d}, func(w io.Writer) error {
+		if d.write(w); len(d.Changes) > 0 {
+			render.Next(w, s.command("pact propose", file))
+		}
+		return nil
+	})
+}
+
+func (s *session) diffVersion(info *adminv1.PactInfo, number string) error {
+	var prev *adminv1.PactVersion
+	for _, v := range info.History {
+		if strconv.FormatUint(uint64(v.Number), 10) != number {
+			prev = v
+			continue
+		}
+		d, err := differenceOf(info.History, prev, v)
+		if err != nil {
+			return err
+		}
+		return render.Show(s.cmd, []difference{d}, func(w io.Writer) error {
+			d.write(w)
+			return nil
+		})
+	}
+	return render.Usagef("version %q of pact %s has not taken effect; to see the proposals, leave out the version", number, info.Name)
+}
+
+func (s *session) diffProposals(info *adminv1.PactInfo) error {
+	open := slices.DeleteFunc(slices.Clone(info.Proposals), func(v *adminv1.PactVersion) bool { return v.Rejection != nil })
+	if err := display.CheckHub(info); err != nil && len(open) == 0 {
+		return err
+	}
+	differences := make([]difference, len(open))
+	for i, v := range open {
+		var err error
+		if differences[i], err = differenceOf(info.History, info.Active, v); err != nil {
+			return err
+		}
+	}
+	return render.Show(s.cmd, differences, func(w io.Writer) error {
+		if len(open) == 0 {
+			fmt.Fprintf(w, "pact %s has no open proposals\n", info.Name)
+		}
+		for i, v := range open {
+			differences[i].write(w)
+			if fmt.Fprintln(w, describeProgress(v)); v.NeedsAcceptance {
+				render.Next(w, s.command("pact accept", info.Name, "--confirm", short(v.Hash)))
+			}
+		}
+		return nil
+	})
+}

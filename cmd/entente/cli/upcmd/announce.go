@@ -1,0 +1,81 @@
+package upcmd
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// previewTimeout limits how long a partner's hub that is down delays the link.
+const previewTimeout = 2 * time.Second
+
+// announce opens the invitation of the code, and tells the user what to do next. The agent keeps syncing if the code
+// is refused or the console cannot start.
+func (u *up) announce(ctx context.Context) error {
+	socket, err := config.AgentSocket(u.path(cmdutil.AgentFile))
+	if err != nil {
+		return err
+	}
+	api := admin.NewClient(socket)
+	if files, _ := filepath.Glob(u.path(recoveryPattern)); len(files) > 0 { // a malformed directory name only hides the reminder
+		fmt.Fprintf(u.out, "Move %s off this machine, such as into a password manager.\nWithout it, the backups cannot be restored.\n\n", files[0])
+	}
+	if u.restoreFrom != "" {
+		fmt.Fprint(u.out, "The backup is restored, and all systems are paused. For each system that entente status lists, check what\n"+
+			"would be written with entente binding plan --system NAME. Then run entente agent resume --all.\n\n")
+	}
+	if u.codeText != "" {
+		u.openInvitation(ctx, api)
+	}
+	page := u.firstPage(ctx, api)
+	if status, err := api.Status(ctx); err == nil && status.Site == defaultSite && page == "/setup" {
+		fmt.Fprint(u.out, "Partners would see you as \""+defaultSite+"\". To sync with another company, rather start in an empty directory with --site YOUR-NAME.\n\n")
+	}
+	link, err := api.CreateLoginLink(ctx, &adminv1.CreateLoginLinkRequest{Role: adminv1.ConsoleRole_CONSOLE_ROLE_ADMIN, Path: page})
+	if err != nil {
+		u.log.Warn("the console has not started; correct the cause, and run entente agent console", "error", err)
+		return nil
+	}
+	link.Url = strings.Replace(link.Url, "#", "?now#", 1) // signs in without a click
+	stop := "To stop, press Ctrl-C."
+	if u.install {
+		stop = "Entente runs as a service.\nTo stop or remove that, run entente agent service stop or uninstall, with --name " + agentcmd.UpServiceName + "."
+	}
+	fmt.Fprintf(u.out, "Entente is running. Open its console:\n\n  %s\n\nThe link works once. For another one, run entente agent console. %s\n", link.Url, stop)
+	return nil
+}
+
+func (u *up) openInvitation(ctx context.Context, api *admin.API) {
+	switch resp, err := api.OpenInvitation(ctx, &adminv1.OpenInvitationRequest{Code: u.codeText}); {
+	case err == nil:
+		fmt.Fprintf(u.out, "%s has invited you as %s. Nothing is shared until you accept in the console.\n\n", resp.Invitation.Inviter.GetSigner().GetSite(), resp.Invitation.Site)
+	case adminrpc.CodeOf(err) != "invite.accepted": // otherwise the same command is run again
+		fmt.Fprintf(u.out, "The invitation was not opened: %v\n\n", err)
+	}
+}
+
+// firstPage returns the path that the link opens, or "" for the start page.
+func (u *up) firstPage(ctx context.Context, api *admin.API) string {
+	if u.restoreFrom != "" { // its syncs are still arriving from the hub
+		return ""
+	}
+	brief, cancel := context.WithTimeout(ctx, previewTimeout)
+	defer cancel()
+	if _, err := api.PreviewInvitation(brief, &adminv1.PreviewInvitationRequest{}); err == nil || brief.Err() != nil {
+		return "/setup/invitation"
+	}
+	if all, err := display.ListSyncs(ctx, api); err == nil && len(all) == 0 {
+		return "/setup"
+	}
+	return ""
+}

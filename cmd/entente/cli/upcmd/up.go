@@ -1,0 +1,219 @@
+// Package upcmd implements "entente up", which runs a hub of one node, an agent and its console from one directory.
+//
+// The directory is that of an ordinary agent. It also has an ordinary hub in the subdirectory hub, and their backups.
+// This package only creates those files and starts both programs, so all other commands work on them. A directory that
+// was set up with a partner's code has no hub.
+//
+// Within cmd/entente, it may import agentcmd, cmdutil, daemon, display, hubcmd and render.
+package upcmd
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/entente-sync/entente/agent/config"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/pacts"
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/daemon"
+	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
+)
+
+// Paths below the directory.
+const (
+	hubDir     = "hub"
+	hubFile    = hubDir + "/" + cmdutil.HubFile
+	dataDir    = "data"
+	backupsDir = "backups"
+	// recipientFile has the public key for the backup of the settings. It is read only if there is no hub.
+	recipientFile = "backups.pub"
+	// unfinishedFile exists while the directory is set up or restored. Nothing has synced by then, so the next start
+	// discards the result.
+	unfinishedFile = ".unfinished"
+)
+
+// The names of a new agent.
+const (
+	defaultSite = string(model.UnnamedSite)
+	agentName   = "main"
+)
+
+// up is one run of the command.
+type up struct {
+	dir, site                 string
+	restoreFrom, recoveryFile string
+	// hubPort is 0 unless --hub-port is given.
+	hubPort   int
+	container bool
+	paused    bool
+	// install is --install-service, and isService is true in the process that the service manager has started.
+	install, isService bool
+	// codeText is a partner's invitation code, or empty.
+	codeText string
+	code     pacts.Code
+
+	out    io.Writer
+	log    *slog.Logger
+	record cmdutil.RecordFlag
+	node   *hubcmd.Node // nil if the agent uses another hub
+}
+
+// New returns "entente up".
+func New() *cobra.Command {
+	var u up
+	var logs cmdutil.LogFlags
+	c := &cobra.Command{
+		Use:   "up [CODE]",
+		Short: "Run Entente on this machine, and print the link to its console",
+		Long: `Run a hub, an agent and the web console in one process, and print the link to the console. They listen
+only on this machine. The first run sets up the directory, and writes a recovery file for you to keep.
+Later runs continue. The other commands work in the same directory.
+
+If a partner has invited you, give its CODE, or - to read that from standard input. The link then opens
+the invitation. In an empty directory, the agent uses your partner's hub and gets its name from the code.
+
+Every hour, an encrypted backup is written to the subdirectory backups. Copy that to another machine. If
+this one is lost, pass the copy and the recovery file to --restore and --recovery-key-file.`,
+		Args: cobra.ArbitraryArgs, // an e-mail program may have wrapped the code
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if err := u.readCode(c, args); err != nil {
+				return err
+			}
+			if u.log, err = logs.Logger(c.ErrOrStderr()); err != nil {
+				return err
+			}
+			u.out, u.isService = c.OutOrStdout(), c.Flag("service").Changed
+			if u.install {
+				return u.installService(c)
+			}
+			return u.run(c, u.runAgent)
+		},
+	}
+	c.Flags().StringVar(&u.dir, "dir", ".", "directory for the configuration, the data and the backups")
+	c.Flags().StringVar(&u.site, "site", defaultSite, "at the first run, your company's short name, which partners and the bylines of comments show")
+	c.Flags().IntVar(&u.hubPort, "hub-port", 0, "the port of the hub, which is remembered (default: 7443, or another that is free at the first run)")
+	c.Flags().BoolVar(&u.container, "container", false, "at the first run, put the console on port 7490 of all interfaces; publish that only as 127.0.0.1:7490")
+	c.Flags().BoolVar(&u.paused, "paused", false, "start with all systems paused, also those that you add, until entente agent resume --all")
+	c.Flags().BoolVar(&u.install, "install-service", false, "run as a service of systemd or Windows, now and after each restart of the machine")
+	c.Flags().StringVar(&u.restoreFrom, "restore", "", "set up a new directory from this copy of the subdirectory backups; all systems start paused")
+	c.Flags().StringVar(&u.recoveryFile, "recovery-key-file", "", "with --restore, the recovery file")
+	c.MarkFlagsRequiredTogether("restore", "recovery-key-file")
+	c.MarkFlagsMutuallyExclusive("restore", "site")
+	c.MarkFlagsMutuallyExclusive("restore", "install-service") // the service would not start paused
+	c.MarkFlagsMutuallyExclusive("paused", "install-service")
+	logs.Add(c, "warn")
+	u.record.Add(c)
+	c.MarkFlagsMutuallyExclusive("record-http", "install-service")
+	return agentcmd.WithServiceFlag(c)
+}
+
+func (u *up) readCode(c *cobra.Command, args []string) (err error) {
+	if len(args) == 0 {
+		return nil
+	}
+	if u.restoreFrom != "" {
+		return render.Usagef("--restore takes no invitation code; restore first, and then paste the code into the console")
+	}
+	if u.codeText = strings.Join(args, ""); u.codeText == "-" {
+		if u.codeText, err = cmdutil.ReadSecret(c, "-"); err != nil {
+			return err
+		}
+	}
+	u.code, err = pacts.ParseCode(u.codeText)
+	return err
+}
+
+func (u *up) path(name string) string { return filepath.Join(u.dir, filepath.FromSlash(name)) }
+
+func (u *up) has(name string) bool {
+	_, err := os.Lstat(u.path(name))
+	return err == nil
+}
+
+// run sets up the directory if necessary, and calls agent while the hub runs. Its argument is nil if there is no hub.
+func (u *up) run(c *cobra.Command, agent func(context.Context, daemon.OwnHub) error) error {
+	if u.hubPort < 0 || u.hubPort > math.MaxUint16 {
+		return render.Usagef("--hub-port: a port is a number from 1 to 65535")
+	}
+	if err := cmdutil.CheckDir("--dir", u.dir); err != nil {
+		return err
+	}
+	if err := atomicfile.MakeDirs(u.dir); err != nil {
+		return err
+	}
+	release, err := badgerdir.Lock(u.dir)
+	if errors.Is(err, badgerdir.ErrLocked) {
+		return render.Usagef("entente up is already running in this directory; for a new link to its console, run entente agent console there")
+	} else if err != nil {
+		return err
+	}
+	defer func() { _ = release() }() // the end of the process releases it too
+	enroll, err := u.prepare(c)
+	if err != nil {
+		return err
+	}
+	if !u.has(hubFile) { // the agent uses another hub
+		return agent(c.Context(), nil)
+	}
+	if err := u.preparePort(); err != nil {
+		return err
+	}
+	if u.install && enroll == nil { // under sudo, the hub would leave files that its owner cannot change
+		return nil
+	}
+	node, err := hubcmd.OpenNode(c.Context(), u.path(hubFile), u.log.With("role", "hub"))
+	if err != nil {
+		return err
+	}
+	u.node = node
+	// The hub stops last, so that the agent can finish its writes.
+	group, ctx := errgroup.WithContext(c.Context())
+	hubCtx, stopHub := context.WithCancel(context.WithoutCancel(ctx))
+	group.Go(func() error { return node.Run(hubCtx) })
+	group.Go(func() error {
+		defer stopHub()
+		if enroll != nil {
+			if err := u.joinOwnHub(ctx, node, enroll); err != nil {
+				return err
+			}
+		}
+		return agent(ctx, &ownHub{up: u, node: node, public: node.PublicAddresses()})
+	})
+	return group.Wait()
+}
+
+// runAgent runs the agent and its console until ctx ends. hub may be nil.
+func (u *up) runAgent(ctx context.Context, hub daemon.OwnHub) error {
+	go cmdutil.TuneAgentMemory(ctx)
+	specs, err := all.Specs()
+	if err != nil {
+		return err
+	}
+	recorder, err := u.record.Start(u.log)
+	if err != nil {
+		return render.EnvironmentError(err)
+	}
+	defer u.record.Report(u.out)
+	tasks := []func(context.Context) error{u.backUpSettings}
+	if !u.isService { // its output is a log, where a login link does not belong
+		tasks = append(tasks, u.announce)
+	}
+	return agentcmd.RunAgent(ctx, daemon.Options{
+		File: u.path(cmdutil.AgentFile), Paused: u.paused || u.restoreFrom != "", OwnHub: hub, Tasks: tasks,
+		Runtime: config.Runtime{Specs: specs, Log: u.log, Metrics: cmdutil.NewRegistry(), Software: cmdutil.Software(), Recorder: recorder},
+	})
+}

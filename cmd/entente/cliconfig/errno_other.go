@@ -1,7 +1,0 @@
-//go:build !windows
-
-package cliconfig
-
-import "syscall"
-
-const errAddressInUse = syscall.EADDRINUSE

@@ -1,5 +1,0 @@
-package cliconfig
-
-import "golang.org/x/sys/windows"
-
-const errAddressInUse = windows.WSAEADDRINUSE

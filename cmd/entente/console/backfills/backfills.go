@@ -1,0 +1,174 @@
+// Package backfills is the console's section for the jobs that sync existing records: their progress,
+// and starting, pausing and canceling them.
+//
+// Within cmd/entente, it may import web.
+package backfills
+
+import (
+	"embed"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+//go:embed *.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+// Register adds the section's pages to site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api: api, views: site.Parse(files, nil)}
+	site.Handle("GET /backfills", p.list)
+	site.Handle("GET /backfills/new", p.ask)
+	site.Handle("POST /backfills/new", p.start)
+	site.Handle("POST /backfills/state", p.setState)
+	site.Handle("GET /backfills/report.csv", p.report)
+}
+
+func (p *pages) list(r *http.Request) (web.Response, error) {
+	status, err := p.api.Status(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	all, err := p.api.Jobs(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	data := struct {
+		Jobs       []job
+		HasSystems bool
+	}{HasSystems: len(systemOptions(status)) > 0}
+	for _, j := range all {
+		if system := r.URL.Query().Get("system"); system == "" || system == j.System {
+			data.Jobs = append(data.Jobs, describe(j, status))
+		}
+	}
+	slices.SortStableFunc(data.Jobs, func(a, b job) int { return b.Started.AsTime().Compare(a.Started.AsTime()) })
+	return p.views.Page("list.html", "Backfills", data).Live(), nil
+}
+
+// systemOptions returns the systems whose setup is finished.
+func systemOptions(status *adminv1.AgentStatus) (options []web.Option) {
+	for _, s := range status.Systems {
+		if s.Pause.GetReason() != admin.ReasonAwaitStart {
+			options = append(options, web.Option{Value: s.System, Label: s.System + " (pact " + s.Pact + ")"})
+		}
+	}
+	return options
+}
+
+// ask shows the form, with the values in the query.
+func (p *pages) ask(r *http.Request) (web.Response, error) { return p.showForm(r, web.ReadForm(r)) }
+
+func (p *pages) showForm(r *http.Request, form *web.Form) (web.Response, error) {
+	status, err := p.api.Status(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	return p.views.Page("new.html", "New backfill", systemOptions(status)).WithForm(form), nil
+}
+
+// start starts a dry run, unless the form confirms the real job.
+func (p *pages) start(r *http.Request) (web.Response, error) {
+	form := web.ReadForm(r)
+	req := &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: form.Required("system"), Filter: form.Get("filter"), DryRun: form.Get("confirmed") == ""}
+	if text := form.Get("since"); text != "" {
+		since, err := time.Parse(time.DateOnly, text)
+		if err != nil {
+			since, err = time.Parse(time.RFC3339Nano, text) // from a dry run that the CLI started
+		}
+		if err != nil || since.Unix() <= 0 || since.After(time.Now()) {
+			form.Fail("since", "enter a date in the past, such as 2026-01-31")
+		}
+		req.Since = timestamppb.New(since)
+	}
+	if text := form.Get("rate"); text != "" {
+		rate, err := strconv.ParseUint(text, 10, 32)
+		if err != nil {
+			form.Fail("rate", "enter a whole number, such as 10, or nothing")
+		}
+		req.Rate = uint32(rate)
+	}
+	if form.Valid() {
+		if _, err := p.api.StartJob(r.Context(), req); adminrpc.CodeOf(err) == "job.filter" {
+			message, _, isSyntax := strings.Cut(web.ErrorText(err), "Syntax error") // the rest lists the parser's tokens
+			if isSyntax {
+				message += "the condition is incomplete or has a typing mistake"
+			}
+			form.Fail("filter", message)
+		} else if adminrpc.CodeOf(err) == "job.running" {
+			form.Fail("system", "this system has an unfinished job. Wait until it ends, or cancel it on the Backfills page")
+		} else {
+			form.SetError(err)
+		}
+	}
+	switch {
+	case !form.Valid():
+		return p.showForm(r, form)
+	case req.DryRun:
+		return web.Redirect("/backfills", "Started a dry run for "+req.Name+". It changes nothing."), nil
+	}
+	return web.Redirect("/backfills", "Started the backfill of "+req.Name+"."), nil
+}
+
+func (p *pages) setState(r *http.Request) (web.Response, error) {
+	form := web.ReadForm(r)
+	req := &adminv1.SetJobStateRequest{System: form.Get("system")}
+	var done string
+	switch form.Get("action") {
+	case "pause":
+		req.State, done = adminv1.Job_STATE_PAUSED, "Paused"
+	case "resume":
+		req.State, done = adminv1.Job_STATE_RUNNING, "Resumed"
+	case "cancel":
+		req.State, done = adminv1.Job_STATE_CANCELED, "Canceled"
+	default:
+		return nil, adminrpc.Invalidf("the action must be pause, resume or cancel")
+	}
+	_, err := p.api.SetJobState(r.Context(), req)
+	switch {
+	case adminrpc.CodeOf(err) == "job.ended":
+		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+req.System+" had already ended."), nil
+	case err != nil:
+		return web.RedirectError("/backfills", err), nil
+	}
+	return web.Redirect("/backfills", done+" the job of "+req.System+"."), nil
+}
+
+// report returns the counts and warnings of a system's latest job.
+func (p *pages) report(r *http.Request) (web.Response, error) {
+	all, err := p.api.Jobs(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	i := slices.IndexFunc(all, func(j *adminv1.Job) bool { return j.System == r.URL.Query().Get("system") })
+	if i < 0 {
+		return nil, web.NotFoundf("this system has had no backfill")
+	}
+	j := describe(all[i], nil)
+	rows := [][]string{{"system", "job", "state", "started", "filter", "outcome", "records", "description"}}
+	add := func(outcome, records, description string) {
+		rows = append(rows, []string{j.System, j.Title, j.Status, j.Started.AsTime().Format(time.RFC3339), j.Filter, outcome, records, description})
+	}
+	for _, o := range j.Outcomes {
+		add(o.Label, fmt.Sprint(o.Count), o.Help)
+	}
+	for _, warning := range j.Cautions {
+		add("Warning", "", warning)
+	}
+	return web.CSV("backfill-"+j.System+".csv", rows), nil
+}

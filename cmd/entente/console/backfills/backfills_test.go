@@ -1,0 +1,119 @@
+package backfills
+
+import (
+	"context"
+	"net/http"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+type fake struct {
+	adminv1.AgentServiceClient
+	status  *adminv1.AgentStatus
+	jobs    []*adminv1.Job
+	err     error
+	started *adminv1.StartJobRequest
+	state   adminv1.Job_State
+}
+
+func serve(t *testing.T, jobs ...*adminv1.Job) (*fake, *webtest.Client) {
+	f, c := &fake{jobs: jobs, status: &adminv1.AgentStatus{
+		Hub: &adminv1.UplinkStatus{Connected: true}, Pacts: []*adminv1.PactStatus{{Pact: "tickets"}},
+		Systems: []*adminv1.SystemStatus{{System: "jira", Pact: "tickets", Connection: "cloud"}, {System: "draft", Pause: &adminv1.Pause{Reason: admin.ReasonAwaitStart}}},
+	}}, webtest.New(t)
+	Register(c.Site, &admin.API{AgentServiceClient: f, JobServiceClient: f})
+	return f, c
+}
+
+func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	return &adminv1.GetAgentStatusResponse{Status: f.status}, nil
+}
+
+func (f *fake) ListJobs(context.Context, *adminv1.ListJobsRequest) (*adminv1.ListJobsResponse, error) {
+	return &adminv1.ListJobsResponse{Jobs: f.jobs}, nil
+}
+
+func (f *fake) StartJob(_ context.Context, req *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
+	f.started = req
+	return &adminv1.StartJobResponse{}, f.err
+}
+
+func (f *fake) SetJobState(_ context.Context, req *adminv1.SetJobStateRequest) (*adminv1.SetJobStateResponse, error) {
+	f.state = req.State
+	return &adminv1.SetJobStateResponse{}, f.err
+}
+
+func runningJob() *adminv1.Job {
+	return &adminv1.Job{
+		System: "jira", Pact: "tickets", Kind: adminv1.Job_KIND_BACKFILL, State: adminv1.Job_STATE_RUNNING, Started: timestamppb.New(webtest.Now()),
+		Done: 1500, Total: 100000, PerSecond: 12.5, Remaining: durationpb.New(3 * time.Hour), Counts: &adminv1.RecordCounts{Shared: 1490, Held: 10}, Filter: webtest.Hostile,
+	}
+}
+
+func TestProgressAndReasonsForWaiting(t *testing.T) {
+	j := runningJob()
+	f, c := serve(t, j)
+	c.Get("/backfills").Want("Running", "1,500 of 100,000 records", "12.5 records a second", "3 hours left", `max="100000" value="1500"`, "data-live")
+	c.Viewer().Get("/backfills").WantNot("/backfills/state", "/backfills/new")
+	c.Get("/backfills?system=other").Want("No backfills yet")
+	for code, want := range map[string]string{
+		"job.rate": "Running", "system.throttled": "API quota of jira. Next attempt: in 5 minutes", "system.paused": "jira is paused",
+		"hub.catching_up": "from the hub", "system.unauthenticated": "/connections/cloud", "system.unavailable": "does not respond",
+	} {
+		j.WaitCode, j.WaitUntil = code, timestamppb.New(webtest.Now().Add(5*time.Minute))
+		c.Get("/backfills").Want(want)
+	}
+	f.status.Hub.Connected, f.status.Systems[0].ActiveBrakes = false, []string{"create_out"}
+	f.status.Pacts[0].Outbox, f.status.Pacts[0].Partners = 1, []*adminv1.PartnerStatus{{Site: "globex"}}
+	c.Get("/backfills").Want("A brake is holding", "hub is reachable again", "globex is not syncing")
+}
+
+func TestDryRunComesFirst(t *testing.T) {
+	f, c := serve(t)
+	c.Get("/backfills/new?rate=7").Want("jira (pact tickets)", `value="7"`).WantNot("draft")
+	c.Post("/backfills/new", "system", "jira", "since", "yesterday", "rate", "-1").Want("date in the past", "whole number", `value="yesterday"`)
+	if r := c.Viewer().Post("/backfills/new", "system", "jira"); r.Status != http.StatusForbidden || f.started != nil {
+		t.Fatalf("a viewer got status %d; invalid requests started %v", r.Status, f.started)
+	}
+	c.Post("/backfills/new", "system", "jira", "since", "2020-01-31", "rate", "5", "filter", "true").Follow().Want("Started a dry run")
+	if r := f.started; !r.DryRun || r.Name != "jira" || r.Rate != 5 || r.Filter != "true" || r.Since.AsTime().Day() != 31 {
+		t.Errorf("request = %v", r)
+	}
+
+	j := runningJob()
+	j.DryRun, j.State, j.Since, j.Rate, j.BeyondBrake = true, adminv1.Job_STATE_DONE, f.started.Since, 5, 490
+	j.Warnings = []*adminv1.NotificationWarning{{Site: "globex", System: "desk", Records: 2, Advice: webtest.Hostile}}
+	f.jobs = []*adminv1.Job{j}
+	c.Get("/backfills").Want("Nothing was changed", "may hold 490", "may get an e-mail", "Start backfill", `name="since" value="2020-01-31"`, `name="rate" value="5"`)
+	c.Get("/backfills/report.csv?system=jira").Want(",New,1490,", "'=cmd").WantNot(`"=cmd`, "\u202e")
+	c.Get("/backfills/report.csv?system=other").Want("Not found")
+	if c.Post("/backfills/new", "system", "jira", "confirmed", "true").Follow().Want("Started the backfill"); f.started.DryRun {
+		t.Error("the confirmed job is a dry run")
+	}
+
+	f.err = adminrpc.Errorf(adminrpc.Invalid, "job.filter", "unknown field")
+	c.Post("/backfills/new", "system", "jira", "filter", "it.nope").Want("Unknown field.", `value="it.nope"`, `aria-invalid="true"`)
+	f.err = adminrpc.Errorf(adminrpc.Invalid, "job.filter", "column 3: Syntax error: expecting NUM_FLOAT")
+	c.Post("/backfills/new", "system", "jira", "filter", "it.").Want("Column 3: the condition is incomplete").WantNot("NUM_FLOAT")
+}
+
+func TestPauseResumeAndCancel(t *testing.T) {
+	f, c := serve(t, runningJob())
+	for action, want := range map[string]adminv1.Job_State{"pause": adminv1.Job_STATE_PAUSED, "resume": adminv1.Job_STATE_RUNNING, "cancel": adminv1.Job_STATE_CANCELED} {
+		f.jobs[0].State = want
+		if c.Post("/backfills/state", "system", "jira", "action", action).Follow().Want("the job of jira."); f.state != want {
+			t.Errorf("%s set the state %s", action, f.state)
+		}
+	}
+	c.Post("/backfills/state", "system", "jira", "action", "finish").Want("Invalid request")
+	f.err = adminrpc.Errorf(adminrpc.Refused, "job.ended", "ended")
+	c.Post("/backfills/state", "system", "jira", "action", "pause").Follow().Want("had already ended")
+}

@@ -1,0 +1,213 @@
+// Package connections serves the console's pages about accounts on business systems: their health, and
+// the form that changes one.
+//
+// Within cmd/entente, it may import web.
+package connections
+
+import (
+	"context"
+	"embed"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+//go:embed *.html
+var files embed.FS
+
+// callbackPath is where a vendor sends the browser after an OAuth login.
+const callbackPath = "/oauth/callback"
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+// Register adds the pages to a site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api: api, views: site.Parse(files, nil)}
+	site.Handle("GET /connections", p.list)
+	site.Handle("GET /connections/{name}", p.show)
+	site.Handle("POST /connections/{name}/test", p.test)
+	site.Handle("POST /connections/{name}/remove", p.remove)
+	site.Handle("POST /connections/{name}/login", p.beginLogin)
+	site.Handle("GET "+callbackPath, p.finishLogin)
+	for _, method := range []string{"GET ", "POST "} {
+		site.Handle(method+"/connections/{name}/edit", p.edit)
+		site.Handle(method+"/connections/{name}/secret", p.replaceSecret)
+	}
+}
+
+// connection is a connection with its health.
+type connection struct {
+	*adminv1.ConnectionInfo
+	Status *adminv1.ConnectionStatus
+	Tone   web.Tone
+	// State is a few words, Advice the next step, and Failure the system's last error. The last two may be empty.
+	State, Advice string
+	Failure       *adminv1.CallFailure
+}
+
+// Path returns the address of the connection's page.
+func (c connection) Path() string { return pathOf(c.Name) }
+
+// Address returns the system's address.
+func (c connection) Address() string { return c.Settings["url"] }
+
+func pathOf(name string) string { return "/connections/" + url.PathEscape(name) }
+
+func assess(info *adminv1.ConnectionInfo, status *adminv1.AgentStatus) connection {
+	c := connection{ConnectionInfo: info, Tone: web.ToneWait, State: "Not syncing yet"}
+	for _, s := range status.Connections {
+		if s.Connection == info.Name {
+			c.Status = s
+		}
+	}
+	if len(info.Systems) == 0 {
+		c.State = "Not used yet"
+	}
+	for _, s := range status.Systems {
+		switch {
+		case s.Connection != info.Name:
+		case !s.Up:
+			c.Tone, c.State, c.Failure = web.ToneBad, "Unreachable", s.LastFailure
+			c.Advice = "Entente keeps trying, and no change is lost. Check that " + info.Title + " is running and that the address is correct."
+		case c.Tone == web.ToneWait && s.LastPoll != nil:
+			c.Tone, c.State = web.ToneOK, "Connected"
+		}
+	}
+	switch failure := c.Status.GetAuthFailure(); {
+	case info.UsesLogin && (!info.HasLogin || failure != nil):
+		c.Tone, c.State, c.Failure = web.ToneBad, "Sign-in needed", failure
+		c.Advice = "Nothing syncs with " + info.Title + " until an administrator signs in."
+	case failure != nil:
+		c.Tone, c.State, c.Failure = web.ToneBad, "Credentials rejected", failure
+		c.Advice = "Nothing syncs with " + info.Title + " until you replace the password or token. No change is lost."
+	}
+	return c
+}
+
+type listData struct {
+	*adminv1.ListConnectionsResponse
+	All []connection
+}
+
+func (p *pages) load(ctx context.Context) (listData, error) {
+	resp, err := p.api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
+	if err != nil {
+		return listData{}, err
+	}
+	status, err := p.api.Status(ctx)
+	if err != nil {
+		return listData{}, err
+	}
+	data := listData{ListConnectionsResponse: resp}
+	for _, info := range resp.Connections {
+		data.All = append(data.All, assess(info, status))
+	}
+	return data, nil
+}
+
+func (p *pages) list(r *http.Request) (web.Response, error) {
+	data, err := p.load(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	return p.views.Page("list.html", "Connections", data).Live(), nil
+}
+
+type showData struct {
+	connection
+	List        listData
+	Test        *adminv1.ConnectionTest
+	RedirectURL string
+}
+
+func (p *pages) find(r *http.Request) (showData, error) {
+	list, err := p.load(r.Context())
+	if err != nil {
+		return showData{}, err
+	}
+	i := slices.IndexFunc(list.All, func(c connection) bool { return c.Name == r.PathValue("name") })
+	if i < 0 {
+		return showData{}, web.NotFoundf("there is no connection %q", r.PathValue("name"))
+	}
+	return showData{connection: list.All[i], List: list, RedirectURL: RedirectURL(r)}, nil
+}
+
+func (p *pages) show(r *http.Request) (web.Response, error) {
+	data, err := p.find(r)
+	if err != nil {
+		return nil, err
+	}
+	return p.views.Page("show.html", data.Name, data).Live(), nil
+}
+
+func (p *pages) test(r *http.Request) (web.Response, error) {
+	data, err := p.find(r)
+	if err != nil {
+		return nil, err
+	}
+	resp, err := p.api.TestConnection(r.Context(), &adminv1.TestConnectionRequest{Name: data.Name})
+	if err != nil {
+		return web.RedirectError(data.Path(), err), nil
+	}
+	data.Test = resp.Test
+	return p.views.Page("show.html", data.Name, data), nil
+}
+
+func (p *pages) remove(r *http.Request) (web.Response, error) {
+	name := r.PathValue("name")
+	if _, err := p.api.RemoveConnection(r.Context(), &adminv1.RemoveConnectionRequest{Name: name, Revision: r.PostFormValue("revision")}); err != nil {
+		return web.RedirectError(pathOf(name), err), nil
+	}
+	return web.Redirect("/connections", "Removed the connection "+name+"."), nil
+}
+
+// RedirectURL returns the address to register for an OAuth client. A console that is not on the
+// loopback interface is reached with TLS, which a proxy may have terminated.
+func RedirectURL(r *http.Request) string {
+	u := url.URL{Scheme: "https", Host: r.Host, Path: callbackPath}
+	if host := u.Hostname(); r.TLS == nil && (host == "localhost" || net.ParseIP(host).IsLoopback()) {
+		u.Scheme = "http"
+	}
+	return u.String()
+}
+
+func (p *pages) beginLogin(r *http.Request) (web.Response, error) {
+	name := r.PathValue("name")
+	resp, err := p.api.BeginConnectionLogin(r.Context(), &adminv1.BeginConnectionLoginRequest{Name: name, RedirectUrl: RedirectURL(r)})
+	if err != nil {
+		return web.RedirectError(pathOf(name), err), nil
+	}
+	return http.RedirectHandler(resp.Url, http.StatusSeeOther), nil
+}
+
+// finishLogin has a side effect although its method is GET, and any site can cause the request. That is
+// safe because the query must have the secret state of a login that the same user has begun.
+func (p *pages) finishLogin(r *http.Request) (web.Response, error) {
+	resp, err := p.api.FinishConnectionLogin(r.Context(), &adminv1.FinishConnectionLoginRequest{Query: r.URL.Query().Encode()})
+	if err != nil {
+		return web.RedirectError("/connections", err), nil
+	}
+	return web.Redirect(pathOf(resp.Name), "You are signed in, and Entente now uses this account."), nil
+}
+
+// findConnector returns the description of a connector.
+func findConnector(ctx context.Context, api *admin.API, name string) (*adminv1.ConnectorInfo, error) {
+	resp, err := api.ListConnectors(ctx, &adminv1.ListConnectorsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range resp.Connectors {
+		if c.Name == name {
+			return c, nil
+		}
+	}
+	return nil, web.NotFoundf("there is no connector %q", name)
+}

@@ -1,0 +1,47 @@
+package connections
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Fields is a form that was generated from a connector's settings.
+type Fields struct {
+	// Advanced is shown folded.
+	Basic, Advanced []web.Field
+}
+
+// Add adds a control for each setting, whose name is prefix and its key. values has the current ones, and may be nil.
+func (f *Fields) Add(prefix string, settings []*adminv1.ConnectorSetting, values map[string]string) {
+	for _, s := range settings {
+		field := web.Field{Name: prefix + s.Key, Label: s.Label, Value: values[s.Key], Required: s.Required}
+		if s.Help != "" {
+			field.Help = web.Sentence(s.Help)
+		}
+		switch {
+		case s.Type == "boolean":
+			field.Type = "checkbox"
+		case s.Type == "list":
+			field.Help += " Separate several with commas."
+		case len(s.Values) > 0:
+			field.Options = web.Options(append([]string{"=Default"}, s.Values...)...)
+		}
+		if s.Advanced {
+			f.Advanced = append(f.Advanced, field)
+		} else {
+			f.Basic = append(f.Basic, field)
+		}
+	}
+}
+
+// Has reports whether the form has a control with the name.
+func (f *Fields) Has(name string) bool {
+	return slices.ContainsFunc(slices.Concat(f.Basic, f.Advanced), func(field web.Field) bool { return field.Name == name })
+}
+
+// Unfolded reports whether an advanced control has an error in a submitted form.
+func (f *Fields) Unfolded(form *web.Form) bool {
+	return slices.ContainsFunc(f.Advanced, func(field web.Field) bool { return form.FieldError(field.Name) != "" })
+}

@@ -1,0 +1,119 @@
+package connections
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// formData describes the form of a connection, or only of its secret.
+type formData struct {
+	Fields
+	Connector  *adminv1.ConnectorInfo
+	Auth       *adminv1.ConnectorAuth
+	Old        *adminv1.ConnectionInfo
+	SecretOnly bool
+	List       *adminv1.ListConnectionsResponse
+	// Test is the test that kept the submitted form from being saved.
+	Test        *adminv1.ConnectionTest
+	RedirectURL string
+
+	settings []*adminv1.ConnectorSetting
+}
+
+// FileOnly returns why the form cannot be used, or "".
+func (d *formData) FileOnly() string {
+	if d.SecretOnly {
+		return ""
+	}
+	return cmp.Or(d.Old.GetFileOnly(), d.Connector.FileOnly)
+}
+
+// KeepsSecret reports whether the secret may be left empty to keep the stored one.
+func (d *formData) KeepsSecret() bool {
+	return !d.SecretOnly && d.Old.GetHasSecret() && d.Old.Settings["auth.method"] == d.Auth.Method
+}
+
+func (p *pages) newForm(r *http.Request, d *formData, connector string) (err error) {
+	if d.Connector, err = findConnector(r.Context(), p.api, connector); err != nil {
+		return err
+	}
+	method := d.Old.GetSettings()["auth.method"]
+	if !d.SecretOnly {
+		method = cmp.Or(r.URL.Query().Get("method"), method)
+	}
+	d.Auth = d.Connector.Auth[max(0, slices.IndexFunc(d.Connector.Auth, func(a *adminv1.ConnectorAuth) bool { return a.Method == method }))]
+	if !d.SecretOnly {
+		d.settings = slices.Concat(d.Connector.Settings, d.Auth.Settings)
+	}
+	d.Add("", d.settings, d.Old.GetSettings())
+	d.RedirectURL = RedirectURL(r)
+	return nil
+}
+
+func (p *pages) edit(r *http.Request) (web.Response, error) { return p.change(r, false) }
+
+func (p *pages) replaceSecret(r *http.Request) (web.Response, error) { return p.change(r, true) }
+
+func (p *pages) change(r *http.Request, secretOnly bool) (web.Response, error) {
+	found, err := p.find(r)
+	if err != nil {
+		return nil, err
+	}
+	d := &formData{Old: found.ConnectionInfo, List: found.List.ListConnectionsResponse, SecretOnly: secretOnly}
+	if err := p.newForm(r, d, found.Connector); err != nil {
+		return nil, err
+	}
+	title := "Edit " + found.Name
+	if secretOnly {
+		title = "Replace the secret of " + found.Name
+	}
+	page := p.views.Page("form.html", title, d)
+	if r.Method != http.MethodPost {
+		return page, nil
+	}
+	form := web.ReadForm(r)
+	if secretOnly && form.Required("secret") == "" {
+		return page.WithForm(form), nil
+	}
+	message, ok := p.save(r, d, form, &adminv1.SaveConnectionRequest{Name: found.Name, Revision: form.Get("revision")})
+	if !ok {
+		return page.WithForm(form), nil
+	}
+	return web.Redirect(found.Path(), message), nil
+}
+
+// save completes and sends req. It returns the message for the next page, or else marks the form.
+func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.SaveConnectionRequest) (message string, ok bool) {
+	req.Secret, req.SkipTest = form.Values.Get("secret"), form.Get("skip_test") != ""
+	form.Values.Del("secret")
+	req.SameSystem = form.Get("same_system") == "true"
+	if !d.SecretOnly {
+		req.Settings = map[string]string{"auth.method": d.Auth.Method}
+	}
+	for _, s := range d.settings {
+		req.Settings[s.Key] = form.Get(s.Key)
+	}
+	resp, err := p.api.SaveConnection(r.Context(), req)
+	form.SetError(err)
+	for _, problem := range resp.GetProblems() {
+		if d.Has(problem.Key) || problem.Key == "same_system" || problem.Key == "secret" && d.Auth.SecretLabel != "" {
+			form.Fail(problem.Key, problem.Message)
+		} else {
+			form.SetError(errors.New(problem.Message))
+		}
+	}
+	message = "Saved the connection " + req.Name + "."
+	switch test := resp.GetTest(); {
+	case test.GetResult() == adminv1.ConnectionTest_RESULT_FAILED:
+		d.Test = test
+		form.SetError(errors.New(test.Message))
+	case test != nil:
+		message += " " + web.Sentence(test.Message)
+	}
+	return message, form.Valid()
+}

@@ -1,0 +1,30 @@
+// Package console assembles the web consoles of an agent and of a hub node. Each section is a
+// subpackage that is built with package web and uses only the admin API.
+//
+// Within cmd/entente, it may import audit, backfills, connections, hubpage, inbox, mapping, partners, records,
+// setup, syncpage and web.
+package console
+
+import (
+	"log/slog"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+)
+
+// ForAgent returns the console of the agent behind api.
+func ForAgent(api *admin.API, log *slog.Logger) *web.Site {
+	site := web.NewSite(web.Config{Log: log, Frame: agentFrame(api), Nav: []web.NavItem{
+		{Label: "Syncs", Path: "/syncs", Icon: "sync", Also: []string{"/", "/mappings", "/partners"}},
+		{Label: "Systems", Path: "/connections", Icon: "connection"},
+		{Label: "Inbox", Path: "/inbox", Icon: "inbox"},
+		{Label: "New sync", Path: "/setup", Icon: "plus", AdminOnly: true},
+		{Label: "Records", Path: "/records", Icon: "record", Secondary: true},
+		{Label: "Backfills", Path: "/backfills", Icon: "backfill", Secondary: true},
+		{Label: "Audit log", Path: "/audit", Icon: "audit", Secondary: true},
+	}})
+	for _, register := range sections() {
+		register(site, api)
+	}
+	return site
+}

@@ -1,0 +1,56 @@
+package console
+
+import (
+	"context"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/syncpage"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// frameTimeout limits how long a page waits for its frame. Calls wait while the agent reloads.
+const frameTimeout = 3 * time.Second
+
+// agentFrame returns the function that provides the name, counts and banners of every page.
+func agentFrame(api *admin.API) func(context.Context) web.Frame {
+	return func(ctx context.Context) web.Frame {
+		ctx, cancel := context.WithTimeout(ctx, frameTimeout)
+		defer cancel()
+		status, err := api.Status(ctx)
+		if err != nil && ctx.Err() != nil {
+			return web.Frame{Banners: []web.Banner{{Tone: web.ToneWait, Text: "The agent is starting or applying a change. Pages may be slow for a moment."}}}
+		}
+		if err != nil {
+			return web.Frame{Banners: []web.Banner{{Tone: web.ToneBad, Text: web.ErrorText(err)}}}
+		}
+		pacts, _ := api.Pacts(ctx) // the pages of the syncs report this error
+		detail := "Entente console"
+		if status.Agent != "main" { // only a site with several agents gives them names
+			detail += " of agent " + status.Agent
+		}
+		return web.Frame{Name: status.Site, Detail: detail, Counts: navCounts(status, pacts), Banners: syncpage.Banners(status, time.Now())}
+	}
+}
+
+// navCounts counts what needs attention in each section.
+func navCounts(status *adminv1.AgentStatus, pacts []*adminv1.PactInfo) map[string]int {
+	counts := map[string]int{"/inbox": int(status.HoldCauses)}
+	for _, p := range status.Pacts {
+		counts["/inbox"] += int(p.Conflicts)
+	}
+	for _, c := range status.Connections {
+		if c.AuthFailure != nil {
+			counts["/connections"]++
+		}
+	}
+	for _, p := range pacts {
+		for _, v := range p.Proposals {
+			if v.NeedsAcceptance {
+				counts["/syncs"]++
+			}
+		}
+	}
+	return counts
+}

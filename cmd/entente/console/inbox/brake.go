@@ -1,0 +1,60 @@
+package inbox
+
+import (
+	"net/http"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func brakeCode(kind string) string { return "brake." + kind }
+
+func brakeTitle(b *adminv1.Brake) string { return headline("", codes.ForHold(brakeCode(b.Kind)).Title) }
+
+type brakeData struct {
+	*adminv1.GetBrakeResponse
+	Text               admin.BrakeText
+	Meaning, ExportURL string
+}
+
+// showBrake is not live, so that a decision applies to the changes that the user has seen.
+func (p *pages) showBrake(r *http.Request) (web.Response, error) {
+	resp, err := p.api.GetBrake(r.Context(), &adminv1.GetBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind")})
+	if adminrpc.CodeOf(err) == "brake.unknown" {
+		return web.RedirectWith(inboxPath, web.ToneInfo, "This brake is no longer engaged."), nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	b := resp.Brake
+	return p.views.Page("brake.html", brakeTitle(b), brakeData{
+		GetBrakeResponse: resp, Text: admin.DescribeBrake(b.Kind), Meaning: codes.ForHold(brakeCode(b.Kind)).Meaning,
+		ExportURL: web.URL("/inbox/holds/export", "system", b.System, "code", brakeCode(b.Kind)),
+	}), nil
+}
+
+func (p *pages) resolveBrake(r *http.Request) (web.Response, error) {
+	form := web.ReadForm(r)
+	req := &adminv1.ResolveBrakeRequest{System: r.FormValue("system"), Kind: r.FormValue("kind"), Hash: form.Get("hash"), Reason: form.Get("reason")}
+	var done string
+	switch form.Get("decision") {
+	case "approve":
+		req.Action, done = adminv1.ResolveBrakeRequest_ACTION_RELEASE, "Approved "
+	case "reject":
+		req.Action, done = adminv1.ResolveBrakeRequest_ACTION_DISCARD, "Rejected "
+	}
+	if req.Hash == "" { // the API would then accept any changes
+		return nil, adminrpc.Invalidf("the form is incomplete")
+	}
+	resp, err := p.api.ResolveBrake(r.Context(), req)
+	switch {
+	case adminrpc.CodeOf(err) == "brake.plan_stale":
+		return web.RedirectWith(submitted(r), web.ToneWarn, "The stopped changes are no longer those that you saw, so nothing was done. Review them again."), nil
+	case err != nil:
+		return web.RedirectError(submitted(r), err), nil
+	}
+	return web.Redirect(inboxPath, done+web.Count(resp.Resolved, "change")+"."), nil
+}

@@ -1,0 +1,136 @@
+package inbox
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxUsers limits the results of a search for users.
+const maxUsers = 20
+
+type fixData struct {
+	*adminv1.HoldGroup
+	Value, Back string
+	Target      web.Field
+	// ReadOnly is the reason why the mapping cannot be saved, or "".
+	ReadOnly string
+	// CanSearch means that the target is a user of the system. Found describes the search's result.
+	CanSearch bool
+	Found     string
+}
+
+func (p *pages) showFix(r *http.Request) (web.Response, error) { return p.fixPage(r, &web.Form{}) }
+
+// fixPage asks for the counterpart of a value or person that has no mapping.
+func (p *pages) fixPage(r *http.Request, form *web.Form) (web.Response, error) {
+	g, err := p.group(r)
+	if err != nil {
+		return nil, err
+	}
+	if g == nil {
+		return web.Redirect(inboxPath, goneMessage), nil
+	}
+	choices, err := p.api.GetValueChoices(r.Context(), &adminv1.GetValueChoicesRequest{System: g.System, Field: g.Field, Outgoing: g.Outgoing})
+	if err != nil {
+		return nil, err
+	}
+	data := fixData{HoldGroup: g, Value: r.URL.Query().Get("value"), Back: groupURL(g, ""), CanSearch: choices.People && !g.Outgoing}
+	if data.ReadOnly = choices.ReadOnly; data.ReadOnly != "" {
+		data.CanSearch = false
+	}
+	data.Target = targetField(g, choices)
+	if query := r.URL.Query(); data.CanSearch && query.Has("q") {
+		p.addUsers(r, query.Get("q"), &data)
+	}
+	title := "Map a value"
+	if choices.People {
+		title = "Choose a person"
+	}
+	return p.views.Page("fix.html", title, data).WithForm(form), nil
+}
+
+func targetField(g *adminv1.HoldGroup, choices *adminv1.GetValueChoicesResponse) web.Field {
+	field := web.Field{Name: "target", Label: "Value in " + g.System, Required: true}
+	switch {
+	case choices.People && g.Outgoing:
+		field.Label, field.Help = "Email address", "The address under which your partner has this person."
+	case choices.People:
+		field.Label, field.Help = "User in "+g.System, "The user's email address, login name or ID."
+	case g.Outgoing:
+		field.Label = "Shared value"
+	}
+	if len(choices.Choices) > 0 {
+		field.Options = web.Options("=Choose a value")
+	}
+	for _, c := range choices.Choices {
+		field.Options = append(field.Options, web.Option{Value: c.Value, Label: c.Label})
+	}
+	return field
+}
+
+// addUsers turns the target into a choice among the users that match query, if there are any.
+func (p *pages) addUsers(r *http.Request, query string, data *fixData) {
+	resp, err := p.api.SearchPeople(r.Context(), &adminv1.SearchPeopleRequest{System: data.System, Query: query})
+	switch users := resp.GetUsers(); {
+	case err != nil:
+		data.Found = web.ErrorText(err)
+	case len(users) == 0:
+		data.Found = "No user was found. Enter the user below."
+	default:
+		data.Found, data.Target.Type, data.Target.Help = "Found "+web.Count(len(users), "user")+".", "radio", ""
+		if len(users) > maxUsers {
+			data.Found += fmt.Sprintf(" The first %d are shown.", maxUsers)
+		}
+		for _, u := range users[:min(len(users), maxUsers)] {
+			data.Target.Options = append(data.Target.Options, web.Option{Value: u.Ref, Label: u.Ref, Help: u.Name})
+		}
+	}
+}
+
+// fix adds the mapping, and retries the group's holds.
+func (p *pages) fix(r *http.Request) (web.Response, error) {
+	form, filter := web.ReadForm(r), filterOf(r)
+	req := &adminv1.AddValueMappingRequest{
+		System: filter.System, Field: filter.Field, Outgoing: filter.GetOutgoing(), Value: form.Values.Get("value"), Target: form.Required("target"),
+	}
+	if form.Valid() {
+		if _, err := p.api.AddValueMapping(r.Context(), req); err != nil {
+			form.Fail("target", web.ErrorText(err))
+		}
+	}
+	if !form.Valid() {
+		return p.fixPage(r, form)
+	}
+	message := fmt.Sprintf("Mapped “%s” to “%s”.", req.Value, req.Target)
+	if err := p.retryValue(r, filter, req.Value); err != nil {
+		return web.RedirectWith(inboxPath, web.ToneWarn, message+" The records could not be retried yet. "+web.ErrorText(err)), nil
+	}
+	return web.Redirect(inboxPath, message+" The records with this value are syncing now."), nil
+}
+
+// retryValue retries the holds that have a value, so that the group's other holds stay in the inbox.
+func (p *pages) retryValue(r *http.Request, filter *adminv1.HoldFilter, value string) error {
+	holds, err := p.api.Holds(r.Context(), filter)
+	if err != nil {
+		return err
+	}
+	var ids []string
+	for _, h := range holds {
+		if cmp.Or(h.Value, h.Element) == value {
+			ids = append(ids, h.Id)
+		}
+	}
+	for filter.Ids = range slices.Chunk(ids, adminrpc.MaxPageSize) {
+		_, err := p.api.ResolveAllHolds(r.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: filter})
+		if err != nil && adminrpc.CodeOf(err) != "hold.unknown" { // the new mapping closes holds too
+			return err
+		}
+	}
+	return nil
+}

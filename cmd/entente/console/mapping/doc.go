@@ -1,0 +1,28 @@
+// Package mapping serves the pages that show and change how a sync maps its fields and records.
+//
+// Within cmd/entente, it may import display and web.
+//
+// # The field table
+//
+// The package shows the fields of a sync as one table, and derives what a change of that table means for the
+// pact and for each binding.
+//
+// A table has a column for each of the site's systems. With a partner, whose mapping is private, its last column is
+// what the pact agrees. The pact between two systems of one site is not shown: a [Pair] of cells hides it.
+//
+// # Forms for fields
+//
+// The package serves the forms that change the field table of a sync: one to add a field, one to edit a field,
+// and one to add a value to it.
+//
+// Each returns to the page in the parameter "back", which is the wizard's while the sync is being set up.
+//
+// # The editor of a binding
+//
+// The package serves the pages about one system's binding: its rules for whole records, its YAML, the review of a
+// change, and its history. The rules for fields are in the table of the sync.
+//
+// The editor stores nothing. Its form carries the draft, which is the binding's YAML, and the hash of
+// the file that the draft started from. Each request turns the changed controls into edits, which the
+// agent applies to the draft.
+package mapping

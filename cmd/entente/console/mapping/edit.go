@@ -1,0 +1,197 @@
+package mapping
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// wasPrefix begins the name of the hidden field that has the value with which a control was shown.
+const wasPrefix = "was:"
+
+// editor is the state of the editor's page.
+type editor struct {
+	*adminv1.EditDraftResponse
+	// Hash is that of the file that the draft started from.
+	Hash string
+	// Back is as in backOf.
+	Back     string
+	Place    place
+	ReadOnly bool
+
+	// The view, which the form carries. An action "NAME=VALUE" sets one of these.
+	Tab, Mode, Way string
+	Record         string
+	// NewValue is the local field whose value for new records the user is about to enter.
+	NewValue string
+	// scopes has the choices for the keys of a route's scope that the system can list.
+	scopes map[string][]web.Option
+
+	Preview      *adminv1.PreviewDraftResponse
+	PreviewError string
+	received     map[string]string
+}
+
+// Outdated reports whether the file has changed since the draft began.
+func (e *editor) Outdated() bool { return e.Hash != e.FileHash }
+
+// Changed reports whether the draft differs from the running binding.
+func (e *editor) Changed() bool { return e.Source != e.FileSource || e.FileDiffers }
+
+// editName returns the name of the control that makes an edit.
+func editName(kind adminv1.DraftEdit_Kind, key string) string {
+	return fmt.Sprintf("%d/%s", kind, url.PathEscape(key))
+}
+
+// changed reports whether the user has changed a control. A disabled one is not submitted.
+func changed(form *web.Form, name string) bool {
+	return form.Values.Has(name) && form.Values.Get(name) != form.Values.Get(wasPrefix+name)
+}
+
+// readEdits returns the edits that a form's controls and buttons ask for.
+func readEdits(form *web.Form) (edits []*adminv1.DraftEdit) {
+	for _, name := range slices.Sorted(maps.Keys(form.Values)) {
+		number, escaped, isEdit := strings.Cut(name, "/")
+		kind, err := strconv.ParseInt(number, 10, 32)
+		if err != nil || !isEdit || !changed(form, name) {
+			continue
+		}
+		key, _ := url.PathUnescape(escaped) // the agent rejects an empty name
+		edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_Kind(kind), Key: strings.ToValidUTF8(key, ""), Value: form.Values.Get(name)})
+	}
+	if trigger, edited := readTrigger(form, matchPrefix); edited {
+		edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_CONDITIONS, Trigger: trigger})
+	}
+	if trigger, edited := readTrigger(form, acceptPrefix); edited {
+		edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ACCEPT, Trigger: trigger})
+	}
+	if isEdited(form, routePrefix) {
+		edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_ROUTES, Routes: readRoutes(form)})
+	}
+	if isEdited(form, notePrefix) {
+		edits = append(edits, &adminv1.DraftEdit{Kind: adminv1.DraftEdit_KIND_NOTES, Notes: readNotes(form)})
+	}
+	return edits
+}
+
+// isEdited reports whether the user has changed a control, or removed an item, whose name has a prefix.
+func isEdited(form *web.Form, prefix string) bool {
+	for name := range form.Values {
+		if strings.HasPrefix(name, prefix) && changed(form, name) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(form.Values["action"], func(action string) bool { return strings.HasPrefix(action, "remove="+prefix) })
+}
+
+func isRemoved(form *web.Form, item string) bool { return form.Has("action", "remove="+item) }
+
+// load applies the edits of a form to its draft, or starts a draft.
+func (p *pages) load(r *http.Request, system string, form *web.Form) (*editor, error) {
+	user, _ := web.UserFrom(r.Context())
+	req := &adminv1.EditDraftRequest{System: system}
+	e := &editor{Back: backOf(r), Record: form.Get("record"), NewValue: form.Values.Get("new-value"), received: map[string]string{}}
+	if r.Method == http.MethodPost && form.Values.Has("source") {
+		req.Source, req.Edits, e.Hash = new(form.Values.Get("source")), readEdits(form), form.Get("hash")
+	}
+	for name, state := range map[string]*string{"tab": &e.Tab, "mode": &e.Mode, "way": &e.Way} {
+		*state = form.Get(name)
+		for _, action := range form.Values["action"] {
+			if value, ok := strings.CutPrefix(action, name+"="); ok {
+				*state = value
+			}
+		}
+	}
+	for name := range form.Values {
+		if field, ok := strings.CutPrefix(name, "received."); ok && (changed(form, name) || form.Has("chosen", field)) {
+			e.received[field] = form.Values.Get(name)
+		}
+	}
+	var err error
+	if e.EditDraftResponse, err = p.api.EditDraft(r.Context(), req); err != nil {
+		return nil, err
+	}
+	e.ReadOnly = !user.Admin || e.Mapping.ReadOnly != ""
+	if req.Source == nil {
+		e.Hash = e.FileHash
+	}
+	if e.Malformed {
+		e.Tab = "yaml"
+	}
+	if !slices.ContainsFunc(e.Tabs(), func(tab web.Option) bool { return tab.Value == e.Tab }) {
+		e.Tab = ""
+	}
+	if e.Trigger.GetCustom() {
+		e.Mode = "expression"
+	}
+	return e, nil
+}
+
+func (p *pages) edit(r *http.Request) (web.Response, error) {
+	if id := r.PostForm.Get("plan"); id != "" { // the user is back from a review
+		_, _ = p.api.CancelPlan(r.Context(), &adminv1.CancelPlanRequest{Id: id}) // a plan that is gone needs no canceling
+	}
+	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
+	if err != nil {
+		return nil, err
+	}
+	if field := r.URL.Query().Get("field"); field != "" { // a hold or a record knows its system, but not its sync
+		return web.Redirect(web.URL("/syncs/"+url.PathEscape(e.Mapping.Pact)+"/fields/edit", "type", e.Mapping.RecordType, "field", field), ""), nil
+	}
+	return p.show(r, e, nil), nil
+}
+
+// show returns the editor with a preview, and with problem above it unless that is nil.
+func (p *pages) show(r *http.Request, e *editor, problem error) web.Response {
+	preview, err := p.api.PreviewDraft(r.Context(), &adminv1.PreviewDraftRequest{System: e.Mapping.System, Source: e.Source, Record: e.Record, Received: e.received})
+	switch {
+	case err == nil:
+		e.Preview = preview
+	case len(e.Errors) > 0:
+		e.PreviewError = "The preview returns when the problems are corrected."
+	default:
+		e.PreviewError = web.ErrorText(err)
+	}
+	if e.Place = p.locate(r.Context(), e.Mapping.System); e.Tab == tabRoutes && !e.ReadOnly {
+		e.scopes = p.listScopes(r.Context(), e.Mapping)
+	}
+	form := &web.Form{}
+	form.SetError(problem)
+	return p.views.Page("editor.html", "Rules of "+e.Place.Title, e).WithForm(form)
+}
+
+// check returns why the draft cannot be saved, or nil.
+func (e *editor) check() error {
+	switch {
+	case e.Outdated():
+		return errors.New("nothing was saved, because the mapping was changed while you were editing it")
+	case len(e.RejectedEdits) > 0, len(e.Errors) > 0 && e.Mapping.NeedsPlan: // otherwise the agent refuses only new errors
+		return errors.New("nothing was saved. Correct the marked problems, and try again")
+	}
+	return nil
+}
+
+// save saves a draft that needs no plan.
+func (p *pages) save(r *http.Request) (web.Response, error) {
+	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
+	if err != nil {
+		return nil, err
+	}
+	system := e.Mapping.System
+	if err = e.check(); err == nil && e.Changed() {
+		_, err = p.api.SaveDraft(r.Context(), &adminv1.SaveDraftRequest{System: system, Source: e.Source, FileHash: e.Hash})
+	}
+	if err != nil {
+		return p.show(r, e, err), nil
+	}
+	return web.Redirect(cmp.Or(e.Back, pathOf(system)), "Saved the rules."), nil
+}

@@ -1,0 +1,94 @@
+package mapping
+
+import (
+	"embed"
+	"html/template"
+	"net/http"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
+)
+
+//go:embed add.html edit.html
+var formFiles embed.FS
+
+type formPages struct {
+	api   *admin.API
+	views *web.Templates
+	saver *Saver
+}
+
+// RegisterForms adds the pages below /syncs/NAME/fields to site.
+func RegisterForms(site *web.Site, api *admin.API) {
+	p := &formPages{api: api, saver: NewSaver(site, api), views: site.Parse(formFiles, template.FuncMap{"words": Words})}
+	for _, method := range []string{http.MethodGet, http.MethodPost} {
+		site.Handle(method+" /syncs/{sync}/fields/new", p.withTarget(p.addField))
+		site.Handle(method+" /syncs/{sync}/fields/edit", p.withTarget(p.edit))
+		site.Handle(method+" /syncs/{sync}/fields/value", p.withTarget(p.addValue))
+	}
+	site.Handle("POST /syncs/{sync}/fields/option", p.withTarget(p.turnOn))
+}
+
+// target is what a request's address names.
+type target struct {
+	*Sync
+	Record, Field string
+	// Back is the page to return to.
+	Back    string
+	isAdmin bool
+}
+
+func (p *formPages) withTarget(h func(*http.Request, target) (web.Response, error)) web.Handler {
+	return func(r *http.Request) (web.Response, error) {
+		s, err := OpenSync(r.Context(), p.api, r.PathValue("sync"))
+		if err != nil {
+			return nil, err
+		}
+		query := r.URL.Query()
+		user, _ := web.UserFrom(r.Context())
+		t := target{Sync: s, Record: query.Get("type"), Field: query.Get("field"), Back: query.Get("back"), isAdmin: user.Admin}
+		if !web.IsLocalPath(t.Back) {
+			t.Back = s.Path()
+		}
+		return h(r, t)
+	}
+}
+
+// URL returns the address of another form for the same field.
+func (t target) URL(form string) string {
+	return web.URL(t.Path()+"/fields/"+form, "type", t.Record, "field", t.Field, "back", t.Back)
+}
+
+// nextTable loads the table that a change of the pact starts from.
+func (t target) nextTable(r *http.Request) (*Table, error) {
+	if !t.isAdmin {
+		return nil, adminrpc.ReadOnlyError()
+	}
+	table, err := t.Table(r.Context(), Query{Record: t.Record, Version: t.OwnProposal()})
+	if err == nil && len(table.Own()) == 0 {
+		return nil, adminrpc.Errorf(adminrpc.Refused, "", "none of your systems has these records").WithHint("finish the setup first")
+	}
+	return table, err
+}
+
+func (t target) row(table *Table) (Row, error) {
+	row, ok := table.Row(t.Field)
+	if !ok {
+		return row, web.NotFoundf("the sync %s has no such field", t.Name)
+	}
+	return row, nil
+}
+
+// apply makes a change, and returns to the table. done is the message for a change that has taken effect.
+func (t target) apply(r *http.Request, c *Change, done string) (web.Response, error) {
+	waitingFor, err := t.Apply(r.Context(), c)
+	if err != nil {
+		return nil, err
+	}
+	if len(waitingFor) > 0 {
+		return web.Redirect(t.Back, "Proposed the change to "+display.Join(waitingFor)+". It starts by itself once it is accepted, and the sync keeps running meanwhile."), nil
+	}
+	return web.Redirect(t.Back, done), nil
+}

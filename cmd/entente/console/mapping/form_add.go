@@ -1,0 +1,199 @@
+package mapping
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// addForm is the data of add.html.
+type addForm struct {
+	target
+	// Lists has the controls of each system.
+	Lists [][]web.Field
+	// Flow is nil if the direction is not the user's choice.
+	Flow  *web.Field
+	Notes []string
+	// Blocked is why nothing can be added now, or "".
+	Blocked string
+	// Action is this form's name in [target.URL].
+	Action, Intro, Button string
+}
+
+func newAddForm(t target, table *Table, action, button string) *addForm {
+	data := &addForm{target: t, Action: action, Button: button}
+	if len(t.Partners) > 0 {
+		data.Button = "Propose to " + t.Partners[0]
+	}
+	if len(t.Partners) > 1 {
+		data.Button = "Propose to your partners"
+	}
+	if reason := table.ReadOnly(); reason != "" {
+		data.Blocked = "This sync cannot be changed here, because " + reason + ". Ask the person who runs the agent."
+	} else if err := t.CheckChangeable(); err != nil {
+		data.Blocked = web.ErrorText(err)
+	}
+	for _, c := range table.Own() {
+		if c.Draft.SchemaError != "" {
+			data.Notes = append(data.Notes, "The fields of "+c.Title+" cannot be loaded, so its list may be incomplete: "+c.Draft.SchemaError)
+		}
+	}
+	return data
+}
+
+func (p *formPages) addField(r *http.Request, t target) (web.Response, error) {
+	table, err := t.nextTable(r)
+	if err != nil {
+		return nil, err
+	}
+	form, data := web.ReadForm(r), newAddForm(t, table, "new", "Add the field")
+	saving := r.Method == http.MethodPost && form.Get("save") != ""
+	data.Intro = "Choose a field of each system. The sync keeps running, and the values that your records have already are synced too."
+	if len(table.Own()) == 1 {
+		data.Intro = "Choose one of your fields. Your partner accepts it and chooses a field of its own. The values that your records have already are synced too."
+	}
+	if table.Terms.PrimaryKey {
+		data.Intro += " Where both sides have different values, the inbox asks you."
+	} else {
+		data.Intro += " Where both sides have one, the newer wins, and you can restore the other."
+	}
+	picks := data.pickFields(table, form, saving)
+	if Source(picks) < 0 && len(table.Columns) == 2 {
+		left, right := Cell{Column: table.Columns[0]}, Cell{Column: table.Columns[1]}
+		if right.Draft != nil {
+			right.Rule = &adminv1.FieldRule{}
+		}
+		data.Flow = &web.Field{Name: "flow", Label: "Direction", Options: flowOptions(Pair{Left: left, Right: right}, Both, Right, Left)}
+	}
+	if saving && form.Valid() {
+		c, err := table.AddField(picks, Flow(cmp.Or(form.Get("flow"), string(Both))))
+		var response web.Response
+		if err == nil {
+			response, err = t.apply(r, c, "Added the field "+Words(picks[0].Label)+".")
+		}
+		if err == nil {
+			return response, nil
+		}
+		form.SetError(err)
+	}
+	return p.views.Page("add.html", "Add a field", data).WithForm(form), nil
+}
+
+// pickFields adds each system's list, which fits the choices before it, and returns the choices up to the first gap.
+func (data *addForm) pickFields(table *Table, form *web.Form, saving bool) (picks []*adminv1.LocalField) {
+	for i, c := range table.Own() {
+		list := web.Field{Name: fmt.Sprint("field.", i), Label: "Field in " + c.Title}
+		if i > len(picks) {
+			list.Options, list.Disabled = web.Options("=Choose the other field first"), true
+			data.Lists = append(data.Lists, []web.Field{list})
+			continue
+		}
+		candidates := table.Candidates(picks)
+		var names []string
+		for _, f := range candidates {
+			names = append(names, f.Name)
+		}
+		list.Options = FieldOptions(c.Draft.LocalFields, "Choose…", names)
+		switch {
+		case i == 0:
+			list.Help = "The list has the fields that do not sync yet. A text field can also name the other system's customer or organization."
+		case len(candidates) == 0:
+			list.Help = c.Title + " has no free field for " + Words(picks[0].Label) + ". Add a custom text field there, and come back."
+		default:
+			list.Help = "The list has the fields that fit " + Words(picks[0].Label) + "."
+		}
+		controls := []web.Field{list}
+		if chosen := slices.Index(names, form.Values.Get(list.Name)); chosen >= 0 {
+			pick := candidates[chosen]
+			if path := fmt.Sprint("path.", i); pick.Paths {
+				controls = append(controls, web.Field{Name: path, Label: "Field of the related record", Help: "Optional, such as email or manager.name. It can only be sent."})
+				if form.Get(path) != "" {
+					pick = Related(pick, form.Get(path))
+				}
+			}
+			if picks = append(picks, pick); pick.ReadOnly {
+				controls[0].Help = "This field is read-only, so it syncs only from " + c.Title + "."
+			}
+		} else if saving {
+			form.Fail(list.Name, "choose a field")
+		}
+		data.Lists = append(data.Lists, controls)
+	}
+	return picks
+}
+
+func flowOptions(pair Pair, flows ...Flow) (options []web.Option) {
+	for _, f := range flows {
+		options = append(options, web.Option{Value: string(f), Label: pair.Describe(f)})
+	}
+	return options
+}
+
+func (p *formPages) addValue(r *http.Request, t target) (web.Response, error) {
+	table, err := t.nextTable(r)
+	if err != nil {
+		return nil, err
+	}
+	row, err := t.row(table)
+	if err != nil {
+		return nil, err
+	}
+	form, data, picks := web.ReadForm(r), newAddForm(t, table, "value", "Add the value"), map[string]string{}
+	saving := r.Method == http.MethodPost && form.Get("save") != ""
+	data.Intro = "Give a value, such as a status, a counterpart of its own. Records that have it now are updated on the other side, and the sync keeps running."
+	for i, cell := range row.Cells[:len(table.Own())] {
+		values := cell.Values()
+		if len(values) == 0 || len(cell.Local().Options) == 0 {
+			continue
+		}
+		if len(table.Own()) == 1 {
+			values = cell.SpareValues()
+		}
+		list := web.Field{Name: fmt.Sprint("value.", i), Label: "Value in " + cell.Title, Type: "select", Options: ValueOptions("Choose…", values)}
+		if chosen := form.Values.Get(list.Name); slices.ContainsFunc(values, func(v *adminv1.ValueChoice) bool { return v.Value == chosen }) {
+			picks[cell.System] = chosen
+		} else if saving {
+			form.Fail(list.Name, "choose a value")
+		}
+		data.Lists = append(data.Lists, []web.Field{list})
+	}
+	if saving && form.Valid() {
+		c, err := table.AddValue(row, picks)
+		var response web.Response
+		if err == nil {
+			response, err = t.apply(r, c, "Added the value to "+row.Name()+".")
+		}
+		if err == nil {
+			return response, nil
+		}
+		form.SetError(err)
+	}
+	return p.views.Page("add.html", "Add a value to "+row.Name(), data).WithForm(form), nil
+}
+
+// turnOn turns on an option that needs a change of the pact.
+func (p *formPages) turnOn(r *http.Request, t target) (web.Response, error) {
+	table, err := t.nextTable(r)
+	if err != nil {
+		return nil, err
+	}
+	row, err := t.row(table)
+	if err != nil {
+		return nil, err
+	}
+	form := web.ReadForm(r)
+	for _, cell := range row.Cells {
+		if key := form.Get("key"); cell.System == form.Get("system") && slices.Contains(cell.Rule.GetOfferedKeys(), key) && cell.NeedsTerms(key) {
+			response, err := t.apply(r, table.TurnOn(row, cell, key), "Saved the change of "+row.Name()+".")
+			if err != nil {
+				return web.RedirectError(t.URL("edit"), err), nil
+			}
+			return response, nil
+		}
+	}
+	return web.RedirectWith(t.Back, web.ToneInfo, "This change is already made or proposed."), nil
+}

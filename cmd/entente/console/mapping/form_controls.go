@@ -1,0 +1,142 @@
+package mapping
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// editForm is the data of edit.html.
+type editForm struct {
+	target
+	Row     Row
+	Systems []*side
+	Flows   []web.Field
+	Maps    []valueMap
+	// ReadOnly is why the form cannot be saved, or "".
+	ReadOnly string
+
+	controls []formControl
+}
+
+// formControl is a form control with the edit that its change stands for.
+type formControl struct {
+	web.Field
+	edit func(e Edits, value string)
+}
+
+// valueMap has a list for each value of one column, with the values of the other.
+type valueMap struct {
+	Title string
+	Lists []web.Field
+}
+
+// add adds a control. Its list, if it has one, always includes its value.
+func (f *editForm) add(field web.Field, edit func(Edits, string)) web.Field {
+	if len(field.Options) > 0 && !slices.ContainsFunc(field.Options, func(o web.Option) bool { return o.Value == field.Value }) {
+		field.Options = append([]web.Option{{Value: field.Value, Label: cmp.Or(field.Value, "Choose…")}}, field.Options...)
+	}
+	field.ID = fmt.Sprintf("c%x", field.Name)
+	f.controls = append(f.controls, formControl{field, edit})
+	return field
+}
+
+func newEditForm(t target, table *Table, row Row, submitted *web.Form) *editForm {
+	f := &editForm{target: t, Row: row, ReadOnly: table.ReadOnly()}
+	for _, cell := range row.Cells[:len(table.Own())] {
+		s := &side{Cell: cell, Hash: cmp.Or(submitted.Get("hash/"+cell.System), cell.Draft.FileHash)}
+		if f.Systems = append(f.Systems, s); !cell.Rule.Custom {
+			s.LocalField = new(f.addLocalField(cell))
+		}
+	}
+	for i, pair := range row.Pairs() {
+		if pair.Left.Label == "" || pair.Right.Label == "" {
+			continue
+		}
+		label, flows := "Direction", pair.Choices()
+		if len(row.Cells) > 2 {
+			label += " in " + pair.Left.Title
+		}
+		if !slices.Contains(flows, pair.Flow()) {
+			flows = append(flows, pair.Flow())
+		}
+		f.Flows = append(f.Flows, f.add(web.Field{Name: fmt.Sprint("flow/", i), Label: label, Value: string(pair.Flow()), Options: flowOptions(pair, flows...)},
+			func(e Edits, flow string) { pair.SetFlow(e, Flow(flow)) }))
+		for _, p := range []Pair{pair, pair.Reversed()} {
+			if p.HasValues() && p.Flows() {
+				f.addValueMap(p)
+			}
+		}
+	}
+	for _, s := range f.Systems {
+		s.addOptions(f, submitted)
+	}
+	return f
+}
+
+func (f *editForm) addLocalField(cell Cell) web.Field {
+	field := web.Field{Name: "local/" + cell.System, Label: "Field in " + cell.Title, Value: strings.Join(cell.Rule.LocalFields, ""), Help: explainUnfit(cell)}
+	if field.Lazy = len(cell.Draft.LocalFields) == 0 && !cell.Rule.Collection; !field.Lazy { // otherwise the system's fields are unknown
+		field.Options = FieldOptions(cell.Draft.LocalFields, "Not synced", cell.FittingFields())
+	}
+	return f.add(field, func(e Edits, local string) { e.Add(cell, adminv1.DraftEdit_KIND_LOCAL_FIELD, "", local) })
+}
+
+// explainUnfit returns why an unmapped field has no choices, or lacks the local field of the same name.
+func explainUnfit(cell Cell) string {
+	rule, locals := cell.Rule, cell.Draft.LocalFields
+	if rule.Source != "" || len(locals) == 0 {
+		return ""
+	}
+	i := slices.IndexFunc(locals, func(f *adminv1.LocalField) bool {
+		return strings.EqualFold(Words(f.Name), Words(rule.Field))
+	})
+	switch {
+	case rule.Collection && len(rule.CompatibleFields) == 0:
+		return fmt.Sprintf("Your system has no %s.", rule.Type)
+	case !rule.Collection && i >= 0 && !slices.Contains(rule.CompatibleFields, locals[i].Name):
+		label := Label(locals, locals[i].Name)
+		if locals[i].ReadOnly {
+			return fmt.Sprintf("Your field %s cannot be chosen: it is read-only, or does not fit the pact's type, %s.", label, rule.Type)
+		}
+		return fmt.Sprintf("Your field %s cannot be chosen: its type is %s, and the pact needs %s.", label, locals[i].Kind, rule.Type)
+	case len(rule.CompatibleFields) == 0:
+		return fmt.Sprintf("None of your fields fits the pact's type, %s.", rule.Type)
+	}
+	return ""
+}
+
+func (f *editForm) addValueMap(p Pair) {
+	m := valueMap{Title: "From " + p.Left.Title + " to " + p.Right.Title}
+	if p.Right.Rule == nil {
+		m.Title = p.Left.Title + " sends"
+	} else if p.Left.Rule == nil {
+		m.Title = p.Right.Title + " receives"
+	}
+	for _, v := range p.Left.Values() {
+		list := web.Field{Name: "value/" + p.Left.System + "/" + p.Right.System + "/" + v.Value, Label: v.Label, Value: p.Target(v.Value)}
+		if list.Lazy = p.Left.Rule == nil && len(p.Right.Local().Options) == 0; !list.Lazy { // otherwise the system takes any text
+			list.Options = append(web.Options("=Not mapped"), ValueOptions("", p.Targets(v.Value))...)
+		}
+		m.Lists = append(m.Lists, f.add(list, func(e Edits, to string) { p.Map(e, v.Value, to) }))
+	}
+	f.Maps = append(f.Maps, m)
+}
+
+// CanAddValue reports whether a system has a value that could get a counterpart of its own.
+func (f *editForm) CanAddValue() bool {
+	return f.Row.Field.Type == pact.TypeEnum && slices.ContainsFunc(f.Row.Cells, func(c Cell) bool { return len(c.SpareValues()) > 0 })
+}
+
+// Agreed returns the column of the agreement, or nil.
+func (f *editForm) Agreed() *Cell {
+	if last := f.Row.Cells[len(f.Row.Cells)-1]; last.Rule == nil {
+		return &last
+	}
+	return nil
+}

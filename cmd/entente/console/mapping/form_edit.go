@@ -1,0 +1,105 @@
+package mapping
+
+import (
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+)
+
+// The form for a field stores nothing. It carries each system's draft, and the hash of the file that the draft started
+// from. A control whose submitted value differs from the one that the drafts give it is an edit.
+
+func (p *formPages) edit(r *http.Request, t target) (web.Response, error) {
+	submitted := &web.Form{}
+	if r.Method == http.MethodPost {
+		submitted = web.ReadForm(r)
+	}
+	query := Query{Record: t.Record, Sources: map[string]string{}}
+	for _, side := range t.Sides {
+		for _, m := range side.Mappings {
+			if name := "source/" + m.System; submitted.Values.Has(name) {
+				query.Sources[m.System] = submitted.Values.Get(name)
+			}
+		}
+	}
+	data, err := t.load(r, query, submitted)
+	if err != nil {
+		return nil, err
+	}
+	if query.Edits = data.readEdits(submitted); len(query.Edits) > 0 {
+		if data, err = t.load(r, query, submitted); err != nil {
+			return nil, err
+		}
+	}
+	shown := &web.Form{}
+	if err = data.rejection(); err == nil && submitted.Get("save") != "" {
+		var response web.Response
+		if response, err = p.save(r, data); err == nil {
+			return response, nil
+		}
+	}
+	shown.SetError(err)
+	return p.views.Page("edit.html", data.Row.Name(), data).WithForm(shown), nil
+}
+
+func (t target) load(r *http.Request, query Query, submitted *web.Form) (*editForm, error) {
+	table, err := t.Table(r.Context(), query)
+	if err != nil {
+		return nil, err
+	}
+	row, err := t.row(table)
+	if err != nil {
+		return nil, err
+	}
+	return newEditForm(t, table, row, submitted), nil
+}
+
+// readEdits returns the edits of the controls that the user has changed.
+func (f *editForm) readEdits(submitted *web.Form) Edits {
+	edits := Edits{}
+	if len(submitted.Values) == 0 {
+		return edits
+	}
+	// Another local field replaces the value table, and its control was added first.
+	for _, c := range slices.Backward(f.controls) {
+		// Browsers submit nothing for a checkbox that is not checked.
+		if value := submitted.Values.Get(c.Name); value != c.Value && (submitted.Values.Has(c.Name) || c.Type == "checkbox") {
+			c.edit(edits, value)
+		}
+	}
+	for _, side := range f.Systems {
+		side.readActions(edits, submitted)
+	}
+	return edits
+}
+
+// rejection returns why the last edit was left out, or nil.
+func (f *editForm) rejection() error {
+	for _, side := range f.Systems {
+		if rejected := side.Draft.RejectedEdits; len(rejected) > 0 {
+			return errors.New(side.Title + ": " + rejected[0].Message)
+		}
+	}
+	return nil
+}
+
+func (p *formPages) save(r *http.Request, f *editForm) (web.Response, error) {
+	var drafts []Draft
+	for _, side := range f.Systems {
+		switch d := side.Draft; {
+		case d.Source == d.FileSource && side.Hash == d.FileHash:
+		case side.Hash != d.FileHash:
+			return nil, errors.New("nothing was saved, because the mapping of " + side.Title + " was changed while you were editing it. Cancel, and repeat your change")
+		case len(side.Errors()) > 0, len(d.Errors) > 0 && d.Mapping.NeedsPlan:
+			return nil, errors.New("nothing was saved. Correct the marked problems, and try again")
+		default:
+			drafts = append(drafts, Draft{Mapping: d.Mapping, Source: d.Source, Hash: side.Hash})
+		}
+	}
+	if len(drafts) == 0 {
+		return web.Redirect(f.Back, ""), nil
+	}
+	return p.saver.Save(r, drafts, f.Back)
+}

@@ -1,0 +1,161 @@
+package mapping
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const hostileName = webtest.Hostile
+
+// formAgent is the agent of acme, which syncs one system with globex.
+type formAgent struct {
+	adminv1.PactServiceClient
+	webtest.Systems
+	info *adminv1.PactInfo
+
+	edits     []*adminv1.DraftEdit
+	proposed  []*adminv1.ProposePactRequest
+	withdrawn []string
+}
+
+func serveForms(t *testing.T) (*webtest.Client, *formAgent) {
+	_, terms, err := builtin.Pact(builtin.Ticket, "tickets", "acme", "globex")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &formAgent{info: &adminv1.PactInfo{Name: "tickets", Active: &adminv1.PactVersion{Number: 1, Document: terms.Encode(), Members: []string{"acme", "globex"}}}}
+	all, option := []string{"both", "send", "receive"}, &adminv1.ValueChoice{Value: hostileName, Label: hostileName}
+	f.Drafts = []*adminv1.EditDraftResponse{{
+		Mapping: &adminv1.Mapping{System: "desk", Connection: "desk", Pact: "tickets", RecordType: "ticket"}, FileHash: "h", SchemaError: hostileName,
+		LocalFields: []*adminv1.LocalField{
+			{Name: "prio", Label: "Urgency", Kind: "enum", Options: []*adminv1.ValueChoice{option}}, {Name: "order", Label: "Order", Kind: "text"}, {Name: "tags", Label: hostileName, Kind: "set"},
+		},
+		Errors: []*adminv1.ConfigFinding{{Path: "/fields/title/read", Message: "bad read", Suggestion: hostileName}},
+		Rules: []*adminv1.FieldRule{
+			{
+				Field: "priority", Source: "x", Directions: all, LocalFields: []string{"prio"}, OtherKeys: []string{"via"}, OfferedKeys: []string{"unmapped", "default", "with"},
+				Send: []*adminv1.ValueRow{{From: option}}, Receive: []*adminv1.ValueRow{{From: &adminv1.ValueChoice{Value: "low"}}},
+				Constants: []*adminv1.DraftConstant{{When: "low", LocalField: "order", Value: hostileName}},
+			},
+			{Field: "title", Source: "x", Directions: all, LocalFields: []string{"title"}, OfferedKeys: []string{"numbered"}},
+			{Field: "assignee", Source: "x", Directions: all, LocalFields: []string{"owner"}, OfferedKeys: []string{"unmapped", "fallback"}},
+			{Field: "comments", Collection: true, Source: "x", Directions: all, LocalFields: []string{"comments"}, OfferedKeys: []string{"send_internal", "as_author"}},
+			{Field: "description", Source: hostileName, Custom: true, Directions: all},
+			{Field: "labels", Directions: all, Suggestion: "tags", SuggestionReason: hostileName, CompatibleFields: []string{"tags"}},
+		},
+	}}
+	c := webtest.New(t)
+	RegisterForms(c.Site, &admin.API{PactServiceClient: f, MappingServiceClient: f, SetupServiceClient: f})
+	return c, f
+}
+
+func (f *formAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{f.info}, Self: &adminv1.PactAgent{Site: "acme"}}, nil
+}
+
+func (f *formAgent) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	return &adminv1.GetPactResponse{Pact: f.info, Self: &adminv1.PactAgent{Site: "acme"}}, nil
+}
+
+func (f *formAgent) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
+	f.edits = req.Edits
+	return f.Systems.EditDraft(ctx, req)
+}
+
+func (f *formAgent) ProposePact(_ context.Context, req *adminv1.ProposePactRequest) (*adminv1.ProposePactResponse, error) {
+	v := &adminv1.PactVersion{Number: 2, Hash: req.Reason, Document: req.Document, Members: f.info.Active.Members, Proposer: "acme"}
+	if !req.DryRun {
+		f.proposed, f.info.Proposals = append(f.proposed, req), append(f.info.Proposals, v)
+	}
+	return &adminv1.ProposePactResponse{Proposal: v, Pact: f.info}, nil
+}
+
+func (f *formAgent) RejectProposal(_ context.Context, req *adminv1.RejectProposalRequest) (*adminv1.RejectProposalResponse, error) {
+	f.withdrawn = append(f.withdrawn, req.Hash)
+	return &adminv1.RejectProposalResponse{}, nil
+}
+
+func TestFormPages(t *testing.T) {
+	c, f := serveForms(t)
+	for field, want := range map[string]string{
+		"priority": "status changes follow the workflow", "title": "Bad read.", "assignee": "Each side keeps its own person",
+		"comments": "Also send internal entries", "description": "This rule is kept as it is", "labels": "Accept the suggestion for desk",
+	} {
+		path := "/syncs/tickets/fields/edit?field=" + field
+		c.Get(path).Want(want, `id="save"`)
+		c.Viewer().Get(path).Want(`<fieldset class="stack" disabled>`).WantNot(`id="save"`, "/fields/option", "/fields/value")
+	}
+	c.Get("/syncs/tickets/fields/edit?field=other").Want("no such field")
+	c.Get("/syncs/tickets/fields/value?field=priority").Want("Add a value to Priority", "Propose to globex")
+	for _, form := range []string{"new", "value", "edit", "option"} {
+		if status := c.Viewer().Post("/syncs/tickets/fields/" + form + "?field=priority").Status; status != http.StatusForbidden {
+			t.Errorf("%s: a viewer got status %d", form, status)
+		}
+	}
+	f.Drafts[0].Mapping.ReadOnly = hostileName
+	for _, form := range []string{"new", "edit?field=title"} {
+		c.Get("/syncs/tickets/fields/"+form).Want("cannot be changed here").WantNot(`id="save"`, "/fields/option")
+	}
+}
+
+func TestOnlyChangedFormControlsAreEdits(t *testing.T) {
+	c, f := serveForms(t)
+	form := []string{"source/desk", "draft", "hash/desk", "h", "local/desk", "comments", "flow/0", "both"}
+	if c.Post("/syncs/tickets/fields/edit?field=comments", form...); len(f.edits) > 0 {
+		t.Errorf("got %v for an unchanged form", f.edits)
+	}
+	check := func(want string, pairs ...string) {
+		t.Helper()
+		c.Post("/syncs/tickets/fields/edit?field=comments", append(pairs, form...)...)
+		if len(f.edits) != 1 || f.edits[0].Key != "send_internal" || f.edits[0].Value != want {
+			t.Errorf("got %v, want send_internal to be %q", f.edits, want)
+		}
+	}
+	check("true", "key/desk/send_internal", "true")
+	f.Drafts[0].Rules[3].Keys = map[string]string{"send_internal": "true"}
+	check("")
+	c.Post("/syncs/tickets/fields/edit?field=comments", "hash/desk", "older", "save", "true").Want("was changed while you were editing it")
+}
+
+func TestFurtherFieldsJoinTheOwnProposal(t *testing.T) {
+	c, f := serveForms(t)
+	const path = "/syncs/tickets/fields/new?back=%2Fsyncs%2Ftickets%2Ffields%3Fsetup%3D1"
+	c.Post(path, "field.0", "prio", "save", "true").Want("Choose a field")
+	if to := c.Post(path, "field.0", "order", "save", "true").Header.Get("Location"); to != "/syncs/tickets/fields?setup=1" || len(f.proposed) != 1 {
+		t.Fatalf("got %d proposals, and a redirect to %q", len(f.proposed), to)
+	}
+	c.Post("/syncs/tickets/fields/option?field=comments", "system", "desk", "key", "as_author").Follow().Want("Proposed the change to globex")
+	terms, err := pact.Decode(f.proposed[1].Document)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, kept := terms.Field("order"); !kept || string(f.Saved[1].BaseTerms) != string(f.proposed[0].Document) || len(f.withdrawn) != 1 {
+		t.Errorf("the second proposal does not replace the first: has the field %t, withdrawn %v", kept, f.withdrawn)
+	}
+	f.info.Proposals = []*adminv1.PactVersion{{Proposer: "globex"}}
+	if c.Post(path, "field.0", "order", "save", "true").Want("waiting for an answer"); len(f.proposed) != 2 {
+		t.Error("proposed a version that competes with the partner's")
+	}
+}
+
+func TestExplainUnfit(t *testing.T) {
+	column := &Column{Draft: &adminv1.EditDraftResponse{LocalFields: []*adminv1.LocalField{{Name: "cost", Label: "cost", Kind: "text"}}}}
+	for rule, want := range map[*adminv1.FieldRule]string{
+		{Field: "cost", Type: "decimal"}:                                  "its type is text, and the pact needs decimal",
+		{Field: "due", Type: "date"}:                                      "None of your fields fits",
+		{Field: "notes", Type: "comments", Collection: true}:              "has no comments",
+		{Field: "cost", Type: "text", CompatibleFields: []string{"cost"}}: "",
+	} {
+		if got := explainUnfit(Cell{Column: column, Rule: rule}); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%v: got %q, want %q", rule, got, want)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+package mapping
+
+import (
+	"context"
+	"embed"
+	"html/template"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/rogpeppe/go-internal/diff"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+//go:embed editor.html history.html parts.html review.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+func newPages(site *web.Site, api *admin.API) *pages {
+	return &pages{api: api, views: site.Parse(files, template.FuncMap{
+		"path": pathOf, "diff": diffLines, "recordNumber": recordNumber,
+		"words": Words, "actionText": admin.PlanActionText, "notificationText": admin.NotificationText,
+	})}
+}
+
+// Register adds the pages under /mappings.
+func Register(site *web.Site, api *admin.API) {
+	p := newPages(site, api)
+	site.Handle("GET /mappings/{system}", p.edit)
+	site.HandleQuery("POST /mappings/{system}", p.edit)
+	site.Handle("POST /mappings/{system}/save", p.save)
+	site.Handle("POST /mappings/{system}/review", func(r *http.Request) (web.Response, error) {
+		return p.review(r, r.PathValue("system"), web.ReadForm(r))
+	})
+	site.Handle("GET /mappings/{system}/history", p.history)
+	// A browser may ask for the address of a form's result again, such as after signing in.
+	site.Handle("GET /mappings/{system}/{step}", func(r *http.Request) (web.Response, error) {
+		return web.Redirect(web.URL(pathOf(r.PathValue("system")), "back", backOf(r)), ""), nil
+	})
+}
+
+func pathOf(system string) string { return "/mappings/" + url.PathEscape(system) }
+
+// backOf returns the page to return to, which is the wizard's during a setup, or "".
+func backOf(r *http.Request) string {
+	if path := r.URL.Query().Get("back"); web.IsLocalPath(path) {
+		return path
+	}
+	return ""
+}
+
+// place is where a system is in its sync.
+type place struct {
+	// Title names the system, and Sync its sync, whose page is at Path.
+	Title, Sync, Path string
+}
+
+// locate falls back to the system's name if the syncs are unavailable.
+func (p *pages) locate(ctx context.Context, system string) place {
+	all, _ := display.ListSyncs(ctx, p.api)
+	for _, s := range all {
+		for _, side := range s.Sides {
+			if slices.ContainsFunc(side.Mappings, func(m *adminv1.Mapping) bool { return m.System == system }) {
+				return place{Title: side.Title, Sync: s.Title(), Path: s.Path()}
+			}
+		}
+	}
+	return place{Title: system, Sync: "Syncs", Path: "/syncs"}
+}
+
+// diffLine is a line of a diff. Mark is "+", "-", " ", or "@" for omitted lines.
+type diffLine struct{ Mark, Text string }
+
+func diffLines(before, after string) (lines []diffLine) {
+	const headerLines = 4 // with the first "@@"
+	normalize := func(text string) []byte {
+		return []byte(strings.Trim(strings.ReplaceAll(text, "\r\n", "\n"), "\n") + "\n")
+	}
+	for i, line := range strings.Split(string(diff.Diff("", normalize(before), "", normalize(after))), "\n") {
+		if i >= headerLines && line != "" {
+			lines = append(lines, diffLine{line[:1], line[1:]})
+		}
+	}
+	return lines
+}

@@ -1,0 +1,287 @@
+package mapping
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const hostile = webtest.Hostile
+
+type fake struct {
+	webtest.Systems
+	adminv1.PactServiceClient
+	adminv1.BindingServiceClient
+	mappings []*adminv1.Mapping
+	errors   []*adminv1.ConfigFinding
+	plan     *adminv1.Plan
+	planErr  error
+
+	edits   []*adminv1.DraftEdit
+	saved   []*adminv1.SaveDraftRequest
+	started []*adminv1.StartPlanRequest
+}
+
+func serve(t *testing.T) (*webtest.Client, *fake) {
+	c, f := webtest.New(t), &fake{plan: &adminv1.Plan{Id: "p", State: adminv1.Plan_STATE_RUNNING, Done: 1, Total: 2}}
+	f.mappings = []*adminv1.Mapping{{System: "desk", Connection: "desk", Connector: "jira", Pact: "tickets", RecordType: "ticket", Scope: map[string]string{"project": hostile}, Version: 2, NeedsPlan: true, TotalFields: 3}}
+	Register(c.Site, &admin.API{MappingServiceClient: f, BindingServiceClient: f, PactServiceClient: f, SetupServiceClient: f})
+	return c, f
+}
+
+func (*fake) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{{Name: "tickets"}}}, nil
+}
+
+func (*fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
+	return &adminv1.ListConnectorsResponse{Connectors: []*adminv1.ConnectorInfo{{Name: "jira", Scope: []*adminv1.ConnectorSetting{{Key: "project"}}}}}, nil
+}
+
+func (*fake) ListScopes(context.Context, *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
+	return &adminv1.ListScopesResponse{Scopes: []*adminv1.ScopeChoice{{Value: "SUP", Title: "Support"}}}, nil
+}
+
+func (f *fake) ListMappings(context.Context, *adminv1.ListMappingsRequest) (*adminv1.ListMappingsResponse, error) {
+	return &adminv1.ListMappingsResponse{Mappings: f.mappings}, nil
+}
+
+func (f *fake) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
+	f.edits = req.Edits
+	both, option := []string{"both"}, &adminv1.ValueChoice{Value: hostile, Label: hostile}
+	resp := &adminv1.EditDraftResponse{
+		Source: "old\n", FileSource: "old\n", FileHash: "h", Errors: f.errors, SchemaError: hostile, CreateValues: map[string]string{"tags": hostile},
+		LocalFields: []*adminv1.LocalField{{Name: "prio", Label: hostile, Kind: "enum", Options: []*adminv1.ValueChoice{option}}, {Name: "tags", Label: "Tags", Kind: "set"}},
+		Trigger: &adminv1.Trigger{Conditions: []*adminv1.TriggerCondition{
+			{Field: "tags", Operator: adminv1.TriggerCondition_OPERATOR_IS, Value: hostile}, {Field: "prio", Operator: adminv1.TriggerCondition_OPERATOR_EMPTY},
+		}},
+		Accept: &adminv1.Trigger{Expression: hostile, Custom: true}, Switches: map[string]bool{"manual": true}, RouteKeys: []string{"project"},
+		SharedFields: []*adminv1.LocalField{{Name: "priority", Kind: "enum", Options: []*adminv1.ValueChoice{option}}},
+		Routes:       []*adminv1.DraftRoute{{When: &adminv1.Trigger{}, Scope: map[string]string{"project": hostile}, Set: map[string]string{"prio": hostile}}},
+		Notes:        []*adminv1.DraftNote{{Field: "priority", To: []string{hostile}, Text: hostile}},
+		Rules: []*adminv1.FieldRule{
+			{
+				Field: "priority", Type: "enum", Source: "x", Directions: []string{"both", "send"}, LocalFields: []string{"prio"}, PactValues: []string{hostile}, OtherKeys: []string{"with"},
+				Send: []*adminv1.ValueRow{{From: option}}, Receive: []*adminv1.ValueRow{{From: option, To: hostile}},
+			},
+			{Field: "title", Type: "text", Source: "x", Directions: both, LocalFields: []string{"title"}, Keys: map[string]string{"read": hostile}},
+			{Field: "assignee", Type: "person", Source: "x", Directions: both, LocalFields: []string{"owner"}},
+			{Field: "comments", Collection: true, Source: "x", Directions: both, LocalFields: []string{"comments"}},
+			{Field: "address", Source: hostile, Custom: true, Directions: both},
+			{Field: "labels", Directions: both, Suggestion: "tags", SuggestionReason: hostile},
+		},
+	}
+	for _, m := range f.mappings {
+		if m.System == req.System {
+			resp.Mapping = m
+		}
+	}
+	if req.Source != nil {
+		resp.Source = *req.Source
+	}
+	if resp.Source == "my draft\n" {
+		resp.Rules[0].Send[0].To, resp.Trigger.Any, resp.Trigger.Expression = "very_high", true, "any"
+	}
+	return resp, nil
+}
+
+func (*fake) PreviewDraft(_ context.Context, req *adminv1.PreviewDraftRequest) (*adminv1.PreviewDraftResponse, error) {
+	if req.Record == "gone" {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "admin.not_found", "no such record")
+	}
+	if sharing, ok := adminv1.PreviewDraftResponse_Sharing_value[req.Record]; ok {
+		return &adminv1.PreviewDraftResponse{Record: "T-1", Matches: true, Sharing: adminv1.PreviewDraftResponse_Sharing(sharing)}, nil
+	}
+	return &adminv1.PreviewDraftResponse{Record: "3", Examples: []string{hostile}, Titles: map[string]string{"3": hostile}, Matches: true, Fields: []*adminv1.FieldPreview{
+		{Field: "priority", Sends: true, Receives: true, Local: hostile, SendProblem: hostile, Received: req.Received["priority"], Written: hostile},
+		{Field: "assignee", Sends: true, Local: "5b10a28"},
+	}}, nil
+}
+
+func (f *fake) SaveDraft(_ context.Context, req *adminv1.SaveDraftRequest) (*adminv1.SaveDraftResponse, error) {
+	f.saved = append(f.saved, req)
+	return &adminv1.SaveDraftResponse{}, nil
+}
+
+func (f *fake) StartPlan(_ context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
+	if f.started = append(f.started, req); f.planErr != nil {
+		return nil, f.planErr
+	}
+	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
+}
+
+func (f *fake) GetPlan(context.Context, *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
+	return &adminv1.GetPlanResponse{Plan: f.plan}, nil
+}
+
+func (*fake) CancelPlan(context.Context, *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
+	return &adminv1.CancelPlanResponse{}, nil
+}
+
+func (*fake) ListBindings(context.Context, *adminv1.ListBindingsRequest) (*adminv1.ListBindingsResponse, error) {
+	return &adminv1.ListBindingsResponse{Versions: []*adminv1.BindingVersion{
+		{System: "desk", Number: 1, Source: "first\n"}, {System: "desk", Number: 2, Active: true, Source: hostile, By: hostile, Reason: hostile},
+	}}, nil
+}
+
+func TestPages(t *testing.T) {
+	c, f := serve(t)
+	f.errors = []*adminv1.ConfigFinding{{Path: "/fields/title/read", Message: "bad read", Suggestion: hostile}, {Path: "/brakes", Line: 7, Message: "bad brake"}}
+	for path, want := range map[string]string{
+		"/desk":                   "Ticket #3 would be shared",
+		"/desk?tab=":              "No person is sent, because the person cannot be identified",
+		"/desk?tab=other":         "Share a record only on request",
+		"/desk?tab=receive":       "You can change this expression in the YAML view",
+		"/desk?tab=routes":        `<option value="SUP">Support`,
+		"/desk?tab=notes":         "Note 1: text",
+		"/desk?mode=expression":   "Bad brake.",
+		"/desk?tab=yaml":          "Line 7, column 0: Bad brake.",
+		"/desk?way=receive":       "Incoming Priority",
+		"/desk?record=gone":       "The preview returns when",
+		"/desk/history":           "Removed: − first",
+		"/desk/history?version=1": "Roll back to version 1",
+		"/other/history":          "No versions",
+	} {
+		c.Get("/mappings" + path).Want(want)
+		c.Viewer().Get("/mappings"+path).WantNot("Review changes", "Roll back", "remove=")
+	}
+	if to := c.Get("/mappings/desk?field=priority&value=New").Header.Get("Location"); to != "/syncs/tickets/fields/edit?field=priority&type=ticket" {
+		t.Errorf("the link of a hold leads to %q", to)
+	}
+}
+
+func TestReadOnlyMappingHasNoChanges(t *testing.T) {
+	c, f := serve(t)
+	f.mappings[0].ReadOnly = hostile
+	for _, path := range []string{"", "?tab=yaml", "?tab=routes", "?tab=notes", "/history?version=1"} {
+		c.Get("/mappings/desk"+path).Want("cannot be changed here").WantNot(`id="submit"`, "Roll back", "remove=")
+	}
+}
+
+func TestOnlyChangedControlsAreEdits(t *testing.T) {
+	c, f := serve(t)
+	create, manual := editName(adminv1.DraftEdit_KIND_CREATE_VALUE, "a/b %"), editName(adminv1.DraftEdit_KIND_SWITCH, "manual")
+	match, same := editName(adminv1.DraftEdit_KIND_MATCH, ""), func(name, value string) []string { return []string{name, value, "was:" + name, value} }
+	c.Post("/mappings/desk", slices.Concat(
+		[]string{"source", "old\n", "hash", "h", create, "high", "was:" + create, "", match, "a\r\nb", "was:" + match, "a\nb", manual, "true", manual, "", "was:" + manual, ""},
+		same("match.field.0", "prio"), same("match.field.1", "tags"), same("match.value.1", "x"), same("match.field.2", ""), []string{"action", "remove=match.0"},
+		same("accept.field.0", "priority"), same("note0.field", "priority"),
+		same("route0.scope.project", "A"), same("route1.scope.project", "B"), same("route1.expression", "custom"), same("route2.scope.project", ""), []string{"action", "remove=route0."},
+	)...)
+	want := &adminv1.EditDraftRequest{Edits: []*adminv1.DraftEdit{
+		{Kind: adminv1.DraftEdit_KIND_SWITCH, Key: "manual", Value: "true"},
+		{Kind: adminv1.DraftEdit_KIND_CREATE_VALUE, Key: "a/b %", Value: "high"},
+		{Kind: adminv1.DraftEdit_KIND_CONDITIONS, Trigger: &adminv1.Trigger{
+			Conditions: []*adminv1.TriggerCondition{{Field: "tags", Operator: adminv1.TriggerCondition_OPERATOR_IS, Value: "x"}},
+		}},
+		{Kind: adminv1.DraftEdit_KIND_ROUTES, Routes: []*adminv1.DraftRoute{{When: &adminv1.Trigger{Custom: true, Expression: "custom"}, Scope: map[string]string{"project": "B"}}}},
+	}}
+	if got := (&adminv1.EditDraftRequest{Edits: f.edits}); !proto.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestReview(t *testing.T) {
+	c, f := serve(t)
+	post := func(pairs ...string) *webtest.Result {
+		return c.Post("/mappings/desk/review", append(pairs, "source", "my draft\n", "hash", "h")...)
+	}
+	post("hash", "older").Want("changed elsewhere", "my draft")
+	if post("step", "apply").Status != http.StatusBadRequest || c.Viewer().Post("/mappings/desk/review").Status != http.StatusForbidden || len(f.started) > 0 {
+		t.Fatalf("started %v without a current file, a review or an administrator", f.started)
+	}
+	post().Want("Added: + my draft", "1 of 2 records", "as Not set Very high", "All records Tags include “", "” or ")
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_STALE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
+		Action: &adminv1.PlanAction{Kind: "edited"}, Count: 1200,
+		Examples: []*adminv1.PlanExample{{Key: hostile, From: &adminv1.FieldValue{}, To: &adminv1.FieldValue{Text: hostile}}},
+	}}}}
+	post("step", "apply", "impact", "seen").Want("Nothing was applied", "Sent to the other sites", "1,200", `value="impact"`)
+	want := &adminv1.StartPlanRequest{System: "desk", Source: "my draft\n", FileHash: "h", Apply: true, Hash: "seen"}
+	if !proto.Equal(f.started[1], want) {
+		t.Errorf("got %v, want %v", f.started[1], want)
+	}
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_FAILED, Error: hostile}
+	post("step", "status").Want("Nothing was changed", "my draft")
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED, Version: 3}
+	post("step", "status").Follow().Want("Version 3 is active")
+	f.planErr = adminrpc.Errorf(adminrpc.Refused, "plan.running", "busy")
+	c.Post("/mappings/desk/review", "version", "1").Want("Added: + first", "Stop the other check")
+}
+
+func TestSavingReturnsToTheWizard(t *testing.T) {
+	c, f := serve(t)
+	f.mappings[0].NeedsPlan = false
+	const query = "?back=%2Fsyncs%2Ftickets%2Ffields%3Fsetup%3D1"
+	c.Get("/mappings/desk" + query).Want("/mappings/desk/save" + query)
+	for _, source := range []string{"new\n", "old\n"} {
+		if got := c.Post("/mappings/desk/save"+query, "source", source, "hash", "h").Header.Get("Location"); got != "/syncs/tickets/fields?setup=1" {
+			t.Errorf("saving leads to %q", got)
+		}
+	}
+	if len(f.saved) != 1 {
+		t.Errorf("saved %v, want only the changed draft", f.saved)
+	}
+}
+
+// The form of a field may change two systems. Only a change that alters records waits for the user.
+func TestReviewOfSeveralSystems(t *testing.T) {
+	c, f := serve(t)
+	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
+	poll := func(pairs ...string) *webtest.Result {
+		return c.Post("/mappings/desk/review", append(pairs, "step", "status", "source", "my draft\n", "hash", "h", "done", "/syncs/tickets")...)
+	}
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_DONE, Hash: "impact", Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Action: &adminv1.PlanAction{Kind: "edited"}}}}}
+	if poll().Want("Apply changes"); len(f.started) > 0 {
+		t.Fatalf("applied a change that alters records: %v", f.started)
+	}
+	f.plan.Outcome.Effects = nil
+	if poll(); len(f.started) != 1 || !f.started[0].Apply || f.started[0].Hash != "impact" {
+		t.Fatalf("started %v, want the change without an effect to be applied", f.started)
+	}
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED}
+	poll("then.system", "jira", "then.source", "other\n", "then.hash", "h").Want("Effect on the records of jira", "/mappings/jira/review")
+	if next := f.started[1]; next.System != "jira" || next.Source != "other\n" || next.Apply {
+		t.Errorf("the next plan is %v", next)
+	}
+	poll().Follow().Want("Saved the change")
+}
+
+// Systems are changed one after the other, so each step must say which of them still have their old rules.
+func TestReviewNamesUnchangedSystems(t *testing.T) {
+	c, f := serve(t)
+	f.mappings[0].Scope = nil // it would be part of the title
+	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
+	post := func(system string, pairs ...string) *webtest.Result {
+		return c.Post("/mappings/"+system+"/review", append(pairs, "source", "my draft\n", "hash", "h", "done", "/mappings/desk")...)
+	}
+	first := func(pairs ...string) *webtest.Result {
+		return post("desk", append(pairs, "then.system", "jira", "then.source", "other\n", "then.hash", "h")...)
+	}
+	first().Want("not yet in effect in desk and jira")
+	first("step", "leave").Follow().Want("The change was not made in desk and jira.")
+	first("hash", "older").Follow().Want("The change was not made in desk and jira:", "changed while you were editing it")
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED}
+	first("step", "status").Want("is saved in desk, but is not yet in effect in jira", `name="saved" value="desk"`)
+
+	// A record that is being written, as after the first system's change, makes the second wait for the user.
+	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_DONE, Outcome: &adminv1.PlanOutcome{Busy: 1}}
+	post("jira", "step", "status", "saved", "desk").Want("is saved in desk, but is not yet in effect in jira", "Apply changes").WantNot("notice ok")
+	post("jira", "step", "leave", "saved", "desk").Follow().Want("The change is saved in desk, but was not made in jira.", "notice warn")
+}
+
+func TestPreviewCallsOnlySharedRecordsShared(t *testing.T) {
+	c, _ := serve(t)
+	c.Get("/mappings/desk?record=SHARING_SHARED").Want("T-1 is shared")
+	for sharing, want := range map[string]string{
+		"UNSPECIFIED": "T-1 would be shared", "AWAITS_REQUEST": "only on request", "AWAITS_BACKFILL": "before the sync began", "ENDED": "T-1 is no longer shared",
+	} {
+		c.Get("/mappings/desk?record=SHARING_" + sharing).Want(want).WantNot("T-1 is shared")
+	}
+}

@@ -1,0 +1,120 @@
+package mapping
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// comparison is the difference between two texts of a binding.
+type comparison struct {
+	// Title names the system.
+	Title string
+	// Changes covers what the form shows, and Lines everything.
+	Changes []change
+	Lines   []diffLine
+}
+
+// change is a setting with its two values. An empty one is not set.
+type change struct{ Part, Setting, Before, After string }
+
+// setting is a value that the form shows.
+type setting struct{ part, name, value string }
+
+func (p *pages) compare(ctx context.Context, system, before, after string) (*comparison, error) {
+	var settings [2][]setting
+	for i, source := range []string{before, after} {
+		resp, err := p.api.EditDraft(ctx, &adminv1.EditDraftRequest{System: system, Source: &source})
+		if err != nil {
+			return nil, err
+		}
+		settings[i] = (&editor{EditDraftResponse: resp}).settings()
+	}
+	c := &comparison{Lines: diffLines(before, after)}
+	values := [2]map[[2]string]string{{}, {}}
+	for i, list := range settings {
+		for _, s := range list {
+			values[i][[2]string{s.part, s.name}] = s.value
+		}
+	}
+	for _, s := range slices.Concat(settings[1], settings[0]) {
+		key := [2]string{s.part, s.name}
+		if one := (change{s.part, s.name, values[0][key], values[1][key]}); one.Before != one.After && !slices.Contains(c.Changes, one) {
+			c.Changes = append(c.Changes, one)
+		}
+	}
+	return c, nil
+}
+
+// KeyLabel returns the name that users see for a key of a rule.
+func KeyLabel(key string) string {
+	return cmp.Or(map[string]string{
+		"unmapped": "If a value is not mapped", "default": "If your field is empty, send", "fallback": "Fallback user",
+		"send_internal": "Also send internal entries", "skip_tag": "Do not send comments that begin with", "receive_as": "Add received entries as",
+		"as_author": "Write comments as their authors", "live_mentions": "Keep mentions live", "create_missing": "Create missing items",
+		"numbered": "Put the number in front",
+	}[key], Words(key))
+}
+
+// settings lists the draft's settings as users read them.
+func (e *editor) settings() []setting {
+	words := Words
+	all := []setting{{"Records to share", "Condition", e.MatchConditions().text()}, {"Records to receive", "Condition", e.AcceptConditions().text()}}
+	for _, key := range slices.Sorted(maps.Keys(e.Switches)) {
+		all = append(all, setting{"Options", switchTexts[key][0], map[bool]string{true: "On", false: "Off"}[e.Switches[key]]})
+	}
+	for _, r := range e.Rules {
+		var locals []string
+		for _, name := range r.LocalFields {
+			locals = append(locals, e.LocalLabel(name))
+		}
+		part := words(r.Field)
+		all = append(all, setting{part, "Your field", strings.Join(locals, ", ")})
+		for _, key := range slices.Sorted(maps.Keys(r.Keys)) {
+			all = append(all, setting{part, KeyLabel(key), cmp.Or(map[string]string{"true": "On", "false": "Off"}[r.Keys[key]], r.Keys[key])})
+		}
+		valueLabels := map[string]string{}
+		for _, v := range r.Send {
+			all, valueLabels[v.From.Value] = append(all, setting{part, "Send " + v.From.Label + " as", words(v.To)}), v.From.Label
+		}
+		for _, v := range r.Receive {
+			all = append(all, setting{part, "Receive " + words(v.From.Value) + " as", valueLabels[v.To]})
+		}
+		for _, c := range r.Constants {
+			all = append(all, setting{part, "With " + words(c.When) + ", set " + e.LocalLabel(c.LocalField) + " to", c.Value})
+		}
+	}
+	addValues := func(part string, values map[string]string, label func(string) string) {
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			all = append(all, setting{part, label(name), values[name]})
+		}
+	}
+	addValues("New records", e.CreateValues, e.LocalLabel)
+	for i, r := range e.Routes {
+		part := fmt.Sprint("Route ", i+1)
+		if r.When.GetExpression() != "" {
+			all = append(all, setting{part, "Condition", e.routeConditions(i, r).text()})
+		}
+		addValues(part, r.Scope, words)
+		addValues(part, r.Set, e.LocalLabel)
+	}
+	for i, n := range e.Notes {
+		all = append(all, setting{fmt.Sprint("Note ", i+1), strings.TrimSpace("When " + words(n.Field) + " changes " + strings.Join(n.To, ", ")), n.Text})
+	}
+	return all
+}
+
+// text returns the text that the control shows.
+func (c control) text() string {
+	for _, o := range c.Options {
+		if o.Value == c.Value {
+			return o.Label
+		}
+	}
+	return c.Value
+}

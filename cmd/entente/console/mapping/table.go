@@ -1,0 +1,237 @@
+package mapping
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Table has the fields of one record type.
+type Table struct {
+	Sync *Sync
+	// Terms is the view for the record type.
+	Terms   *pact.Pact
+	Columns []*Column
+}
+
+// Column is one of the site's systems, or the agreement, which has only a title.
+type Column struct {
+	Title, System string
+	Draft         *adminv1.EditDraftResponse
+}
+
+// Own returns the columns of the site's systems.
+func (t *Table) Own() []*Column {
+	return slices.DeleteFunc(slices.Clone(t.Columns), func(c *Column) bool { return c.Draft == nil })
+}
+
+func (t *Table) showsAgreement() bool { return len(t.Own()) < len(t.Columns) }
+
+// ReadOnly returns why the table cannot be changed, or "".
+func (t *Table) ReadOnly() string {
+	for _, c := range t.Own() {
+		if reason := c.Draft.Mapping.GetReadOnly(); reason != "" {
+			return reason
+		}
+	}
+	return ""
+}
+
+// Words returns a name from a pact, such as "in_progress", as users read it.
+func Words(name string) string {
+	return strings.TrimSuffix(web.Sentence(strings.ReplaceAll(name, "_", " ")), ".")
+}
+
+// Find returns the field with a name. An unknown one has only its name.
+func Find(fields []*adminv1.LocalField, name string) *adminv1.LocalField {
+	if i := slices.IndexFunc(fields, func(f *adminv1.LocalField) bool { return f.Name == name }); i >= 0 {
+		return fields[i]
+	}
+	return &adminv1.LocalField{Name: name, Label: name}
+}
+
+// Label returns the label of one of fields, with its name if another field has the same label.
+func Label(fields []*adminv1.LocalField, name string) string {
+	f := Find(fields, name)
+	switch root, rest, isPath := strings.Cut(name, "."); {
+	case isPath && Find(fields, root).Paths:
+		return Label(fields, root) + " › " + rest
+	case slices.ContainsFunc(fields, func(other *adminv1.LocalField) bool { return other != f && other.Label == f.Label }):
+		return f.Label + " (" + name + ")"
+	case f.Label == name:
+		return Words(name)
+	}
+	return f.Label
+}
+
+// FieldOptions returns an option for each of names, sorted by label, after an empty one unless none is "".
+func FieldOptions(fields []*adminv1.LocalField, none string, names []string) (options []web.Option) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		options = append(options, web.Option{Value: name, Label: Label(fields, name)})
+	}
+	slices.SortStableFunc(options, func(a, b web.Option) int { return cmp.Compare(strings.ToLower(a.Label), strings.ToLower(b.Label)) })
+	if none == "" {
+		return options
+	}
+	return append([]web.Option{{Label: none}}, options...)
+}
+
+// ValueOptions returns an option for each value, after an empty one unless none is "". It returns nil without values.
+func ValueOptions(none string, values []*adminv1.ValueChoice) (options []web.Option) {
+	if none != "" && len(values) > 0 {
+		options = []web.Option{{Label: none}}
+	}
+	for _, v := range values {
+		options = append(options, web.Option{Value: v.Value, Label: v.Label})
+	}
+	return options
+}
+
+// Agreed returns values of a pact with their labels.
+func Agreed(values []string) (all []*adminv1.ValueChoice) {
+	for _, v := range values {
+		all = append(all, &adminv1.ValueChoice{Value: v, Label: Words(v)})
+	}
+	return all
+}
+
+// IsUnder reports whether a path in a binding's YAML is parent or below it.
+func IsUnder(path, parent string) bool { return strings.HasPrefix(path+"/", parent+"/") }
+
+// OtherErrors returns the errors of the column's binding that are not about a rule.
+func (c *Column) OtherErrors() []*adminv1.ConfigFinding {
+	return slices.DeleteFunc(slices.Clone(c.Draft.GetErrors()), func(f *adminv1.ConfigFinding) bool {
+		return slices.ContainsFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return IsUnder(f.Path, "/fields/"+r.Field) })
+	})
+}
+
+// Row is one field.
+type Row struct {
+	Field *pact.Field
+	Cells []Cell
+	// Waiting means that the field is only proposed.
+	Waiting bool
+}
+
+// Cell is a field in one column.
+type Cell struct {
+	*Column
+	Field *pact.Field
+	// Rule is nil in the column of the agreement.
+	Rule *adminv1.FieldRule
+	// Label names the column's field. It is "" if the system does not sync the field.
+	Label           string
+	Sends, Receives bool
+}
+
+// Rows returns a row for each field that the site may read.
+func (t *Table) Rows() (rows []Row) {
+	var names []string
+	for _, c := range t.Own() {
+		for _, rule := range c.Draft.Rules {
+			names = append(names, rule.Field)
+		}
+	}
+	for _, f := range t.Terms.Fields {
+		names = append(names, string(f.Name))
+	}
+	seen := map[string]bool{}
+	for _, name := range names {
+		if row, ok := t.Row(name); ok && !seen[name] {
+			rows, seen[name] = append(rows, row), true
+		}
+	}
+	return rows
+}
+
+// Row returns the row of a field of the pact.
+func (t *Table) Row(name string) (Row, bool) {
+	f, ok := t.Terms.Field(crdt.Field(name))
+	if !ok || !f.MayRead(t.Sync.Site) {
+		return Row{}, false
+	}
+	row := Row{Field: f}
+	for _, c := range t.Columns {
+		row.Cells = append(row.Cells, t.cell(c, f))
+	}
+	return row, true
+}
+
+func (t *Table) cell(c *Column, f *pact.Field) Cell {
+	cell := Cell{Column: c, Field: f}
+	if c.Draft == nil {
+		allowsPartner := func(sites []crdt.Site) bool { return len(sites) != 1 || sites[0] != t.Sync.Site }
+		cell.Label, cell.Sends, cell.Receives = Words(string(f.Name)), allowsPartner(f.Writers) && allowsPartner(f.Readers), allowsPartner(f.Readers)
+		return cell
+	}
+	cell.Rule = &adminv1.FieldRule{Field: string(f.Name)}
+	if i := slices.IndexFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return r.Field == string(f.Name) }); i >= 0 {
+		cell.Rule = c.Draft.Rules[i]
+	}
+	if cell.Rule.Source == "" {
+		return cell
+	}
+	var labels []string
+	for _, name := range cell.Rule.LocalFields {
+		labels = append(labels, Label(c.Draft.LocalFields, name))
+	}
+	cell.Label = cmp.Or(strings.Join(labels, ", "), "Custom rule")
+	cell.Sends, cell.Receives = cell.direction() != receive, cell.direction() != send
+	return cell
+}
+
+// ProposedRows returns a row for each field that the site's own proposal adds.
+func (t *Table) ProposedRows() (rows []Row) {
+	proposed, _ := display.Terms(t.Sync.OwnProposal()) // the agent has verified the document
+	if proposed == nil {
+		return nil
+	}
+	record, _ := proposed.RecordType(t.Terms.Record)
+	for i := range record.Fields {
+		f := &record.Fields[i]
+		if _, exists := t.Terms.Field(f.Name); exists {
+			continue
+		}
+		row := Row{Field: f, Waiting: true}
+		for _, c := range t.Columns {
+			cell := t.cell(c, f)
+			for _, e := range c.Draft.GetQueuedEdits() {
+				if e.Field == string(f.Name) && e.Kind == adminv1.DraftEdit_KIND_LOCAL_FIELD {
+					cell.Label = Label(c.Draft.LocalFields, e.Value)
+				}
+			}
+			row.Cells = append(row.Cells, cell)
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// Name returns the name by which users know the field.
+func (r Row) Name() string {
+	if last := r.Cells[len(r.Cells)-1]; last.Rule == nil {
+		return last.Label
+	}
+	return cmp.Or(r.Cells[0].Label, Words(string(r.Field.Name)))
+}
+
+// Local returns the system's field. It has only a name if that is unknown, and none if the field is not mapped.
+func (c Cell) Local() *adminv1.LocalField {
+	return Find(c.Draft.GetLocalFields(), strings.Join(c.Rule.GetLocalFields(), ", "))
+}
+
+// Errors returns the errors of the cell's rule.
+func (c Cell) Errors() []*adminv1.ConfigFinding { return c.about(c.Draft.GetErrors()) }
+
+// Warnings returns the warnings about the cell's rule.
+func (c Cell) Warnings() []*adminv1.ConfigFinding { return c.about(c.Draft.GetWarnings()) }
+
+func (c Cell) about(all []*adminv1.ConfigFinding) []*adminv1.ConfigFinding {
+	return slices.DeleteFunc(slices.Clone(all), func(f *adminv1.ConfigFinding) bool { return !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
+}

@@ -1,0 +1,284 @@
+package mapping
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// The directions of a rule.
+const (
+	both    = "both"
+	send    = "send"
+	receive = "receive"
+)
+
+// Flow is the way in which edits go between two columns. Except for None, it is also the name of an icon.
+type Flow string
+
+// The flows.
+const (
+	None  Flow = ""
+	Both  Flow = "both"
+	Right Flow = "right"
+	Left  Flow = "left"
+)
+
+// Edits has the edits of bindings, by system.
+type Edits map[string][]*adminv1.DraftEdit
+
+// Add adds an edit of a cell's rule. It ignores the agreement.
+func (e Edits) Add(c Cell, kind adminv1.DraftEdit_Kind, key, value string) {
+	if c.Rule != nil {
+		e[c.System] = append(e[c.System], &adminv1.DraftEdit{Kind: kind, Field: c.Rule.Field, Key: key, Value: value})
+	}
+}
+
+// Pair is two cells of a row whose direction and values the user relates to each other.
+type Pair struct{ Left, Right Cell }
+
+// Pairs returns the two cells of a row that has two, and otherwise each system with the agreement.
+func (r Row) Pairs() (pairs []Pair) {
+	if len(r.Cells) == 2 {
+		return []Pair{{r.Cells[0], r.Cells[1]}}
+	}
+	agreed := r.Cells[len(r.Cells)-1]
+	if agreed.Rule != nil {
+		agreed = Cell{Column: &Column{Title: "the other systems"}, Field: r.Field, Label: Words(string(r.Field.Name)), Sends: true, Receives: true}
+	}
+	for _, c := range r.Cells {
+		if c.Rule != nil {
+			pairs = append(pairs, Pair{c, agreed})
+		}
+	}
+	return pairs
+}
+
+// Before returns cell i and the one before it.
+func (r Row) Before(i int) Pair { return Pair{r.Cells[i-1], r.Cells[i]} }
+
+// Reversed returns the pair from right to left.
+func (p Pair) Reversed() Pair { return Pair{p.Right, p.Left} }
+
+// Flows reports whether edits go from left to right.
+func (p Pair) Flows() bool { return p.Left.Sends && p.Right.Receives }
+
+// Flow returns the way in which edits go.
+func (p Pair) Flow() Flow {
+	switch right, left := p.Flows(), p.Reversed().Flows(); {
+	case right && left:
+		return Both
+	case right:
+		return Right
+	case left:
+		return Left
+	}
+	return None
+}
+
+// Describe returns a flow in words.
+func (p Pair) Describe(f Flow) string {
+	switch {
+	case f == Both:
+		return "Both ways"
+	case f == None:
+		return "Neither way"
+	case p.Right.Rule == nil && f == Right:
+		return "Only from " + p.Left.Title
+	case p.Right.Rule == nil || f == Left:
+		return "Only to " + p.Left.Title
+	}
+	return "Only to " + p.Right.Title
+}
+
+func (c Cell) direction() string {
+	if len(c.Rule.Directions) == 0 {
+		return both
+	}
+	return cmp.Or(c.Rule.Keys["direction"], c.Rule.Directions[0])
+}
+
+// allows reports whether a cell can have a direction.
+func (c Cell) allows(direction string) bool {
+	if c.Rule == nil {
+		return (c.Sends || direction == receive) && (c.Receives || direction == send)
+	}
+	return slices.Contains(c.Rule.Directions, direction) && (direction == send || !c.Local().ReadOnly && c.Rule.Keys["numbered"] == "")
+}
+
+// directions returns those that the left and the right cell have for a flow.
+func (f Flow) directions() (left, right string) {
+	switch f {
+	case Right:
+		return send, receive
+	case Left:
+		return receive, send
+	case Both, None:
+	}
+	return both, both
+}
+
+// Choices returns the flows that the pact and the systems allow.
+func (p Pair) Choices() []Flow {
+	return slices.DeleteFunc([]Flow{Both, Right, Left}, func(f Flow) bool {
+		left, right := f.directions()
+		return !p.Left.allows(left) || !p.Right.allows(right)
+	})
+}
+
+// SetFlow adds the edits for a flow to e.
+func (p Pair) SetFlow(e Edits, f Flow) {
+	left, right := f.directions()
+	e.Add(p.Left, adminv1.DraftEdit_KIND_RULE_KEY, "direction", left)
+	e.Add(p.Right, adminv1.DraftEdit_KIND_RULE_KEY, "direction", right)
+}
+
+// Values returns the values that a cell is known to have.
+func (c Cell) Values() (all []*adminv1.ValueChoice) {
+	if c.Rule == nil {
+		return Agreed(c.agreedValues())
+	}
+	for _, row := range c.Rule.Send {
+		all = append(all, row.From)
+	}
+	return all
+}
+
+func (c Cell) agreedValues() []string {
+	if c.Field.Type == "bool" {
+		return []string{"true", "false"}
+	}
+	return c.Field.Choices()
+}
+
+func lookUp(rows []*adminv1.ValueRow, from string) string {
+	if i := slices.IndexFunc(rows, func(r *adminv1.ValueRow) bool { return r.From.Value == from }); i >= 0 {
+		return rows[i].To
+	}
+	return ""
+}
+
+// sent returns the pact's value for one of the cell's, or "".
+func (c Cell) sent(value string) string {
+	if c.Rule == nil {
+		return value
+	}
+	return lookUp(c.Rule.Send, value)
+}
+
+// written returns the cell's value for one of the pact's, or "".
+func (c Cell) written(value string) string {
+	if c.Rule == nil {
+		return value
+	}
+	return lookUp(c.Rule.Receive, value)
+}
+
+// isMain reports whether a value of the cell is the one that is written for its value in the pact.
+func (c Cell) isMain(value string) bool {
+	return c.sent(value) != "" && c.written(c.sent(value)) == value
+}
+
+// HasValues reports whether both cells have a table of values that a form can show.
+func (p Pair) HasValues() bool {
+	has := func(c Cell) bool { return len(c.Rule.GetReceive()) > 0 || c.Rule == nil && len(c.agreedValues()) > 0 }
+	return has(p.Left) && has(p.Right)
+}
+
+// Target returns the right cell's value for a value of the left one, or "".
+func (p Pair) Target(value string) string { return p.Right.written(p.Left.sent(value)) }
+
+// Map adds the edit to e after which the left cell's value from arrives as to, or not at all if that is "". It reports
+// false if that takes a further value in the pact.
+func (p Pair) Map(e Edits, from, to string) bool {
+	shared := p.Left.sent(from)
+	switch {
+	case p.Left.Rule == nil:
+		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, from, to)
+	case to == "", p.Right.Rule == nil:
+		e.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, to)
+	case p.Left.isMain(from) && p.Right.written(shared) == "":
+		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
+	case p.Right.isMain(to):
+		e.Add(p.Left, adminv1.DraftEdit_KIND_SEND_VALUE, from, p.Right.sent(to))
+	case p.Left.isMain(from) && (p.Right.sent(to) == "" || p.Right.sent(to) == shared):
+		e.Add(p.Right, adminv1.DraftEdit_KIND_RECEIVE_VALUE, shared, to)
+	default:
+		return false
+	}
+	return true
+}
+
+// Targets returns the values of the right cell that Map accepts for a value of the left one.
+func (p Pair) Targets(from string) []*adminv1.ValueChoice {
+	return slices.DeleteFunc(p.Right.Values(), func(to *adminv1.ValueChoice) bool {
+		return to.Value != p.Target(from) && !p.Map(Edits{}, from, to.Value)
+	})
+}
+
+// Line relates values of two columns. Left or Right is "" for values without a counterpart.
+type Line struct {
+	Left, Right string
+	Flow        Flow
+}
+
+// Lines returns the pair's value map for reading: the values that correspond both ways, each followed by the other
+// values that arrive as one of them, and at the end those without a counterpart.
+func (p Pair) Lines() (lines []Line) {
+	if !p.HasValues() {
+		return nil
+	}
+	isMutual := func(p Pair, value string) bool {
+		return p.Flow() == Both && p.Target(value) != "" && p.Reversed().Target(p.Target(value)) == value
+	}
+	// sources joins the labels of the values that arrive as target, but do not come back.
+	sources := func(p Pair, target string) string {
+		var labels []string
+		for _, v := range p.Left.Values() {
+			if p.Flows() && p.Target(v.Value) == target && !isMutual(p, v.Value) {
+				labels = append(labels, v.Label)
+			}
+		}
+		return strings.Join(labels, ", ")
+	}
+	addLeft := func(left *adminv1.ValueChoice) {
+		if from := sources(p.Reversed(), left.Value); from != "" {
+			lines = append(lines, Line{left.Label, from, Left})
+		}
+	}
+	addRight := func(right *adminv1.ValueChoice) {
+		if from := sources(p, right.Value); from != "" {
+			lines = append(lines, Line{from, right.Label, Right})
+		}
+	}
+	rights := p.Right.Values()
+	for _, left := range p.Left.Values() {
+		if i := slices.IndexFunc(rights, func(v *adminv1.ValueChoice) bool { return v.Value == p.Target(left.Value) }); i >= 0 && isMutual(p, left.Value) {
+			lines = append(lines, Line{left.Label, rights[i].Label, Both})
+			addRight(rights[i])
+			rights = slices.Delete(rights, i, i+1)
+		}
+		addLeft(left)
+	}
+	for _, right := range append(rights, &adminv1.ValueChoice{}) {
+		addRight(right)
+	}
+	addLeft(&adminv1.ValueChoice{})
+	return lines
+}
+
+// Gaps returns the number of a row's values that have no counterpart.
+func (r Row) Gaps() (n int) {
+	for _, pair := range r.Pairs() {
+		for _, p := range []Pair{pair, pair.Reversed()} {
+			for _, v := range p.Left.Values() {
+				if p.HasValues() && p.Flows() && p.Target(v.Value) == "" {
+					n++
+				}
+			}
+		}
+	}
+	return n
+}

@@ -1,0 +1,312 @@
+package records
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const (
+	id      = "0123456789abcdef0123456789abcdef"
+	hostile = webtest.Hostile
+)
+
+// fakeAgent has one shared record, OPS-1, and the unlinked record OPS-2.
+type fakeAgent struct {
+	adminv1.AgentServiceClient
+	adminv1.ConflictServiceClient
+	adminv1.HistoryServiceClient
+	adminv1.PactServiceClient
+	adminv1.RecordServiceClient
+
+	eraser  fakeEraser
+	changes []string
+	undo    *adminv1.UndoEditsRequest
+	// record and fields, if set, replace the default ones.
+	record *adminv1.SharedRecord
+	fields []*adminv1.ExplainFieldResponse
+
+	unapplied []*adminv1.UnappliedChange
+}
+
+func newClient(t *testing.T) (*webtest.Client, *fakeAgent) {
+	c, f := webtest.New(t), &fakeAgent{}
+	Register(c.Site, &admin.API{
+		AgentServiceClient: f, ConflictServiceClient: f, HistoryServiceClient: f, PactServiceClient: f, RecordServiceClient: f, UndoServiceClient: f,
+		ErasureServiceClient: &f.eraser,
+	})
+	return c, f
+}
+
+func version(op, site, text string) *adminv1.FieldVersion {
+	return &adminv1.FieldVersion{Op: op, Site: site, At: timestamppb.New(webtest.Now().Add(-5 * time.Minute)), Value: &adminv1.FieldValue{Text: text}}
+}
+
+func sharedRecord() *adminv1.SharedRecord {
+	return &adminv1.SharedRecord{
+		Pact: "ops", Record: id, Title: hostile, Conflicts: 1, Changed: timestamppb.New(webtest.Now()),
+		Holds: []*adminv1.Hold{{System: "jira", Field: "priority", Message: hostile}},
+		Copies: []*adminv1.SystemCopy{
+			{Site: "acme", System: "jira", Key: "10", Number: "OPS-1", State: adminv1.SystemCopy_STATE_SYNCING, Url: "javascript:alert(1)"},
+			{Site: "globex", System: "snow", Number: "INC-7", Url: "https://snow.example/7"},
+		},
+	}
+}
+
+func (*fakeAgent) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	return &adminv1.GetAgentStatusResponse{Status: &adminv1.AgentStatus{Systems: []*adminv1.SystemStatus{{System: "jira"}}}}, nil
+}
+
+func (*fakeAgent) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{{Name: "ops", Active: &adminv1.PactVersion{Members: []string{"acme", "globex"}}}, {Name: "new"}}}, nil
+}
+
+func (f *fakeAgent) ListRecords(_ context.Context, req *adminv1.ListRecordsRequest) (*adminv1.ListRecordsResponse, error) {
+	if f.record != nil {
+		return &adminv1.ListRecordsResponse{Records: []*adminv1.SharedRecord{f.record}}, nil
+	}
+	if req.Query != "" && req.Query != "INC-7" && req.Query != id {
+		return &adminv1.ListRecordsResponse{}, nil
+	}
+	return &adminv1.ListRecordsResponse{Records: []*adminv1.SharedRecord{sharedRecord()}, NextPageToken: "older"}, nil
+}
+
+func (f *fakeAgent) ExplainRecord(_ context.Context, req *adminv1.ExplainRecordRequest) (*adminv1.ExplainRecordResponse, error) {
+	if f.record != nil {
+		return &adminv1.ExplainRecordResponse{Record: f.record, Fields: f.fields, Unapplied: f.unapplied}, nil
+	}
+	if req.Record != id {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")
+	}
+	current := version("3", "acme", "closed")
+	return &adminv1.ExplainRecordResponse{Record: sharedRecord(), KeepsHistory: true, Fields: []*adminv1.ExplainFieldResponse{
+		{
+			Field: "status", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR, Current: &adminv1.TraceEvent{Version: current, By: "ana", System: "jira"},
+			Conflicts: []*adminv1.Conflict{{Field: "status", State: adminv1.Conflict_STATE_OPEN, Loser: version("2", "globex", hostile), Winner: current, Current: current}},
+		},
+		{Field: "due_date", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR},
+		{
+			Field: "comments", Shape: adminv1.ExplainFieldResponse_SHAPE_COLLECTION, Parts: []*adminv1.TraceEvent{{Version: version("4", "globex", hostile), By: hostile}},
+			Systems: []*adminv1.FieldInSystem{{System: "jira", State: adminv1.FieldInSystem_STATE_DIFFERENT, Rule: "jira.yaml:3"}},
+		},
+	}}, nil
+}
+
+func (*fakeAgent) TraceRecord(context.Context, *adminv1.TraceRecordRequest) (*adminv1.TraceRecordResponse, error) {
+	first := version("1", "globex", "open")
+	return &adminv1.TraceRecordResponse{JournalRetention: durationpb.New(720 * time.Hour), Events: []*adminv1.TraceEvent{
+		{Kind: "received", Field: "~number/globex/snow", Version: version("0", "globex", "internal")},
+		{Kind: "received", Field: "status", Version: first},
+		{Kind: "writing", Field: "status", System: "jira", Version: first, Write: 1, Binding: "0a1b2c3d"},
+		{Kind: "called", System: "jira", Write: 1, Note: "PUT /issue 204"},
+		{Kind: "confirmed", Field: "status", System: "jira", Version: first},
+		{Kind: "edited", Field: "status", System: "jira", By: "ana", Version: version("3", "acme", "closed"), Base: "1", Evidence: "poll"},
+		{Kind: "conflict", Field: "status", Version: version("2", "globex", "waiting"), Base: "3"},
+		{Kind: "received", Field: "comments", Part: "c", Lifecycle: true, Version: version("5", "globex", "internal")},
+		{Kind: "received", Field: "comments", Part: "c", By: hostile, Version: version("4", "globex", hostile)},
+		{Kind: "writing", Field: "comments", Part: "c", System: "jira", Write: 2},
+		{Kind: "failed", Field: "comments", Part: "c", System: "jira", Write: 2, Code: "system.denied", Note: "no permission"},
+		{Kind: "held", System: "jira", Code: "record.denied"},
+		{Kind: "edited", Field: "assignee", System: "jira", By: "ana", Version: version("6", "acme", ""), Code: "person.unidentified"},
+	}}, nil
+}
+
+func (*fakeAgent) CheckRecord(_ context.Context, req *adminv1.CheckRecordRequest) (*adminv1.CheckRecordResponse, error) {
+	if req.Record == "OPS-3" {
+		return &adminv1.CheckRecordResponse{Result: &adminv1.SyncRecordResponse{
+			LocalRecord: &adminv1.LocalRecord{System: "jira", Number: "OPS-3"}, Cause: adminv1.SyncRecordResponse_CAUSE_NO_MATCH,
+			BindingFile: "bindings/jira.yaml", Match: "size(it.labels) == 1",
+		}}, nil
+	}
+	if req.Record != "OPS-2" {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, codeUnknown, "no such record")
+	}
+	return &adminv1.CheckRecordResponse{UnlinkedFrom: id, Result: &adminv1.SyncRecordResponse{
+		Pact: "ops", LocalRecord: &adminv1.LocalRecord{System: "jira", Key: "11", Number: "OPS-2"}, Cause: adminv1.SyncRecordResponse_CAUSE_UNLINKED,
+	}}, nil
+}
+
+func (f *fakeAgent) SyncRecord(context.Context, *adminv1.SyncRecordRequest) (*adminv1.SyncRecordResponse, error) {
+	f.changes = append(f.changes, "sync")
+	return &adminv1.SyncRecordResponse{
+		LocalRecord: &adminv1.LocalRecord{System: "jira", Key: "10"}, State: adminv1.SyncRecordResponse_STATE_NOT_SHARED, Cause: adminv1.SyncRecordResponse_CAUSE_PAUSED,
+	}, nil
+}
+
+func (*fakeAgent) RestoreConflict(context.Context, *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
+	return nil, adminrpc.Errorf(adminrpc.Refused, "conflict.resolved", "the conflict is resolved").WithHint("entente conflicts show")
+}
+
+// confirm returns the state for a request's hash, and records a change that is made.
+func (f *fakeAgent) confirm(hash, change string) adminv1.ChangeState {
+	switch hash {
+	case "":
+		return adminv1.ChangeState_CHANGE_STATE_PLANNED
+	case "current":
+		f.changes = append(f.changes, change)
+		return adminv1.ChangeState_CHANGE_STATE_DONE
+	}
+	return adminv1.ChangeState_CHANGE_STATE_STALE
+}
+
+func (f *fakeAgent) ChangeLink(_ context.Context, req *adminv1.ChangeLinkRequest) (*adminv1.ChangeLinkResponse, error) {
+	if req.Other == "OPS-9" {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "link.unknown_local", "no such record")
+	}
+	return &adminv1.ChangeLinkResponse{
+		Action: req.Action, Pact: "ops", Record: id, System: req.System, Hash: "current", State: f.confirm(req.Hash, req.Action.String()),
+		Changes: []*adminv1.LinkFieldChange{{System: "jira", Field: "title", Value: &adminv1.FieldValue{Text: hostile}}},
+	}, nil
+}
+
+func (f *fakeAgent) UndoEdits(_ context.Context, req *adminv1.UndoEditsRequest) (*adminv1.UndoEditsResponse, error) {
+	f.undo = req
+	return &adminv1.UndoEditsResponse{Pact: "ops", Hash: "current", State: f.confirm(req.Hash, "undo"), Fields: []*adminv1.UndoField{
+		{Record: id, Field: "title", Current: version("3", "globex", hostile), Previous: &adminv1.FieldValue{Text: "null", Empty: true}},
+		{Record: id, Field: "comments", Current: version("4", "globex", hostile), Code: "undo.entry", LocalRecords: []*adminv1.LocalRecord{{Key: "10"}}},
+	}}, nil
+}
+
+func (*fakeAgent) ListUndos(context.Context, *adminv1.ListUndosRequest) (*adminv1.ListUndosResponse, error) {
+	return &adminv1.ListUndosResponse{Undos: []*adminv1.Undo{{Number: 1, By: "alice", Reason: hostile, Fields: 3, Pact: "ops"}}}, nil
+}
+
+func (f *fakeAgent) wantChanges(t *testing.T, want string) {
+	t.Helper()
+	if got := strings.Join(f.changes, " "); got != want {
+		t.Errorf("changes = %q, want %q", got, want)
+	}
+}
+
+func TestSearch(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/records").Want("Recently changed", "OPS-1 jira", "INC-7 globex", "1 hold", "page=older")
+	c.Get("/records/view?record=INC-7").Follow().Want("1 record found")
+	c.Get("/records?q=OPS-2").Want("No shared record has the number", "Enter words of the title", "Look it up in jira")
+	c.Get("/records/view?record=OPS-2&system=jira").Want("It was unlinked or excluded.", "Link it again").WantNot("Share now")
+	c.Get("/records/view?record=OPS-9&system=jira").Follow().Want("jira has no record OPS-9")
+}
+
+func TestRecordPage(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/records/view?record="+id).Want(
+		`href="https://snow.example/7"`, "Priority: a change could not be synced", "Restore lost value", "Sync now", "1 entry",
+		"Set by ana in jira, 5 minutes ago. It won against a simultaneous edit at globex.", "No side has set this field.", "jira has a different version",
+	).WantNot("javascript:")
+	c.Post("/records/sync", "system", "jira", "record", id).Follow().Want("jira: 10 is not shared: the system is paused.")
+	c.Post("/records/restore", "record", id).Follow().Want("The conflict is resolved.").WantNot("entente conflicts")
+}
+
+func TestUnsharedRecordShowsTheCondition(t *testing.T) {
+	c, _ := newClient(t)
+	c.Get("/records/view?record=OPS-3&system=jira").Want("size(it.labels) == 1", `href="/mappings/jira"`).WantNot("jira.yaml")
+}
+
+func TestPartnerNoLongerSyncs(t *testing.T) {
+	c, f := newClient(t)
+	f.record = &adminv1.SharedRecord{Pact: "ops", Record: id, Copies: sharedRecord().Copies}
+	c.Get("/records").Want("Syncing")
+	for stop, reason := range map[adminv1.SystemCopy_Stop]string{
+		adminv1.SystemCopy_STOP_OUT_OF_SCOPE: "has left the scope", adminv1.SystemCopy_STOP_MISSING: "was deleted, moved",
+	} {
+		f.record.Copies[1].Stop = stop
+		c.Get("/records").Want("Not syncing with globex").WantNot("Syncing")
+		c.Get("/records/view?record="+id).Want(reason, "Your edits do not reach").WantNot("Syncing")
+	}
+}
+
+func TestUnidentifiedPerson(t *testing.T) {
+	const reason, options = "could not be identified", `href="/mappings/jira?field=assignee"`
+	c, f := newClient(t)
+	c.Get("/records/timeline?record="+id).Want(reason, options)
+	f.record, f.fields = sharedRecord(), []*adminv1.ExplainFieldResponse{{
+		Field: "assignee", Shape: adminv1.ExplainFieldResponse_SHAPE_SCALAR,
+		Systems: []*adminv1.FieldInSystem{{System: "jira", UnidentifiedPerson: true}},
+	}}
+	c.Get("/records/view?record="+id).Want(reason, options).WantNot("No side has set")
+	f.fields[0].Systems, f.fields[0].Current = nil, &adminv1.TraceEvent{Version: version("6", "acme", ""), By: "ana", System: "jira", Code: "person.unidentified"}
+	c.Get("/records/view?record="+id).Want(reason, options).WantNot("Set by ana")
+}
+
+func TestChoicesAreShownAsWords(t *testing.T) {
+	for want, v := range map[string]*adminv1.FieldValue{"In progress": {Text: "in_progress", Choice: true}, "a_b": {Text: "a_b"}} {
+		if got := valueText(v); got != want {
+			t.Errorf("valueText(%v) = %q, want %q", v, got, want)
+		}
+	}
+}
+
+func TestTimeline(t *testing.T) {
+	c, _ := newClient(t)
+	page := c.Get("/records/timeline?record="+id).Want(
+		"From open to closed", "jira: written and read back", "PUT /issue 204", "0a1b2c3d", "Won, from acme", "waiting",
+		"jira: a write failed: no permission", "A hold was opened (jira)", "time of the poll",
+	).WantNot("internal")
+	if n := strings.Count(page.Body, `name="op"`); n != 1 {
+		t.Errorf("%d edits can be undone, want only the current status", n)
+	}
+	c.Get("/records/timeline?field=status&page=999&record="+id).Want("Set by ana in jira", "No events")
+}
+
+func TestRelinkNeedsTwoConfirmations(t *testing.T) {
+	c, f := newClient(t)
+	post := func(path string, pairs ...string) *webtest.Result {
+		return c.Post(path, append(pairs, "pact", "ops", "record", id, "system", "jira", "relink", "true")...)
+	}
+	post("/records/unlink").Want("Unlink OPS-1?", `value="current"`)
+	post("/records/unlink", "hash", "current", "local", "OPS-5").Want("Nothing was changed")
+	f.wantChanges(t, "")
+	post("/records/unlink", "hash", "current", "local", "OPS-1").Follow().Want("OPS-1 is now unlinked", "Number in jira")
+	post("/records/link", "local", "OPS-9").Want("has no record with this number", `value="OPS-9"`)
+	c.Post("/records/link", "shared", "INC-8", "local", "OPS-2").Want("No shared record has this number")
+	c.Post("/records/link", "shared", "INC-7", "local", "OPS-2").Want("Linking changes 1 field")
+	post("/records/link", "local", "OPS-2", "hash", "old").Want("Nothing was changed")
+	post("/records/link", "local", "OPS-2", "hash", "current").Follow().Want("is now linked to OPS-2 in jira")
+	f.wantChanges(t, "LINK_ACTION_UNLINK LINK_ACTION_LINK")
+}
+
+func TestUndoNeedsACurrentPreview(t *testing.T) {
+	c, f := newClient(t)
+	c.Get("/records/undo").Want("Any site", "globex", "3 fields in ops")
+	c.Post("/records/undo", "since", "soon", "user", "ana").Want("Enter a date and a time", `value="ana"`)
+	c.Post("/records/undo", "since", "2026-03-02T10:00", "until", "2026-03-02T09:00").Want("The end must be later")
+	c.Post("/records/undo", "since", "2026-03-02T10:00").Want("1 field of 2 can be reverted", "does not revert comments", `value="2026-03-02T10:00"`).WantNot("null")
+	if !f.undo.AnyAuthor || f.undo.Since.AsTime().Hour() != 10 {
+		t.Errorf("the request is %v", f.undo)
+	}
+	c.Post("/records/undo", "since", "2026-03-02T10:00", "hash", "current", "change", "true").Want("Only this user")
+	c.Post("/records/undo", "op", "3", "record", id, "hash", "old").Want("Nothing was changed")
+	f.wantChanges(t, "")
+	c.Post("/records/undo", "op", "3", "record", id, "hash", "current").Follow().Want("Reverted 1 field and skipped 1.")
+	f.wantChanges(t, "undo")
+}
+
+func TestViewerGetsNoActions(t *testing.T) {
+	c, f := newClient(t)
+	for _, path := range []string{"/view?record=" + id, "/view?record=OPS-2&system=jira", "/timeline?record=" + id, "/link?record=" + id, "/undo"} {
+		c.Viewer().Get("/records" + path).WantNot(`method="post" action="/records`)
+	}
+	for _, action := range []string{"sync", "restore", "link", "unlink", "undo"} {
+		c.Viewer().Post(fmt.Sprint("/records/", action), "hash", "current").Want("Not allowed")
+	}
+	f.wantChanges(t, "")
+}
+
+func TestALinkNeedsANumberAndNotWordsOfATitle(t *testing.T) {
+	r := &adminv1.SharedRecord{Title: "Order 12 monitors for 7", Copies: []*adminv1.SystemCopy{{Number: "#7"}, {Number: "OPS-3"}}}
+	for query, want := range map[string]bool{"12": true, "monitors order": true, "7": false, "ops-3": false, r.Title: false} {
+		if got := isFoundByTitle(r, query); got != want {
+			t.Errorf("%q: got %t, want %t", query, got, want)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package records
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const (
+	maxUndosShown = 20
+	// inputTime is the format of an input of type datetime-local.
+	inputTime = "2006-01-02T15:04"
+)
+
+func (p *pages) undoForm(r *http.Request) (web.Response, error) {
+	return p.undoPage(r, web.ReadForm(r))
+}
+
+// undoPage shows the form for an undo in bulk, and the latest undos.
+func (p *pages) undoPage(r *http.Request, form *web.Form) (web.Response, error) {
+	pacts, err := p.api.Pacts(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	undos, err := p.api.Undos(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	slices.Reverse(undos)
+	var names, sites []string
+	for _, pact := range pacts {
+		if pact.Active != nil {
+			names, sites = append(names, pact.Name), append(sites, pact.Active.Members...)
+		}
+	}
+	slices.Sort(sites)
+	return p.views.Page("undo.html", "Undo edits", struct {
+		Pacts, Sites []web.Option
+		Since        string
+		Undos        []*adminv1.Undo
+	}{
+		Pacts: web.Options(names...), Sites: append(web.Options("=Any site"), web.Options(slices.Compact(sites)...)...),
+		Since: time.Now().UTC().Add(-time.Hour).Format(inputTime), Undos: undos[:min(len(undos), maxUndosShown)],
+	}).WithForm(form), nil
+}
+
+// undo previews an undo, and performs it if the form has the preview's hash. The form selects one
+// edit, an earlier undo, or the edits of a period.
+func (p *pages) undo(r *http.Request) (web.Response, error) {
+	form := web.ReadForm(r)
+	if form.Get("change") != "" {
+		return p.undoPage(r, form)
+	}
+	req, back := readUndo(form), "/records/undo"
+	if req.Op != "" {
+		back = recordURL(req.Pact, req.Record)
+	}
+	if !form.Valid() {
+		return p.undoPage(r, form)
+	}
+	resp, err := p.api.UndoEdits(r.Context(), req)
+	switch {
+	case err != nil && req.Since == nil:
+		return web.RedirectError(back, err), nil
+	case adminrpc.CodeOf(err) == "record.unknown":
+		form.Fail("record", "no shared record has this number in your systems")
+		return p.undoPage(r, form)
+	case err != nil:
+		form.SetError(err)
+		return p.undoPage(r, form)
+	case resp.State == adminv1.ChangeState_CHANGE_STATE_DONE:
+		tone, message := web.ToneOK, web.Sentence(display.UndoSummary(resp))
+		if i := slices.IndexFunc(resp.Fields, func(f *adminv1.UndoField) bool { return f.Code != "" }); i >= 0 {
+			tone, message = web.ToneWarn, message+" "+meaning(resp.Fields[i].Code)
+		}
+		return web.RedirectWith(back, tone, message), nil
+	}
+	return p.views.Page("undo_preview.html", "Preview of the undo", struct {
+		*adminv1.UndoEditsResponse
+		Reverts     int
+		Back        string
+		Stale, Bulk bool
+	}{resp, display.CountReverts(resp), back, resp.State == adminv1.ChangeState_CHANGE_STATE_STALE, req.Since != nil}).WithForm(form), nil
+}
+
+func readUndo(form *web.Form) *adminv1.UndoEditsRequest {
+	req := &adminv1.UndoEditsRequest{Pact: form.Get("pact"), Record: form.Get("record"), Op: form.Get("op"), Hash: form.Get("hash"), Reason: form.Get("reason")}
+	if number, err := strconv.ParseUint(form.Get("undo"), 10, 32); err == nil {
+		req.Undo = uint32(number)
+	}
+	if req.Op != "" || req.Undo != 0 {
+		return req
+	}
+	form.Required("since")
+	req.Site, req.User, req.Since, req.Until = form.Get("site"), form.Get("user"), readTime(form, "since"), readTime(form, "until")
+	req.AnyAuthor = req.Site == "" && req.User == ""
+	if req.Until != nil && !req.Since.AsTime().Before(req.Until.AsTime()) {
+		form.Fail("until", "the end must be later than the start")
+	}
+	return req
+}
+
+// readTime returns the time in a field, in UTC, or nil if the field is empty or invalid.
+func readTime(form *web.Form, name string) *timestamppb.Timestamp {
+	if form.Get(name) == "" {
+		return nil
+	}
+	t, err := time.Parse(inputTime, form.Get(name))
+	if err != nil {
+		form.Fail(name, "enter a date and a time, such as 2026-01-31T14:30")
+		return nil
+	}
+	return timestamppb.New(t)
+}

@@ -1,0 +1,269 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/setup"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const (
+	// kindFields takes the place of a built-in pact's name if the pact is drafted from the first system's fields.
+	kindFields = "fields"
+	// reversedSuffix follows the name of a template in which the second system takes the first part.
+	reversedSuffix = "-reversed"
+)
+
+type recordsData struct {
+	Sides []*scopeForm
+	// Kind has no options if the sync exists already.
+	Kind, Template web.Field
+	// HasLabels and HasIDs select the controls for a label and for renumbering.
+	HasLabels, HasIDs bool
+	Preparations      []*adminv1.Preparation
+	// Earlier is an unfinished setup of the chosen records, or nil. Continue is the address of its next screen.
+	Earlier  *display.Sync
+	Continue string
+
+	terms *pact.Pact // of an existing sync, or nil
+}
+
+// chooseRecords is the second screen, which creates the pact and the bindings.
+func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
+	ctx, query := r.Context(), r.URL.Query()
+	d, err := p.newRecordsForm(r)
+	if err != nil {
+		return nil, err
+	}
+	form, posted := submitted(r)
+	page := p.views.Page("records.html", "Which records should sync?", d).WithForm(form)
+	if !posted {
+		return page, nil
+	}
+	complete := true
+	for _, side := range d.Sides {
+		complete = side.readColumns(ctx, form, d.terms) && complete
+	}
+	req, sides := d.request(form)
+	if req.Pact, req.Partner = query.Get("sync"), query.Get("partner"); !complete || !form.Valid() {
+		return page, nil
+	}
+	if d.Earlier, err = p.findEarlier(ctx, req, sides); err != nil {
+		return nil, err
+	}
+	if d.Earlier != nil {
+		if form.Get("replace") != d.Earlier.Name {
+			d.Continue = fieldsScreen(d.Earlier, req.Partner)
+			return page, nil
+		}
+		if _, err := p.api.RemoveSync(ctx, &adminv1.RemoveSyncRequest{Pact: d.Earlier.Name}); err != nil {
+			return nil, err
+		}
+		d.Earlier = nil
+	}
+	resp, err := p.api.CreateSetup(ctx, req)
+	form.SetError(err)
+	for _, problem := range resp.GetProblems() {
+		if slices.Contains([]string{"template", "label", "name", "public"}, problem.Key) {
+			form.Fail(problem.Key, problem.Message)
+		} else {
+			sides[problem.Side].mark(form, problem)
+		}
+	}
+	if d.Preparations = resp.GetPreparations(); resp.GetPact() == "" {
+		return page, nil
+	}
+	next := fieldsScreen(&display.Sync{Name: resp.Pact}, req.Partner)
+	if query.Get("invited") != "" {
+		next = web.URL("/setup/check", "sync", resp.Pact, "invited", 1)
+	}
+	if len(resp.Notes) == 0 {
+		return web.Redirect(next, ""), nil
+	}
+	return p.views.Page("notes.html", "Which records should sync?", map[string]any{"Notes": resp.Notes, "Next": next}), nil
+}
+
+// findEarlier returns a sync of the same records that has never been started, or nil. The browser's back button and
+// a reload lead to such a request.
+func (p *pages) findEarlier(ctx context.Context, req *adminv1.CreateSetupRequest, sides []*scopeForm) (*display.Sync, error) {
+	all, err := display.ListSyncs(ctx, p.api)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		// Until the partner is invited, only the sync's name has it.
+		same := req.Pact == "" && len(s.Sides) == len(sides) && len(s.Partners) == 0 && strings.Contains(s.Name, req.Partner)
+		for i, form := range sides {
+			same = same && slices.ContainsFunc(s.Sides, func(side display.Side) bool { return form.selects(req.Sides[i], side) })
+		}
+		if same && !slices.ContainsFunc(s.Sides, func(side display.Side) bool { return !side.Pending }) {
+			return s, nil
+		}
+	}
+	return nil, nil
+}
+
+func (p *pages) newRecordsForm(r *http.Request) (*recordsData, error) {
+	ctx, query, d := r.Context(), r.URL.Query(), &recordsData{}
+	c, err := p.loadCatalog(ctx)
+	if err != nil {
+		return nil, err
+	}
+	partner := query.Get("partner")
+	if query.Get("sync") != "" {
+		if d.terms, partner, err = p.terms(ctx, query.Get("sync")); err != nil {
+			return nil, err
+		}
+	}
+	var systems []*adminv1.ConnectorInfo
+	for _, name := range []string{"a", "b"} {
+		if name == "b" && (d.terms != nil || partner != "") {
+			break
+		}
+		side, err := p.newScopeForm(ctx, c, name+".", query.Get(name), d.terms)
+		if err != nil {
+			return nil, err
+		}
+		d.Sides, systems = append(d.Sides, side), append(systems, side.Connector)
+	}
+	if len(d.Sides) == 2 && systems[0] == systems[1] {
+		d.Sides[0].Title, d.Sides[1].Title = "the first "+systems[0].Title, "the second "+systems[1].Title
+	}
+	kinds := display.Builtins(systems...)
+	if d.terms != nil {
+		kinds = []string{builtin.Identify(d.terms)}
+	} else {
+		d.Kind = kindControl(kinds, d.Sides[0].Title)
+		d.HasIDs = !slices.ContainsFunc(systems, func(c *adminv1.ConnectorInfo) bool { return !c.Database })
+	}
+	d.HasLabels = slices.Contains(kinds, builtin.Ticket)
+	if len(d.Sides) == 2 {
+		d.Template = pairControl(d.Sides[0], d.Sides[1], d.Kind.Value)
+	} else {
+		d.Template = sideControl(d.Sides[0], partner, d.HasLabels, d.terms != nil)
+	}
+	return d, nil
+}
+
+// terms returns the active version of a pact, or else one that is proposed or offered, and its other members.
+func (p *pages) terms(ctx context.Context, name string) (terms *pact.Pact, partners string, err error) {
+	s, err := display.FindSync(ctx, p.api, name)
+	if err != nil {
+		return nil, "", err
+	}
+	documents := [][]byte{s.Pact.GetActive().GetDocument()}
+	for _, proposal := range slices.Backward(s.Pact.Proposals) {
+		documents = append(documents, proposal.Document)
+	}
+	for _, invitation := range slices.Backward(s.Pact.Invitations) {
+		documents = append(documents, invitation.Document)
+	}
+	for _, document := range documents {
+		if terms, err := pact.Decode(document); err == nil {
+			return terms, display.Join(s.Partners), nil
+		}
+	}
+	return nil, "", web.NotFoundf("the invitation to %s has expired or was canceled", name)
+}
+
+func kindControl(builtins []string, first string) web.Field {
+	control := web.Field{Name: "kind", Label: "Kind of records"}
+	for _, name := range builtins {
+		title, _ := builtin.Describe(name)
+		control.Options = append(control.Options, web.Option{Value: name, Label: title})
+	}
+	control.Options = append(control.Options, web.Option{Value: kindFields, Label: "Something else: all fields of " + first})
+	control.Value = control.Options[0].Value
+	return control
+}
+
+// pairControl returns the choice of a template for two of the site's own systems.
+func pairControl(a, b *scopeForm, kind string) web.Field {
+	control := web.Field{Name: "template", Label: "How should they work together?", Type: "radio"}
+	addBoth := func(name, label, help string) {
+		control.Options = append(control.Options,
+			web.Option{Value: name, Label: fmt.Sprintf(label, a.Title, b.Title), Help: fmt.Sprintf(help, a.Title, b.Title)},
+			web.Option{Value: name + reversedSuffix, Label: fmt.Sprintf(label, b.Title, a.Title), Help: fmt.Sprintf(help, b.Title, a.Title)})
+	}
+	name, reversed := display.DefaultTemplate(a.Connector, b.Connector, kind)
+	if control.Value = name; reversed {
+		control.Value += reversedSuffix
+	}
+	if kind == builtin.Ticket {
+		addBoth(display.Escalate, "Escalate from %s to %s",
+			"Staff write /escalate in an internal note in %s, or add the label escalate where tickets have labels of their own. The ticket is copied to %s, whose comments and progress come back as internal notes. Nothing else is copied.")
+	}
+	if name == display.Escalate { // a tracker does not escalate to a help desk
+		control.Options = slices.DeleteFunc(control.Options, func(o web.Option) bool { return o.Value != control.Value })
+	}
+	control.Options = append(control.Options, web.Option{Value: display.Mirror, Label: "Mirror", Help: "Each system gets a copy of every record of the other, and edits sync both ways."})
+	addBoth(display.Copy, "One-way copy from %s to %s", "%[2]s gets every record and edit of %[1]s. Nothing is sent back.")
+	return control
+}
+
+// sideControl returns the choice of a template for one system, whose other side is a partner's or is set up already.
+// The default shares only what staff select, or nothing if the other side has begun the sync.
+func sideControl(side *scopeForm, partner string, forTickets, joins bool) web.Field {
+	other := cmp.Or(partner, "the other system")
+	control := web.Field{Name: "template", Label: "How do you work with " + other + "?", Type: "radio", Value: "mirror", Options: []web.Option{
+		{Value: "mirror", Label: "Mirror", Help: "You share all these records, and get all that " + other + " shares."},
+		{Value: "copy-from", Label: "One-way copy to " + other, Help: "You share all these records. Nothing is written to " + side.Title + "."},
+		{Value: "copy-to", Label: "One-way copy from " + other, Help: "You get records and edits, and send nothing."},
+	}}
+	if !forTickets {
+		return control
+	}
+	first := []web.Option{
+		{Value: "escalate-from", Label: "Escalate to " + other, Help: "You share the tickets that get the label escalate or an internal note with /escalate, and get no new ones."},
+		{Value: "escalate-to", Label: "Work on the tickets of " + other, Help: "You get the tickets that it shares, and your status, comments and files go back. Your other tickets stay private."},
+	}
+	if partner != "" {
+		label := setup.PartnerLabel(crdt.Site(partner))
+		first = append(first,
+			web.Option{Value: "provider", Label: "We are their provider", Help: "You get their requests, and share the tickets that get the label " + label + " or an internal note with /escalate " + partner + ". Their comments arrive as public ones."},
+			web.Option{Value: "customer", Label: "We are their customer", Help: "You share the tickets that get the label " + label + " or an internal note with /escalate, and get those that they share."})
+	}
+	if control.Options, control.Value = append(first, control.Options...), "escalate-from"; joins {
+		control.Value = "escalate-to"
+	}
+	return control
+}
+
+// request returns what a form asks for, and the forms of its sides in the order of the request.
+func (d *recordsData) request(form *web.Form) (*adminv1.CreateSetupRequest, []*scopeForm) {
+	req := &adminv1.CreateSetupRequest{
+		Name: form.Get("name"), Renumber: form.Get("renumber") == "true",
+		Prepare: adminv1.CreateSetupRequest_Prepare(adminv1.CreateSetupRequest_Prepare_value[form.Get("prepare")]),
+	}
+	if kind := cmp.Or(form.Get("kind"), d.Kind.Value); kind != kindFields {
+		req.Builtin = kind
+	}
+	chosen, sides := form.Get("template"), slices.Clone(d.Sides)
+	if !slices.ContainsFunc(d.Template.Options, func(o web.Option) bool { return o.Value == chosen }) {
+		form.SetError(errors.New("choose how the systems work together"))
+	}
+	templates := [2]string{chosen}
+	if name, reversed := strings.CutSuffix(chosen, reversedSuffix); len(sides) == 2 {
+		pair, _ := display.FindTemplate(name)
+		if templates = pair.Sides; reversed {
+			slices.Reverse(sides)
+		}
+	}
+	for i, side := range sides {
+		req.Sides = append(req.Sides, side.request(form))
+		req.Sides[i].Template, req.Sides[i].Label = templates[i], form.Get("label")
+		req.Sides[i].Public = form.Get("public") == "true"
+	}
+	return req, sides
+}

@@ -1,0 +1,219 @@
+package setup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/connections"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const (
+	// These controls are not scope settings. A setting's key has no hyphen.
+	fieldTyped     = "by-name"
+	fieldColumnsOf = "columns-of"
+	fieldObject    = "with-object"
+	fieldRecord    = "with-record"
+	fieldSystem    = "with-system"
+
+	settingKey  = "key"
+	typesPrefix = "types/"
+
+	// usualTable is the one that most users of ServiceNow sync.
+	usualTable = "incident"
+)
+
+// scopeForm is the part of a form in which a user chooses a project, tables or a file.
+type scopeForm struct {
+	connections.Fields
+	// Prefix begins the name of each control.
+	Prefix, Title string
+	Connection    *adminv1.ConnectionInfo
+	Connector     *adminv1.ConnectorInfo
+	// ListError is why the choices for the first setting are missing.
+	ListError string
+	// Columns has a control for the type of each column of the file ColumnsOf. readColumns sets both.
+	Columns   []web.Field
+	ColumnsOf string
+
+	api *admin.API
+}
+
+// newScopeForm returns the form for a connection. terms is the pact to join, or nil.
+func (p *pages) newScopeForm(ctx context.Context, c *catalog, prefix, connection string, terms *pact.Pact) (*scopeForm, error) {
+	f := &scopeForm{Prefix: prefix, Connection: c.connection(connection), api: p.api}
+	if f.Connector = c.connector(f.Connection.GetConnector()); f.Connector == nil {
+		return nil, web.NotFoundf("there is no system %q", connection)
+	}
+	f.Title = f.Connector.Title
+	if f.Add(prefix, f.Connector.Scope, nil); len(f.Basic) > 0 {
+		resp, err := p.api.ListScopes(ctx, &adminv1.ListScopesRequest{Connection: connection})
+		if err != nil {
+			f.ListError = web.ErrorText(err)
+		}
+		f.offer(resp.GetScopes())
+	}
+	if terms != nil && len(terms.Related) > 0 {
+		options := web.Options("=All that fit")
+		for _, t := range terms.RecordTypes() {
+			options = append(options, web.Options(string(t.Name))...)
+		}
+		f.Advanced = append(f.Advanced, web.Field{Name: prefix + fieldRecord, Label: "Record types", Options: options})
+	}
+	if len(f.Connector.Objects) > 1 {
+		f.Advanced = append(f.Advanced, web.Field{
+			Name: prefix + fieldObject, Label: "Kind of records in " + f.Title, Options: web.Options(append([]string{"=Default"}, f.Connector.Objects...)...),
+			Help: "Only if the sync has all fields of a system.",
+		})
+	}
+	f.Advanced = append(f.Advanced, web.Field{Name: prefix + fieldSystem, Label: "Short name", Help: "How commands and files refer to these records."})
+	return f, nil
+}
+
+// offer turns the first setting into a list. A value that is not listed can still be typed.
+func (f *scopeForm) offer(scopes []*adminv1.ScopeChoice) {
+	first := &f.Basic[0]
+	typed := web.Field{Name: f.Prefix + fieldTyped, Label: "Another " + strings.ToLower(first.Label), Help: "Replaces the choice above. " + first.Help}
+	switch {
+	case f.Connector.Database:
+		first.Label, first.Type, first.Help = "Tables", "checkboxes", "Check none for all tables. Those that only the other side has are created here."
+		typed.Help = "Replaces the choice above. List tables with commas, and add child tables with a plus: customers,orders+order_lines."
+	case len(scopes) == 0:
+		return
+	case first.Required:
+		first.Help, first.Options = "", web.Options("=Choose…")
+		if i := slices.IndexFunc(scopes, func(s *adminv1.ScopeChoice) bool { return len(scopes) == 1 || s.Value == usualTable }); i >= 0 {
+			first.Value = scopes[i].Value
+		}
+	case strings.Contains(first.Help, "default all"):
+		first.Help, first.Options = "", web.Options("=All")
+	default:
+		first.Options = web.Options("=Default")
+	}
+	for _, s := range scopes {
+		option := web.Option{Value: s.Value, Label: s.Value}
+		if s.Title != s.Value {
+			option.Label = s.Title + " (" + s.Value + ")"
+		}
+		first.Options = append(first.Options, option)
+	}
+	f.Advanced = slices.Insert(f.Advanced, 0, typed)
+}
+
+// control returns the name of the control that has the value of a setting, or of a field of SetupSide.
+func (f *scopeForm) control(form *web.Form, key string) string {
+	switch {
+	case len(f.Connector.Scope) > 0 && key == f.Connector.Scope[0].Key && form.Get(f.Prefix+fieldTyped) != "":
+		key = fieldTyped
+	case key == "record":
+		key = fieldRecord
+	case key == "system":
+		key = fieldSystem
+	}
+	return f.Prefix + key
+}
+
+// request returns the side that a submitted form selects.
+func (f *scopeForm) request(form *web.Form) *adminv1.SetupSide {
+	side := &adminv1.SetupSide{
+		Connection: f.Connection.Name, Scope: map[string]string{},
+		Object: form.Get(f.Prefix + fieldObject), Record: form.Get(f.Prefix + fieldRecord), System: form.Get(f.Prefix + fieldSystem),
+	}
+	set := func(key, control string) {
+		if value := strings.TrimSpace(strings.Join(form.Values[control], ",")); value != "" {
+			side.Scope[key] = value
+		}
+	}
+	for _, s := range f.Connector.Scope {
+		set(s.Key, f.control(form, s.Key))
+	}
+	for _, column := range f.Columns {
+		set(strings.TrimPrefix(column.Name, f.Prefix), column.Name)
+	}
+	return side
+}
+
+// selects reports whether the form's request has the connection of a side and, unless that is a database, its project.
+func (f *scopeForm) selects(req *adminv1.SetupSide, side display.Side) bool {
+	c := f.Connector
+	return side.Connection.Name == req.Connection && (c.Database || len(c.Scope) == 0 || side.Mappings[0].Scope[c.Scope[0].Key] == req.Scope[c.Scope[0].Key])
+}
+
+// mark marks the control of a problem, or else the whole form.
+func (f *scopeForm) mark(form *web.Form, problem *adminv1.SettingProblem) {
+	name := f.control(form, problem.Key)
+	if f.Has(name) || slices.ContainsFunc(f.Columns, func(c web.Field) bool { return c.Name == name }) {
+		form.Fail(name, problem.Message)
+	} else {
+		form.SetError(errors.New(problem.Message))
+	}
+}
+
+// readColumns adds the controls for the key and the column types of the file that form names. A column's default is
+// the type of its field in terms, which may be nil. readColumns reports whether the form is complete: the user has
+// seen those controls, or the connector needs none.
+func (f *scopeForm) readColumns(ctx context.Context, form *web.Form, terms *pact.Pact) bool {
+	if !f.Connector.UntypedColumns {
+		return true
+	}
+	scope := f.request(form).Scope
+	resp, err := f.api.ListColumns(ctx, &adminv1.ListColumnsRequest{Connection: f.Connection.Name, Scope: scope})
+	if len(resp.GetColumns()) == 0 {
+		form.SetError(err)
+		for _, problem := range resp.GetProblems() {
+			f.mark(form, problem)
+		}
+		return form.Valid()
+	}
+	f.ColumnsOf = scope[f.Connector.Scope[0].Key]
+	key := web.Field{
+		Name: f.Prefix + settingKey, Label: "Which column identifies a row?", Type: "checkboxes",
+		Help: "Its value must be different in every row. Check several if only their combination is.",
+	}
+	var defaultKey []string
+	for i, c := range resp.Columns {
+		key.Options = append(key.Options, web.Option{Value: c.Name, Label: c.Name})
+		control := web.Field{Name: f.Prefix + typesPrefix + c.Name, ID: fmt.Sprint("f-", f.Prefix, "type-", i), Label: "Type of " + c.Name, Options: columnTypes()}
+		if terms != nil {
+			if field, ok := terms.Field(crdt.Field(c.Field)); ok {
+				control.Value = defaultColumnTypes[field.Type]
+			}
+			if slices.Contains(terms.Key, crdt.Field(c.Field)) {
+				defaultKey = append(defaultKey, c.Name)
+			}
+		}
+		if !strings.Contains(c.Name, "/") { // a slash separates the keys of a scope
+			f.Columns = append(f.Columns, control)
+		}
+	}
+	f.Advanced = slices.DeleteFunc(f.Advanced, func(field web.Field) bool { return field.Name == key.Name })
+	f.Basic = slices.Insert(f.Basic, 1, key)
+	seen := form.Get(f.Prefix+fieldColumnsOf) == f.ColumnsOf
+	if !seen && scope[settingKey] == "" {
+		if form.Values[key.Name] = defaultKey; defaultKey == nil {
+			form.Values.Set(key.Name, "id")
+		}
+	}
+	return seen
+}
+
+// columnTypes returns the common values of the CSV connector's setting types.
+func columnTypes() []web.Option {
+	return web.Options(
+		"=Text", "integer=Whole number", "decimal=Decimal, such as 12.5", "decimal 0,=Decimal, such as 12,5", "bool=Yes or no",
+		"date=Date, such as 2026-12-31", "date DD.MM.YYYY=Date, such as 31.12.2026", "date DD/MM/YYYY=Date, such as 31/12/2026",
+		"date MM/DD/YYYY=Date, such as 12/31/2026", "datetime=Time, such as 2026-12-31T09:30:00Z", "set=Several values, separated by |",
+	)
+}
+
+var defaultColumnTypes = map[pact.FieldType]string{
+	pact.TypeNumber: "integer", pact.TypeDecimal: "decimal", pact.TypeBool: "bool", pact.TypeDate: "date", pact.TypeDateTime: "datetime", pact.TypeTextSet: "set",
+}

@@ -1,0 +1,101 @@
+// Package setup serves the console's wizard for a new sync, except for its third screen, which is the sync's table of
+// fields.
+//
+// The first screen saves connections, and the second creates the pact and the bindings, which share nothing before the
+// start. The wizard itself stores nothing, so it can be left and continued at any point.
+//
+// Within cmd/entente, it may import connections, display and web.
+package setup
+
+import (
+	"embed"
+	"html/template"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+//go:embed *.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+}
+
+// Register adds the pages to a site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{
+		"columns": columns, "notification": admin.NotificationText, "agentName": display.AgentName,
+		"words": func(fingerprint string) []string { return strings.Fields(display.Words(fingerprint)) },
+	})}
+	for path, screen := range map[string]web.Handler{
+		"/setup": p.chooseSystems, "/setup/invitation": p.acceptInvitation, "/setup/records": p.chooseRecords,
+		"/setup/start": p.start,
+	} {
+		site.Handle("GET "+path, p.ifPossible(screen))
+		site.Handle("POST "+path, screen)
+	}
+	site.Handle("GET /setup/check", p.ifPossible(p.check))
+	site.Handle("GET /setup/trial", p.trial)
+	site.Handle("POST /setup/trial", p.trial)
+	site.Handle("POST /setup/dry-run", p.startDryRun)
+	site.Handle("GET /setup/dry-run", p.dryRun)
+	site.Handle("POST /setup/discard", p.discard)
+}
+
+// ifPossible returns a handler that shows a screen only if the user and the agent could save it.
+func (p *pages) ifPossible(screen web.Handler) web.Handler {
+	return func(r *http.Request) (web.Response, error) {
+		list, err := p.api.ListConnections(r.Context(), &adminv1.ListConnectionsRequest{})
+		if err != nil {
+			return nil, err
+		}
+		reason := "A sync cannot be set up here, because the agent "
+		switch user, _ := web.UserFrom(r.Context()); {
+		case !user.Admin:
+			reason = "Only an administrator can set up a sync."
+		case list.ReadOnly:
+			reason += "cannot write " + list.File + ". Ask the person who runs the agent."
+		case list.HasStandby:
+			reason += "has a standby, which would not get it. Ask the person who runs the agent."
+		default:
+			return screen(r)
+		}
+		return p.views.Page("refusal.html", "Set up a sync", reason), nil
+	}
+}
+
+// discard removes a sync that has never been started, or else only its unfinished sides.
+func (p *pages) discard(r *http.Request) (web.Response, error) {
+	s, err := display.FindSync(r.Context(), p.api, r.PostFormValue("sync"))
+	switch {
+	case err != nil:
+	case slices.ContainsFunc(s.Sides, func(side display.Side) bool { return !side.Pending }):
+		_, err = p.api.DiscardSetup(r.Context(), &adminv1.DiscardSetupRequest{Pact: s.Name})
+	default:
+		_, err = p.api.RemoveSync(r.Context(), &adminv1.RemoveSyncRequest{Pact: s.Name})
+	}
+	if err != nil {
+		return web.RedirectError("/setup", err), nil
+	}
+	return web.Redirect("/setup", "Discarded the setup of "+s.Title()+". Your systems stay connected."), nil
+}
+
+// fieldsScreen returns the address of the third screen.
+func fieldsScreen(s *display.Sync, partner string) string {
+	return web.URL(s.Path()+"/fields", "setup", 1, "partner", partner)
+}
+
+// submitted returns the request's form, and whether it was posted. The form of a GET is empty.
+func submitted(r *http.Request) (*web.Form, bool) {
+	if r.Method != http.MethodPost {
+		return &web.Form{}, false
+	}
+	return web.ReadForm(r), true
+}

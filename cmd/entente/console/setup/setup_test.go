@@ -1,0 +1,301 @@
+package setup
+
+import (
+	"context"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+const hostile = webtest.Hostile
+
+// fake is an agent with the connections jira and desk, and the unfinished sync ops between them.
+type fake struct {
+	adminv1.SetupServiceClient
+	adminv1.BindingServiceClient
+	adminv1.JobServiceClient
+	adminv1.MappingServiceClient
+	adminv1.PactServiceClient
+
+	terms    *pact.Pact
+	list     *adminv1.ListConnectionsResponse
+	mappings []*adminv1.Mapping
+	previews []*adminv1.SetupPreview
+	plan     *adminv1.Plan
+	// The answers to the next requests.
+	saveResponse   *adminv1.SaveConnectionResponse
+	createResponse *adminv1.CreateSetupResponse
+	// The last requests.
+	created  *adminv1.CreateSetupRequest
+	started  *adminv1.StartSetupRequest
+	accepted *adminv1.AcceptInvitationRequest
+	removed  string
+}
+
+func newClient(t *testing.T) (*webtest.Client, *fake) {
+	_, terms, err := builtin.Pact("ticket", "ops", "acme", "globex")
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := &fake{
+		terms: terms, saveResponse: &adminv1.SaveConnectionResponse{}, createResponse: &adminv1.CreateSetupResponse{Pact: "ops"},
+		list: &adminv1.ListConnectionsResponse{Connections: []*adminv1.ConnectionInfo{
+			{Name: "jira", Connector: "jira", Title: "Jira", Settings: map[string]string{"url": hostile}}, {Name: "desk", Connector: "zendesk", Title: "Zendesk"},
+		}},
+		mappings: []*adminv1.Mapping{{System: "desk", Connection: "desk", Pact: "ops"}, {System: "jira", Connection: "jira", Pact: "ops"}},
+		previews: []*adminv1.SetupPreview{{System: "desk", Read: 3, Shared: 2, Sends: []string{"title"}}, {System: "jira", Read: 1}},
+	}
+	c := webtest.New(t)
+	Register(c.Site, &admin.API{SetupServiceClient: f, BindingServiceClient: f, JobServiceClient: f, MappingServiceClient: f, PactServiceClient: f})
+	return c, f
+}
+
+func (f *fake) info() *adminv1.PactInfo {
+	return &adminv1.PactInfo{Name: "ops", State: adminv1.PactState_PACT_STATE_ACTIVE, Active: &adminv1.PactVersion{Document: f.terms.Encode()}}
+}
+
+func (f *fake) ListPacts(context.Context, *adminv1.ListPactsRequest) (*adminv1.ListPactsResponse, error) {
+	return &adminv1.ListPactsResponse{Pacts: []*adminv1.PactInfo{f.info()}}, nil
+}
+
+func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	return &adminv1.GetPactResponse{Pact: f.info()}, nil
+}
+
+func (f *fake) PreviewInvitation(context.Context, *adminv1.PreviewInvitationRequest) (*adminv1.PreviewInvitationResponse, error) {
+	globex := &adminv1.PactAgent{Site: "globex", Agent: "main", Fingerprint: "bbbb"}
+	return &adminv1.PreviewInvitationResponse{Self: &adminv1.PactAgent{Site: "acme"}, Invitation: &adminv1.PactInvitation{
+		Pact: "ops", Site: "acme", Hash: "h1", Document: f.terms.Encode(), Inviter: &adminv1.PactSignature{Signer: globex}, Agents: []*adminv1.PactAgent{globex},
+	}}, nil
+}
+
+func (f *fake) AcceptInvitation(_ context.Context, req *adminv1.AcceptInvitationRequest) (*adminv1.AcceptInvitationResponse, error) {
+	f.accepted = req
+	return &adminv1.AcceptInvitationResponse{}, nil
+}
+
+func (f *fake) CheckPactBindings(context.Context, *adminv1.CheckPactBindingsRequest) (*adminv1.CheckPactBindingsResponse, error) {
+	return &adminv1.CheckPactBindingsResponse{}, nil
+}
+
+func (f *fake) ListMappings(context.Context, *adminv1.ListMappingsRequest) (*adminv1.ListMappingsResponse, error) {
+	return &adminv1.ListMappingsResponse{Mappings: f.mappings}, nil
+}
+
+func (f *fake) ListConnections(context.Context, *adminv1.ListConnectionsRequest) (*adminv1.ListConnectionsResponse, error) {
+	return f.list, nil
+}
+
+func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (*adminv1.ListConnectorsResponse, error) {
+	address, tickets := []*adminv1.ConnectorSetting{{Key: "url", Label: "Address", Required: true}}, []string{builtin.Ticket}
+	auth := []*adminv1.ConnectorAuth{{Method: "basic", Title: "Basic", SecretLabel: "Password"}, {Method: "app", Title: "App", SecretLabel: "Key", SecretIsKey: true}}
+	return &adminv1.ListConnectorsResponse{Connectors: []*adminv1.ConnectorInfo{
+		{Name: "jira", Title: "Jira", Group: "Issue trackers", Pacts: tickets, Settings: address, Auth: auth, Scope: []*adminv1.ConnectorSetting{{Key: "project", Label: "Project", Required: true}}},
+		{Name: "sandbox", Title: "Sandbox", Auth: auth},
+		{Name: "zendesk", Title: "Zendesk", Group: "Help desks", HelpDesk: true, Pacts: tickets, Settings: address, Auth: auth},
+	}}, nil
+}
+
+func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
+	for _, c := range f.list.Connections {
+		if c.Name == req.Name && req.Secret != "secret of "+c.Name {
+			return &adminv1.SaveConnectionResponse{Problems: []*adminv1.SettingProblem{{Key: "name", Message: "taken"}}}, nil
+		}
+	}
+	return f.saveResponse, nil
+}
+
+func (f *fake) ListScopes(context.Context, *adminv1.ListScopesRequest) (*adminv1.ListScopesResponse, error) {
+	return &adminv1.ListScopesResponse{Scopes: []*adminv1.ScopeChoice{{Value: "OPS", Title: hostile}}}, nil
+}
+
+func (f *fake) ListSetups(context.Context, *adminv1.ListSetupsRequest) (*adminv1.ListSetupsResponse, error) {
+	return &adminv1.ListSetupsResponse{Setups: []*adminv1.PendingSetup{{Systems: []string{"desk", "jira"}}}}, nil
+}
+
+func (f *fake) CreateSetup(_ context.Context, req *adminv1.CreateSetupRequest) (*adminv1.CreateSetupResponse, error) {
+	f.created = req
+	return f.createResponse, nil
+}
+
+func (f *fake) PreviewSetup(context.Context, *adminv1.PreviewSetupRequest) (*adminv1.PreviewSetupResponse, error) {
+	return &adminv1.PreviewSetupResponse{Revision: "r1", PactActive: true, Previews: f.previews}, nil
+}
+
+func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
+	check := &adminv1.SetupCheck{System: "jira", Outcome: adminv1.SetupCheck_OUTCOME_WARNING, Message: hostile, Next: "entente doctor"}
+	if req.Trial && !req.Outside {
+		return &adminv1.CheckSetupResponse{Outside: []string{"globex"}}, nil
+	}
+	if req.Trial {
+		check.Trial, check.Outcome = true, adminv1.SetupCheck_OUTCOME_FAILED
+	}
+	return &adminv1.CheckSetupResponse{Checks: []*adminv1.SetupCheck{check}}, nil
+}
+
+func (f *fake) StartSetup(_ context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
+	if f.started = req; req.Revision != "r1" {
+		return nil, adminrpc.Invalidf("the file has changed")
+	}
+	return &adminv1.StartSetupResponse{Running: true}, nil
+}
+
+func (f *fake) RemoveSync(_ context.Context, req *adminv1.RemoveSyncRequest) (*adminv1.RemoveSyncResponse, error) {
+	f.removed = req.Pact
+	return &adminv1.RemoveSyncResponse{}, nil
+}
+
+func (f *fake) StartPlan(context.Context, *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
+	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
+}
+
+func (f *fake) GetPlan(context.Context, *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
+	return &adminv1.GetPlanResponse{Plan: f.plan}, nil
+}
+
+func wantLocation(t *testing.T, r *webtest.Result, want string) {
+	t.Helper()
+	if got := r.Header.Get("Location"); got != want {
+		t.Errorf("the next page is %q, want %q: %s", got, want, r.Text)
+	}
+}
+
+func TestSystems(t *testing.T) {
+	c, f := newClient(t)
+	c.Get("/setup").Want("Continue where you left off", "Zendesk ⇄ Jira", "Help desks", "a=use:jira", "b=partner").WantNot("Sandbox", "a=partner")
+	c.Post("/setup").Want("Choose a system.")
+	c.Post("/setup", "a", "new:zendesk", "a.url", "https://old.example", "pick", "a=new:jira").Want("Password").WantNot("old.example")
+	c.Post("/setup", "a", "new:jira", "a.url", "https://kept.example", "pick", "a.method=app").Want("<textarea", "kept.example")
+	wantLocation(t, c.Post("/setup", "a", "new:jira", "b", "use:desk"), "/setup/records?a=jira-2&b=desk")
+	wantLocation(t, c.Post("/setup", "a", "use:jira", "b", "partner", "partner", "Globex Ltd"), "/setup/records?a=jira&partner=globex-ltd")
+	wantLocation(t, c.Get("/setup?system=jira"), "/syncs/ops/fields?setup=1")
+
+	f.saveResponse.Test = &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: "it is down", Detail: hostile}
+	c.Post("/setup", "a", "new:jira", "a.secret", "hunter2", "b", "new:zendesk", "b.method", "app", "b.secret", "hunter2").Want("It is down.").WantNot("hunter2")
+	c.Post("/setup/discard", "sync", "ops").Follow().Want("Discarded")
+	if f.removed != "ops" {
+		t.Errorf("removed %q", f.removed)
+	}
+}
+
+func TestSubmittingASystemAgainAddsNoConnection(t *testing.T) {
+	c, _ := newClient(t)
+	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:zendesk", "b.secret", "secret of desk"), "/setup/records?a=jira&b=desk")
+	wantLocation(t, c.Post("/setup", "a", "new:jira", "a.secret", "secret of jira", "b", "new:jira", "b.secret", "secret of jira"), "/setup/records?a=jira&b=jira-2")
+}
+
+func TestNoFormIfItCannotBeSaved(t *testing.T) {
+	c, f := newClient(t)
+	for _, path := range []string{"/setup", "/setup/invitation", "/setup/records?a=jira&b=desk", "/setup/check?sync=ops", "/setup/start?sync=ops"} {
+		c.Viewer().Get(path).Want("Only an administrator").WantNot("Continue")
+		for _, reason := range []string{"cannot write", "has a standby"} {
+			f.list.ReadOnly, f.list.HasStandby = reason == "cannot write", reason == "has a standby"
+			c.Get(path).Want(reason).WantNot("Continue")
+		}
+	}
+}
+
+func TestHelpDeskEscalatesByDefault(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/records?a=jira&b=desk"
+	c.Get(path).Want(`value="escalate-reversed" checked`, "Escalate from Zendesk to Jira", `<option value="OPS" selected`).WantNot("Escalate from Jira")
+	form := []string{"template", "escalate-reversed", "a.project", "OPS"}
+	wantLocation(t, c.Post(path, form...), "/syncs/ops/fields?setup=1")
+	if sides := f.created.Sides; f.created.Builtin != "ticket" || sides[0].Connection != "desk" || sides[0].Template != "escalate-from" || sides[1].Scope["project"] != "OPS" {
+		t.Errorf("sent %v", f.created)
+	}
+	f.createResponse = &adminv1.CreateSetupResponse{Problems: []*adminv1.SettingProblem{{Side: 1, Key: "project", Message: "no such project"}}}
+	c.Post(path, append(form, "a.by-name", "NOPE")...).Want("No such project.", `value="NOPE"`, `class="fold" open`)
+	f.createResponse = &adminv1.CreateSetupResponse{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
+	c.Post(path, form...).Want("Run them and continue")
+	f.createResponse = &adminv1.CreateSetupResponse{Pact: "ops", Notes: []string{hostile}}
+	if c.Post(path, append(form, "prepare", "PREPARE_RUN")...).Want("Know this", "/syncs/ops/fields"); f.created.Prepare != adminv1.CreateSetupRequest_PREPARE_RUN {
+		t.Errorf("sent %v", f.created)
+	}
+}
+
+func TestInvitation(t *testing.T) {
+	c, f := newClient(t)
+	f.mappings = nil
+	title, _ := f.terms.Field("title")
+	title.Conflict, title.Default, title.Writers = pact.Prefer("globex"), hostile, []crdt.Site{"globex"}
+	f.terms.Limits.HistoryDays, f.terms.Deletes, f.terms.Unencrypted = pact.HistoryDaysMax, []crdt.Site{"globex"}, true
+	c.Get("/setup/invitation").Want("Invitation from globex", "the edit of globex wins", "for 36525 days", "Deletes by globex", "Encryption is off", `value="h1"`)
+	if c.Post("/setup/invitation", "hash", "h0").Want("Choose a system."); f.accepted != nil {
+		t.Error("accepted without a system")
+	}
+	const next = "/setup/records?a=jira&invited=1&sync=ops"
+	if wantLocation(t, c.Post("/setup/invitation", "hash", "h0", "a", "use:jira"), next); f.accepted.GetHash() != "h0" {
+		t.Errorf("accepted %v, want the hash that was shown", f.accepted)
+	}
+	c.Get(next).Want(`value="escalate-to" checked`)
+	wantLocation(t, c.Post(next, "template", "escalate-to"), "/setup/check?invited=1&sync=ops")
+}
+
+func TestCheck(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/check?sync=ops"
+	f.previews[0].Samples = []*adminv1.SetupSample{{Number: hostile, Values: map[string]string{"title": hostile}, Problems: map[string]string{"priority": hostile}}}
+	c.Get(path).Want("1 problem", "/setup/start?sync=ops").WantNot("entente doctor", "Start syncing", "anyway")
+	c.Get(path+"&invited=1").Want("Start syncing", `value="r1"`)
+	f.previews[1].Errors = []string{hostile}
+	c.Get(path).Want("must be corrected").WantNot("/setup/start")
+
+	f.plan = &adminv1.Plan{Id: "1", System: "jira", State: adminv1.Plan_STATE_RUNNING}
+	c.Post("/setup/dry-run?sync=ops", "system", "jira").Follow().Want("Reading the records", "data-live", path)
+	f.plan.State, f.plan.Outcome = adminv1.Plan_STATE_DONE, &adminv1.PlanOutcome{
+		Incoming: &adminv1.PlanTotals{Creates: 1200}, Warnings: []*adminv1.NotificationWarning{{Site: "globex", Advice: hostile}},
+	}
+	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200")
+	f.plan.State, f.plan.Error = adminv1.Plan_STATE_FAILED, hostile
+	c.Get("/setup/dry-run?plan=1").Want("did not finish")
+}
+
+func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
+	c, _ := newClient(t)
+	const path = "/setup/trial?sync=ops"
+	c.Get(path).Want("Run the trial").WantNot(`name="outside"`)
+	c.Post(path).Want("would reach globex", `name="outside"`)
+	c.Post(path, "outside", "true").Want("The trial has failed").WantNot("entente doctor")
+	c.Post("/setup/start?sync=ops", "revision", "r1", "trial", "true").Want("would reach globex")
+}
+
+func TestStart(t *testing.T) {
+	c, f := newClient(t)
+	const path = "/setup/start?sync=ops"
+	c.Get(path).Want("Zendesk has 2 records", `value="later" checked`).WantNot("the same records")
+	c.Post(path, "revision", "r0", "existing", "copy").Want("The file has changed.", `value="copy" checked`)
+	f.previews[1].Shared = 1
+	c.Get(path).Want("the same records")
+	for answer, want := range map[string][2]bool{"later": {false, false}, "copy": {true, true}, "decide": {true, false}} {
+		if wantLocation(t, c.Post(path, "revision", "r1", "existing", answer), "/syncs/ops"); [2]bool{f.started.Existing, f.started.Distinct} != want {
+			t.Errorf("%s sent %v", answer, f.started)
+		}
+	}
+	f.previews[0].Untimed = true
+	c.Get(path).Want("All existing records", `value="decide" checked`).WantNot("Only from now on")
+	f.mappings = f.mappings[:1]
+	wantLocation(t, c.Post(path+"&partner=globex", "revision", "r1"), "/syncs/ops/invite?partner=globex")
+}
+
+func TestSecondScreenIsSubmittedAgain(t *testing.T) {
+	c, f := newClient(t)
+	f.terms.Members, f.mappings[1].Scope = []crdt.Site{"acme"}, map[string]string{"project": "OPS"}
+	const path = "/setup/records?a=jira&b=desk"
+	form := []string{"template", "mirror", "a.project", "OPS"}
+	if c.Post(path, form...).Want("You have already begun", "/syncs/ops/fields?setup=1", `name="replace" value="ops"`); f.created != nil {
+		t.Fatalf("created a second sync: %v", f.created)
+	}
+	if c.Post(path, "template", "mirror", "a.project", "DEV", "replace", "ops"); f.created == nil || f.removed != "" {
+		t.Errorf("for another project, created %v and removed %q", f.created, f.removed)
+	}
+	if wantLocation(t, c.Post(path, append(form, "replace", "ops")...), "/syncs/ops/fields?setup=1"); f.removed != "ops" {
+		t.Errorf("removed %q", f.removed)
+	}
+}

@@ -1,0 +1,220 @@
+package syncpage
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+// briefWait is how long a wait such as that for the feed stays off the page, which would otherwise jump with every change.
+const briefWait = 10 * time.Second
+
+const codeProposal = "pact.proposal"
+
+// entry is one of the agent's problems, as the list at the top of the page shows it.
+type entry struct {
+	*adminv1.Problem
+	Title string
+	// Action labels the link to URL. Both are empty if the console cannot fix the problem.
+	Action, URL string
+	// AdminOnly hides the link from viewers.
+	AdminOnly bool
+	// Resume names the system or sync that a button resumes.
+	Resume string
+}
+
+// Tone returns the entry's color and icon.
+func (e entry) Tone() web.Tone {
+	switch {
+	case e.Resume != "":
+		return web.TonePause
+	case e.Severity == problem.Critical:
+		return web.ToneBad
+	case e.Severity == problem.Warning:
+		return web.ToneWarn
+	}
+	return web.ToneWait
+}
+
+// Text returns the cause as a sentence.
+func (e entry) Text() string { return web.Sentence(e.Message) }
+
+// affects reports whether the problem concerns a pact.
+func (e entry) affects(pact string) bool {
+	return len(e.Pacts) == 0 && e.Subject == "" || slices.Contains(e.Pacts, pact)
+}
+
+// snapshot is the state of an agent from which the page is built.
+type snapshot struct {
+	now      time.Time
+	status   *adminv1.AgentStatus
+	self     *adminv1.PactAgent
+	syncs    []*display.Sync
+	activity []*adminv1.SystemActivity
+	// incomplete is why syncs or activity are missing, or nil.
+	incomplete error
+}
+
+// problems returns the agent's list with titles and links.
+func (s *snapshot) problems() (all []entry) {
+	for _, p := range s.status.Problems {
+		isBrief := p.Severity == problem.Info && p.Blocking && s.now.Sub(p.Since.AsTime()) < briefWait
+		if !isBrief && p.Code != admin.CodeNoPact { // the page has an invitation to set one up
+			e := entry{Problem: p, Title: titleOf(p)}
+			s.addLink(&e)
+			all = append(all, e)
+		}
+	}
+	for _, sync := range s.syncs {
+		all = s.mergePauses(all, sync)
+	}
+	if s.incomplete != nil {
+		all = append(all, entry{Title: "Part of this page could not be loaded", Problem: &adminv1.Problem{
+			Severity: problem.Info, Since: timestamppb.New(s.now), Message: s.incomplete.Error(), Remedy: "Syncs or figures may be missing. This is retried.",
+		}})
+	}
+	return all
+}
+
+// mergePauses replaces the entries of a sync's paused systems with one, if the same pause applies to all its systems.
+func (s *snapshot) mergePauses(all []entry, sync *display.Sync) []entry {
+	isPause := func(e entry) bool { return e.Code == admin.CodeSystemPaused && slices.Contains(e.Pacts, sync.Name) }
+	first := slices.IndexFunc(all, isPause)
+	if first < 0 {
+		return all
+	}
+	// The predicate of a message has the pause's author, end and reason.
+	predicate := func(e entry) string { return strings.TrimPrefix(e.Message, "system "+e.Subject+" ") }
+	p, alike, systems := all[first], 0, 0
+	for _, e := range all {
+		if isPause(e) && predicate(e) == predicate(p) {
+			alike++
+		}
+	}
+	for _, system := range s.status.Systems {
+		if system.Pact == sync.Name {
+			systems++
+		}
+	}
+	if systems < 2 || alike != systems {
+		return all
+	}
+	return slices.Insert(slices.DeleteFunc(all, isPause), first, entry{Title: sync.Title() + " is paused", Resume: sync.Name, Problem: &adminv1.Problem{
+		Code: p.Code, Severity: p.Severity, Since: p.Since, Subject: sync.Name, Pacts: p.Pacts, Message: "every system of this sync " + predicate(p), Remedy: p.Remedy,
+	}})
+}
+
+// titles has a headline for each common code. %s stands for the subject, and %i for the instance.
+var titles = map[string]string{
+	admin.CodeEngineFailed:        "The agent has stopped syncing",
+	admin.CodeEngineStalled:       "The agent has stopped syncing",
+	admin.CodeDiskFull:            "The agent's disk is full",
+	admin.CodeHubDisconnected:     "The hub is unreachable",
+	admin.CodeHubSilent:           "The hub is unreachable",
+	"agent.revoked":               "The hub has revoked this agent",
+	"leader.none":                 "The hub has no leader",
+	"hub.disk_low":                "The hub's disk is full",
+	admin.CodeCertificateExpiring: "A certificate expires soon",
+	admin.CodeCertificateExpired:  "A certificate has expired",
+	admin.CodeClockSkew:           "A clock is wrong",
+	admin.CodeConfigRejected:      "A change of the configuration was rejected",
+	admin.CodeCopiesDiffer:        "This standby differs from the active copy",
+	admin.CodeNoBinding:           "No system is connected to %s",
+	admin.CodePactRefused:         "The hub refuses the pact %s",
+	admin.CodeReseeding:           "The hub is recovering the data of %s",
+	admin.CodeOpsDelayed:          "Your changes in %s are waiting for the hub",
+	admin.CodeFeedBehind:          "Incoming changes in %s are waiting",
+	admin.CodeKeyMissing:          "An encryption key of %s is missing",
+	admin.CodeConflictsOpen:       "%s has conflicts to review",
+	admin.CodePartnerOffline:      "%i is offline",
+	admin.CodePartnerUnapplied:    "%i has not applied some of your changes",
+	admin.CodePartnerDiffers:      "Some records differ at %i",
+	admin.CodePartnerNotSyncing:   "%i is not syncing",
+	admin.CodePartnerPaused:       "%i is paused",
+	codeProposal:                  "A partner proposes a change to %s",
+	"pact.member_gone":            "A partner no longer takes part in %s",
+	"pact.agents_changed":         "The agents of %s have changed",
+	"pact.removed":                "You were removed from %s",
+	"pact.suspended":              "%s is suspended",
+	admin.CodeAuthFailed:          "The credentials of %s were rejected",
+	"system.unavailable":          "%s is unreachable",
+	"system.throttled":            "%s is limiting requests",
+	"system.denied":               "The account in %s lacks a permission",
+	admin.CodeSystemStopped:       "%s is stopped",
+	admin.CodeSystemPaused:        "%s is paused",
+	admin.CodeSystemSlow:          "%s is slow to respond",
+	admin.CodeEntriesHidden:       "Comments or files of %s are hidden",
+	admin.CodeFieldMissing:        "%s no longer has a mapped field",
+	admin.CodeVerifyDifferent:     "Records in %s differ",
+	admin.CodeVerifyUnreadable:    "Records in %s could not be checked",
+	admin.CodeJobRunning:          "A backfill of %s is running",
+	admin.CodeSetupUnfinished:     "The setup of %s is not finished",
+}
+
+func titleOf(p *adminv1.Problem) string {
+	title, known := titles[p.Code]
+	switch {
+	case hasCommand(p, "holds"):
+		return fmt.Sprintf("%s on hold in %s: %s", web.Count(p.Count, "change"), p.Subject, codes.ForHold(p.Code).Title)
+	case hasCommand(p, "brakes"):
+		return "A brake in " + p.Subject + " is holding changes"
+	case known:
+		return strings.NewReplacer("%s", p.Subject, "%i", p.Instance).Replace(title)
+	case p.Severity == problem.Info:
+		return "A note about " + cmp.Or(p.Subject, "the agent")
+	}
+	return cmp.Or(p.Subject, "The agent") + " needs your attention"
+}
+
+// hasCommand reports whether the command for a problem is the given one, or one of that group.
+func hasCommand(p *adminv1.Problem, name string) bool {
+	return len(p.Command) > 0 && p.Command[0] == name
+}
+
+// addLink adds the page that takes the place of the problem's command.
+func (s *snapshot) addLink(e *entry) {
+	name := url.PathEscape(e.Subject)
+	isConnection := slices.ContainsFunc(s.status.Connections, func(c *adminv1.ConnectionStatus) bool { return c.Connection == e.Subject })
+	switch {
+	case e.Code == admin.CodeSystemPaused:
+		e.Resume = e.Subject
+	case e.Code == admin.CodeSetupUnfinished && len(e.Pacts) > 0:
+		e.Action, e.URL, e.AdminOnly = "Finish setup", web.URL("/setup", "sync", e.Pacts[0]), true
+	case e.Code == admin.CodeNoBinding:
+		e.Action, e.URL, e.AdminOnly = "Connect a system", web.URL("/setup", "sync", e.Subject), true
+	case e.Code == admin.CodePartnerUnapplied:
+		e.Action, e.URL = "Show the changes", web.URL("/records/unapplied", "pact", e.Subject)
+	case e.Code == admin.CodeAuthFailed:
+		e.Action, e.URL = "Update credentials", "/connections/"+name
+	case e.Code == codeProposal:
+		e.Action, e.URL = "See the change", "/syncs/"+name
+	case e.Code == admin.CodeSystemStopped && e.Instance == "connector.not_started":
+		e.Action, e.URL = "Check systems", "/connections"
+	case e.Code == admin.CodeSystemStopped, e.Code == admin.CodeFieldMissing:
+		e.Action, e.URL = "View rules", "/mappings/"+name
+	case hasCommand(e.Problem, "holds"):
+		e.Action, e.URL = "Fix in inbox", web.URL("/inbox", "system", e.Subject)
+	case hasCommand(e.Problem, "brakes"):
+		e.Action, e.URL = "Review brake", web.URL("/inbox/brake", "system", e.Subject, "kind", strings.TrimPrefix(e.Code, "brake."))
+	case hasCommand(e.Problem, "conflicts"):
+		e.Action, e.URL = "Review conflicts", web.URL("/inbox", "pact", e.Subject)
+	case hasCommand(e.Problem, "backfill"):
+		e.Action, e.URL = "View progress", "/backfills"
+	case hasCommand(e.Problem, "pact"):
+		e.Action, e.URL = "View members", "/partners/"+name
+	case isConnection:
+		e.Action, e.URL = "Check connection", "/connections/"+name
+	}
+}

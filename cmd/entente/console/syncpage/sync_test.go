@@ -1,0 +1,154 @@
+package syncpage
+
+import (
+	"context"
+	"net/http"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/cmd/entente/console/webtest"
+	"github.com/entente-sync/entente/crdt/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+func jiraSystem() webtest.Systems {
+	row := func(from, to string) *adminv1.ValueRow {
+		return &adminv1.ValueRow{From: &adminv1.ValueChoice{Value: from, Label: from}, To: to}
+	}
+	return webtest.Systems{
+		Connections: []*adminv1.ConnectionInfo{{Name: "cloud", Title: "Jira", Settings: map[string]string{}}},
+		Drafts: []*adminv1.EditDraftResponse{{
+			Mapping:     &adminv1.Mapping{System: "jira", Connection: "cloud", Pact: "tickets", RecordType: "ticket", Scope: map[string]string{"project": "OPS"}},
+			LocalFields: []*adminv1.LocalField{{Name: "summary", Label: webtest.Hostile}, {Name: "cf_1", Label: "External ID"}},
+			Rules: []*adminv1.FieldRule{
+				{Field: "title", Source: "x", LocalFields: []string{"summary"}, Directions: []string{"both"}, Keys: map[string]string{"direction": "send"}},
+				{
+					Field: "status", Source: "x", LocalFields: []string{"status"}, Directions: []string{"both"},
+					Send:    []*adminv1.ValueRow{row("To Do", "open"), row("Backlog", "open"), row(webtest.Hostile, "")},
+					Receive: []*adminv1.ValueRow{row("open", "To Do")},
+				},
+			},
+		}},
+	}
+}
+
+func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPactResponse, error) {
+	return &adminv1.GetPactResponse{Pact: f.pact, Self: &adminv1.PactAgent{Site: "acme"}}, nil
+}
+
+func (f *fake) ListVerifications(context.Context, *adminv1.ListVerificationsRequest) (*adminv1.ListVerificationsResponse, error) {
+	return &adminv1.ListVerificationsResponse{Verifications: f.verifications}, nil
+}
+
+func (f *fake) StartVerification(_ context.Context, req *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
+	f.verifications = []*adminv1.Verification{{System: "jira", Pact: req.Name, State: adminv1.Verification_STATE_READING, Done: 10, Total: 1200}}
+	return &adminv1.StartVerificationResponse{}, nil
+}
+
+func (*fake) ListDifferingRecords(context.Context, *adminv1.ListDifferingRecordsRequest) (*adminv1.ListDifferingRecordsResponse, error) {
+	return &adminv1.ListDifferingRecordsResponse{Records: []*adminv1.DifferingRecord{{Key: "7", Number: "OPS-7"}}}, nil
+}
+
+func (f *fake) RemoveSync(_ context.Context, req *adminv1.RemoveSyncRequest) (*adminv1.RemoveSyncResponse, error) {
+	f.removed = req.Pact
+	return &adminv1.RemoveSyncResponse{}, nil
+}
+
+func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
+	f.connection, f.Systems.Connections[0].Settings = req, req.Settings
+	return &adminv1.SaveConnectionResponse{}, nil
+}
+
+func TestFieldTable(t *testing.T) {
+	f := newFake()
+	c := f.serve(t)
+	c.Get("/syncs/tickets").Want("Agreed with globex", "Only from Jira OPS", "To Do corresponds to Open", "Backlog becomes Open", "Not mapped comes from In progress, Done",
+		"Not synced", "/syncs/tickets/fields/new", "/syncs/tickets/fields/edit?field=status")
+	c.Get("/syncs/other").Want("There is no sync")
+	f.Drafts[0].Mapping.ReadOnly = "the agent has a standby"
+	c.Get("/syncs/tickets").WantNot("Add a field")
+}
+
+func TestThirdScreenPassesItsParametersOn(t *testing.T) {
+	c := newFake().serve(t)
+	c.Get("/syncs/tickets/fields?setup=1&partner=initech").Want("Setup steps", "Continue", `action="/setup/check"`, `name="sync" value="tickets"`,
+		`name="partner" value="initech"`, "/fields/new?back=%2Fsyncs%2Ftickets%2Ffields%3Fsetup%3D1%26partner%3Dinitech").WantNot("data-live")
+	c.Viewer().Get("/syncs/tickets/fields?setup=1").Follow().WantNot("Continue")
+}
+
+func TestProposals(t *testing.T) {
+	f := newFake()
+	terms, err := pact.Decode(f.pact.Active.Document)
+	if err != nil {
+		t.Fatal(err)
+	}
+	terms.Version, terms.Fields = 2, append(terms.Fields, pact.Field{Name: "zone", Type: pact.TypeText})
+	v := &adminv1.PactVersion{Number: 2, Hash: "h2", Document: terms.Encode(), Members: f.pact.Active.Members, Proposer: "globex", NeedsAcceptance: true}
+	f.pact.Proposals = []*adminv1.PactVersion{v}
+	c := f.serve(t)
+	c.Get("/syncs/tickets").Want("globex proposes to add the field Zone", `href="/partners/tickets/proposals/h2">Review the change`)
+
+	v.Proposer, v.NeedsAcceptance, v.Missing = "acme", false, []string{"globex"}
+	f.Drafts[0].QueuedEdits = []*adminv1.DraftEdit{{Kind: adminv1.DraftEdit_KIND_LOCAL_FIELD, Field: "zone", Value: "cf_1"}}
+	c.Get("/syncs/tickets").Want("The sync keeps running", "External ID", "Zone Waiting for an answer")
+
+	v.Rejection = &adminv1.PactRejection{Signature: &adminv1.PactSignature{Signer: &adminv1.PactAgent{Site: "globex"}}, Reason: webtest.Hostile}
+	c.Get("/syncs/tickets").Want("Your proposal to add the field Zone was rejected by globex").WantNot("External ID")
+}
+
+func TestVerification(t *testing.T) {
+	f := newFake()
+	c := f.serve(t)
+	c.Get("/syncs/tickets").Want("Not verified yet", "Verify now")
+	c.Post("/syncs/tickets/verify").Follow().Want("Verifying: 10 of 1,200 records").WantNot("Verify now")
+	v := f.verifications[0]
+	v.State, v.Finished, v.Equal = adminv1.Verification_STATE_DONE, at(-3*time.Hour), 1198
+	c.Get("/syncs/tickets").Want("Verified 3 hours ago. No differences in the 1,198 records")
+	v.Differing = 2
+	c.Get("/syncs/tickets").Want("Differences in 2 of 1,200 records", "OPS-7 in jira")
+	v.State, v.ErrorMessage = adminv1.Verification_STATE_FAILED, webtest.Hostile
+	c.Get("/syncs/tickets").Want("The last verification of jira failed").WantNot("Verified")
+}
+
+func TestRemove(t *testing.T) {
+	f := newFake()
+	f.Pacts[0].Outbox = 3
+	c := f.serve(t)
+	c.Get("/syncs/tickets/remove").Want("Remove Jira OPS ⇄ globex?", "3 edits of yours will not be delivered")
+	for _, path := range []string{"/syncs/tickets/remove", "/syncs/tickets/schedule?connection=cloud"} {
+		if get, post := c.Viewer().Get(path), c.Viewer().Post(path); get.Status != http.StatusForbidden || post.Status != http.StatusForbidden || f.removed != "" {
+			t.Fatalf("%s: a viewer got status %d and %d", path, get.Status, post.Status)
+		}
+	}
+	if c.Post("/syncs/tickets/remove").Follow().Want("Removed the sync"); f.removed != "tickets" {
+		t.Errorf("removed %q", f.removed)
+	}
+}
+
+func TestSchedule(t *testing.T) {
+	f := newFake()
+	c := f.serve(t)
+	const path = "/syncs/tickets/schedule?connection=cloud"
+	c.Get(path).Want("All the time").WantNot("Time zone")
+	c.Post(path, "kind", "between").Want("Until", "Time zone")
+	if c.Post(path, "kind", "between", "from", "9", "until", "8", "save", "true").Want("Choose a later hour"); f.connection != nil {
+		t.Fatalf("saved %v", f.connection)
+	}
+	for _, test := range []struct{ kind, cron, text string }{
+		{"between", "* 8-17 * * MON-FRI", "Syncs from 8:00 to 18:00 from Monday to Friday (Europe/Berlin)"},
+		{"daily", "0 8 * * MON-FRI", "Syncs at 8:00"},
+		{"quarter", "*/15 * * * MON-FRI", "every 15 minutes"},
+		{"", "", "Saved the schedule"},
+	} {
+		c.Post(path, "kind", test.kind, "from", "8", "until", "18", "days", "MON-FRI", "time_zone", "Europe/Berlin", "save", "true").Follow().Want(test.text)
+		if got := f.connection.Settings; got["schedule"] != test.cron || (got["time_zone"] == "") != (test.cron == "") {
+			t.Errorf("%s: saved %v", test.kind, got)
+		}
+	}
+	f.Systems.Connections[0].Settings = map[string]string{"schedule": "5 4 1 * *"}
+	c.Get(path).Want("As in the agent's file: 5 4 1 * *")
+	c.Post(path, "kind", "custom", "save", "true").Follow()
+	if _, changed := f.connection.Settings["schedule"]; changed {
+		t.Errorf("replaced a schedule that the form cannot show: %v", f.connection)
+	}
+}

@@ -1,0 +1,146 @@
+// Package syncpage serves the console's start page, which lists the syncs and whether anything is wrong, and the page
+// of each sync: its health, its last verification and its fields. It also pauses, schedules and removes a sync.
+//
+// Within cmd/entente, it may import codes, display, mapping and web.
+package syncpage
+
+import (
+	"cmp"
+	"context"
+	"embed"
+	"errors"
+	"html/template"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	"github.com/entente-sync/entente/cmd/entente/display"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
+)
+
+//go:embed *.html
+var files embed.FS
+
+type pages struct {
+	api   *admin.API
+	views *web.Templates
+	now   func() time.Time
+}
+
+// Register adds the section's pages to site.
+func Register(site *web.Site, api *admin.API) {
+	p := &pages{api: api, views: site.Parse(files, template.FuncMap{"words": mapping.Words, "progress": display.Progress, "aloud": display.Words}), now: site.Now}
+	site.Handle("GET /{$}", p.list)
+	site.Handle("GET /syncs", p.list)
+	site.Handle("GET /syncs/{sync}", p.withSync(p.show))
+	site.Handle("GET /syncs/{sync}/fields", p.withSync(p.checkFields))
+	site.Handle("POST /syncs/{sync}/verify", p.withSync(p.verify))
+	for _, method := range []string{http.MethodGet, http.MethodPost} {
+		site.Handle(method+" /syncs/{sync}/schedule", p.withSync(p.schedule))
+		site.Handle(method+" /syncs/{sync}/remove", p.withSync(p.remove))
+	}
+	site.Handle("GET /pause", p.askPause)
+	site.Handle("POST /pause", p.pause)
+	site.Handle("POST /resume", p.resume)
+}
+
+// Banners returns the messages that every page shows for a status: that the agent is a standby, and
+// the most urgent reason why changes do not sync.
+func Banners(status *adminv1.AgentStatus, now time.Time) (banners []web.Banner) {
+	if f := status.Failover; f.GetStandby() {
+		active := "No copy is active at the moment."
+		if f.ActiveCopy != "" {
+			active = "Use the console of " + f.ActiveCopy + ", which is active."
+		}
+		banners = append(banners, web.Banner{Tone: web.ToneInfo, Text: "This copy of the agent is a standby, so it has no records and makes no changes. " + active})
+	}
+	s := &snapshot{now: now, status: status}
+	outages := slices.DeleteFunc(s.problems(), func(e entry) bool { return e.Severity != problem.Critical })
+	if len(outages) == 0 {
+		return banners
+	}
+	first := outages[0]
+	banner := web.Banner{Tone: web.ToneBad, Text: first.Title + ". Pages show the last known data.", Link: "/syncs#problems", LinkText: "See what to do"}
+	if status.DiskFull {
+		banner.Text = first.Title + ". Most pages are unavailable until there is space again."
+	}
+	if len(outages) > 1 {
+		banner.LinkText = "See all problems"
+	}
+	return append(banners, banner)
+}
+
+type listData struct {
+	Verdict  verdict
+	Problems []entry
+	Cards    []card
+	Standby  bool
+	Status   *adminv1.AgentStatus
+	// Self is nil if the pacts are unavailable.
+	Self *adminv1.PactAgent
+}
+
+func (p *pages) list(r *http.Request) (web.Response, error) {
+	s, err := p.load(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	data := listData{Problems: s.problems(), Standby: s.status.Failover.GetStandby(), Status: s.status, Self: s.self}
+	if !data.Standby {
+		data.Cards = s.cards(data.Problems)
+	}
+	data.Verdict = data.judge()
+	return p.views.Page("list.html", "Syncs", data).Live(), nil
+}
+
+func (p *pages) load(ctx context.Context) (*snapshot, error) {
+	status, err := p.api.Status(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s := &snapshot{now: p.now(), status: status}
+	if status.DiskFull || status.Failover.GetStandby() { // the other calls would be refused
+		return s, nil
+	}
+	pacts, pactsErr := p.api.ListPacts(ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	all, syncsErr := display.ListSyncs(ctx, p.api)
+	activity, activityErr := p.api.GetActivity(ctx, &adminv1.GetActivityRequest{})
+	s.self, s.syncs, s.activity, s.incomplete = pacts.GetSelf(), all, activity.GetSystems(), errors.Join(cmp.Or(pactsErr, syncsErr), activityErr)
+	return s, nil
+}
+
+// verdict answers whether anything is wrong. It is zero if nothing is set up.
+type verdict struct {
+	Tone        web.Tone
+	Title, Text string
+}
+
+func (d *listData) judge() verdict {
+	open := 0
+	for _, p := range d.Problems {
+		if p.Severity >= problem.Warning {
+			open++
+		}
+	}
+	attention := web.Count(open, "thing needs", "things need") + " your attention"
+	idle := func(c card) bool { return c.Tone != web.ToneOK && c.Tone != web.ToneInfo }
+	switch {
+	case open > 0 && d.Problems[0].Severity == problem.Critical && !d.Standby:
+		return verdict{web.ToneBad, "Syncing is interrupted", attention + "."}
+	case open > 0:
+		return verdict{web.ToneWarn, attention, ""}
+	case d.Standby:
+		return verdict{web.ToneOK, "This standby is ready", "It takes over if the active copy stops."}
+	case len(d.Cards) == 0 && len(d.Problems) == 0:
+		return verdict{}
+	case slices.ContainsFunc(d.Cards, func(c card) bool { return c.Tone == web.TonePause }):
+		return verdict{web.TonePause, "Syncing is paused", "It resumes by itself."}
+	case len(d.Cards) == 0 || slices.ContainsFunc(d.Cards, idle):
+		return verdict{web.ToneWait, "Waiting for a partner", "Nothing needs your attention."}
+	}
+	return verdict{web.ToneOK, "Everything is working", "Nothing needs your attention."}
+}

@@ -1,0 +1,105 @@
+package syncpage
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/cmd/entente/console/mapping"
+	"github.com/entente-sync/entente/cmd/entente/console/web"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// shownDifferences limits the records of each system that the page names.
+const shownDifferences = 10
+
+// verification sums up the last verifications of a sync's systems.
+type verification struct {
+	Tone web.Tone
+	Text string
+	// At is when the oldest of them finished, or nil.
+	At      *timestamppb.Timestamp
+	Running bool
+	// Records has some of those that differ.
+	Records []differingRecord
+}
+
+type differingRecord struct {
+	*adminv1.DifferingRecord
+	System string
+}
+
+func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verification {
+	all, err := p.api.Verifications(ctx, &adminv1.ListVerificationsRequest{Name: s.Name})
+	if err != nil {
+		return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
+	}
+	v := summarizeVerifications(all)
+	for _, one := range all {
+		if one.State != adminv1.Verification_STATE_DONE || one.Differing == 0 || len(v.Records) >= shownDifferences {
+			continue
+		}
+		// The counts are complete without the examples.
+		list, _ := p.api.ListDifferingRecords(ctx, &adminv1.ListDifferingRecordsRequest{System: one.System, Started: one.Started, PageSize: shownDifferences})
+		for _, r := range list.GetRecords() {
+			v.Records = append(v.Records, differingRecord{r, one.System})
+		}
+	}
+	return v
+}
+
+func summarizeVerifications(all []*adminv1.Verification) (v verification) {
+	var done, total, checked, intended, differing, unreadable, underWay uint32
+	var uncompared []string
+	var failure string
+	for _, one := range all {
+		done, total = done+one.Done, total+max(one.Done, one.Total)
+		intended, uncompared = intended+one.Intended, append(uncompared, one.Uncompared...)
+		switch one.State {
+		case adminv1.Verification_STATE_SKIPPED:
+		case adminv1.Verification_STATE_READING, adminv1.Verification_STATE_CONFIRMING:
+			v.Running = true
+		case adminv1.Verification_STATE_DONE:
+			checked += one.Equal + one.Intended + one.UnderWay + one.Unreadable + one.Differing
+			differing, unreadable, underWay = differing+one.Differing, unreadable+one.Unreadable, underWay+one.UnderWay
+			if v.At == nil || one.Finished.AsTime().Before(v.At.AsTime()) {
+				v.At = one.Finished
+			}
+		case adminv1.Verification_STATE_FAILED:
+			failure = "The last verification of " + one.System + " failed. " + web.Sentence(one.ErrorMessage)
+		default:
+			failure = "The last verification of " + one.System + " was canceled."
+		}
+	}
+	of := " of " + web.Count(checked, "record")
+	switch {
+	case len(all) == 0:
+		v.Tone, v.Text = web.ToneWait, "Not verified yet. A verification compares every shared record, and changes nothing."
+	case v.Running:
+		v.Tone, v.Text, v.At = web.ToneInfo, "Verifying: "+web.Number(done)+" of "+web.Count(total, "record")+" read.", nil
+	case failure != "":
+		v.Tone, v.Text, v.At = web.ToneWarn, failure, nil
+	case differing > 0:
+		v.Tone, v.Text = web.ToneBad, "Differences in "+web.Number(differing)+of+"."
+	case unreadable > 0:
+		v.Tone, v.Text = web.ToneWarn, web.Number(unreadable)+of+" could not be read."
+	case len(uncompared) > 0:
+		v.Tone, v.Text = web.ToneWarn, web.Number(checked-intended-underWay)+of+" match. Not compared: "+strings.Join(uncompared, "; ")+"."
+	case underWay > 0:
+		v.Tone, v.Text = web.ToneInfo, web.Number(underWay)+of+" had changes on their way. The others are as agreed."
+	case intended > 0:
+		v.Tone, v.Text = web.ToneOK, web.Number(checked-intended)+of+" match. The others differ only as the rules or an administrator have decided."
+	default:
+		v.Tone, v.Text = web.ToneOK, "No differences in the "+web.Count(checked, "record")+" that were compared."
+	}
+	return v
+}
+
+func (p *pages) verify(r *http.Request, s *mapping.Sync) (web.Response, error) {
+	if _, err := p.api.StartVerification(r.Context(), &adminv1.StartVerificationRequest{Name: s.Name}); err != nil {
+		return web.RedirectError(s.Path(), err), nil
+	}
+	return web.Redirect(s.Path(), ""), nil
+}

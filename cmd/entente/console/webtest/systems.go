@@ -1,0 +1,58 @@
+package webtest
+
+import (
+	"context"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Systems implements the calls of MappingService and SetupService that list systems and their rules. It applies no edits.
+type Systems struct {
+	adminv1.MappingServiceClient
+	adminv1.SetupServiceClient
+	// Drafts has the answer of EditDraft for each system. Each needs a Mapping.
+	Drafts      []*adminv1.EditDraftResponse
+	Connections []*adminv1.ConnectionInfo
+	// Saved has the requests of SaveEdits, except for dry runs.
+	Saved []*adminv1.SaveEditsRequest
+}
+
+// ListMappings returns those of s.Drafts.
+func (s *Systems) ListMappings(context.Context, *adminv1.ListMappingsRequest) (*adminv1.ListMappingsResponse, error) {
+	resp := &adminv1.ListMappingsResponse{}
+	for _, d := range s.Drafts {
+		resp.Mappings = append(resp.Mappings, d.Mapping)
+	}
+	return resp, nil
+}
+
+// EditDraft returns one of s.Drafts.
+func (s *Systems) EditDraft(_ context.Context, req *adminv1.EditDraftRequest) (*adminv1.EditDraftResponse, error) {
+	for _, d := range s.Drafts {
+		if d.Mapping.System == req.System {
+			return proto.CloneOf(d), nil
+		}
+	}
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", req.System)
+}
+
+// SaveEdits adds the request to s.Saved.
+func (s *Systems) SaveEdits(_ context.Context, req *adminv1.SaveEditsRequest) (*adminv1.SaveEditsResponse, error) {
+	if !req.DryRun {
+		s.Saved = append(s.Saved, req)
+	}
+	return &adminv1.SaveEditsResponse{}, nil
+}
+
+// ListConnections returns s.Connections.
+func (s *Systems) ListConnections(context.Context, *adminv1.ListConnectionsRequest) (*adminv1.ListConnectionsResponse, error) {
+	return &adminv1.ListConnectionsResponse{Connections: s.Connections}, nil
+}
+
+// ListSetups returns none.
+func (*Systems) ListSetups(context.Context, *adminv1.ListSetupsRequest) (*adminv1.ListSetupsResponse, error) {
+	return &adminv1.ListSetupsResponse{}, nil
+}

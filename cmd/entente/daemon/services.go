@@ -1,0 +1,31 @@
+package daemon
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/entente-sync/entente/agent/setup"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// mountServices adds the admin services that outlive a reload, such as those that edit the agent's
+// files. All fields of p are set when it is called.
+func (p *Process) mountServices(mux *http.ServeMux) {
+	p.console.Handle(mux)
+	p.Pacts.Handle(mux)
+	mux.Handle(adminv1.NewOwnHubServiceHandler(p.ownHub, adminrpc.HandlerOptions()))
+	setup.New(setup.Config{
+		File: p.File, Runtime: p.Runtime, Pacts: p.Pacts, Reload: p.Supervisor.Reload, HasStandby: p.Supervisor.HasStandby, Audit: p.Audit, Now: time.Now,
+		CountCreates: p.Supervisor.CountCreates, WasUsed: p.Supervisor.WasUsed,
+	}).Handle(mux)
+}
+
+// tasks returns the functions that run as long as the process. p.Supervisor is set when they start.
+func (p *Process) tasks() []func(context.Context) error {
+	return []func(context.Context) error{
+		p.runConsole,
+		p.Pacts.Run,
+	}
+}

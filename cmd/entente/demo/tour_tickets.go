@@ -1,0 +1,107 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
+)
+
+// tickets returns the side's tickets, oldest first.
+func (s *tourSide) tickets() (all []simkit.Ticket) {
+	if s.Use != nil {
+		s.Use(func(t simkit.Tracker) { all = t.Tickets() })
+	}
+	return all
+}
+
+// ticket returns one ticket, or one without a key if there is none.
+func (s *tourSide) ticket(key connectors.Key) simkit.Ticket {
+	for _, t := range s.tickets() {
+		if t.Key == key {
+			return t
+		}
+	}
+	return simkit.Ticket{}
+}
+
+// save edits a ticket as a user, or creates one if key is "". It returns the ticket's key.
+func (s *tourSide) save(ctx context.Context, key connectors.Key, fields map[string]string, comment string) (_ connectors.Key, err error) {
+	if title, ok := fields["title"]; (ok || key == "") && strings.TrimSpace(title) == "" {
+		return "", errors.New("nothing was saved, because a ticket needs a title")
+	}
+	s.Use(func(t simkit.Tracker) {
+		if key == "" {
+			key, err = t.Create(fields)
+		} else if len(fields) > 0 {
+			err = t.Edit(key, fields)
+		}
+		if err == nil && comment != "" {
+			err = t.Comment(key, comment)
+		}
+	})
+	// A connection from the setup wizard polls only once a minute while nothing changes.
+	_ = s.api.Poll(ctx) // the next regular poll finds the edit too
+	return key, err
+}
+
+// commentAs adds a comment by any author to an existing ticket, if the system allows that.
+func (s *tourSide) commentAs(author string, key connectors.Key, text string) error {
+	err := errors.New("nothing was saved, because only a sandbox accepts a comment's author")
+	s.Use(func(t simkit.Tracker) {
+		if t, ok := t.(interface {
+			CommentAs(author string, key connectors.Key, text string) error
+		}); ok {
+			err = t.CommentAs(author, key, text)
+		}
+	})
+	return err
+}
+
+// withTickets calls h with the side that the path names.
+func (s *server) withTickets(h func(http.ResponseWriter, *http.Request, *tourSide)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if side := s.side(r.PathValue("site")); side != nil && side.Use != nil {
+			h(w, r, side)
+		} else {
+			http.NotFound(w, r)
+		}
+	}
+}
+
+// ticketJSON returns a ticket's key, number, comments and fields as one object.
+func ticketJSON(t simkit.Ticket) map[string]any {
+	comments := []string{}
+	for _, c := range t.Comments {
+		comments = append(comments, c.Text)
+	}
+	out := map[string]any{"key": t.Key, "number": t.Number, "comments": comments}
+	for name, text := range t.Fields {
+		out[name] = text
+	}
+	return out
+}
+
+func listTickets(w http.ResponseWriter, _ *http.Request, side *tourSide) {
+	all := []map[string]any{}
+	for _, t := range side.tickets() {
+		all = append(all, ticketJSON(t))
+	}
+	simkit.WriteJSON(w, http.StatusOK, all)
+}
+
+// saveTicket takes the form of simkit.FormFields, "key", "comment" and the comment's "author".
+func saveTicket(w http.ResponseWriter, r *http.Request, side *tourSide) {
+	key, comment, author := connectors.Key(r.PostFormValue("key")), r.PostFormValue("comment"), r.PostFormValue("author")
+	var err error
+	if author != "" {
+		err, comment = side.commentAs(author, key, comment), ""
+	}
+	if err == nil {
+		key, err = side.save(r.Context(), key, simkit.FormFields(r), comment)
+	}
+	respond(w, r, ticketJSON(side.ticket(key)), err)
+}

@@ -1,0 +1,89 @@
+package display
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"strings"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// MaxErasures is the number of records that one call of EraseRecords accepts.
+const MaxErasures = 1000
+
+// ErasureEffect describes what every erasure does.
+const ErasureEffect = "The hub and every member's agent delete the values, comments, files, conflicts and history. This cannot be undone."
+
+var emailAddress = regexp.MustCompile(`\S@\w`)
+
+// CheckErasureReason rejects a reason that contains an e-mail address.
+func CheckErasureReason(reason string) error {
+	if emailAddress.MatchString(reason) {
+		return errors.New("the reason stays in the audit log, so it must not contain an e-mail address; use a case number")
+	}
+	return nil
+}
+
+// PersonMatches returns why a record concerns a person: "mentioned in title, address in requester (desk)".
+func PersonMatches(matches []*adminv1.PersonMatch) string {
+	var all []string
+	for _, m := range matches {
+		text := map[adminv1.PersonMatch_Kind]string{
+			adminv1.PersonMatch_KIND_VALUE: "address in ", adminv1.PersonMatch_KIND_MENTION: "mentioned in ",
+			adminv1.PersonMatch_KIND_AUTHOR: "author of ", adminv1.PersonMatch_KIND_REFERENCE: "refers to the person through ",
+		}[m.Kind] + cmp.Or(m.Field, "the record")
+		if m.Earlier {
+			text += " (earlier value)"
+		}
+		if m.System != "" {
+			text += " (" + m.System + ")"
+		}
+		all = append(all, text)
+	}
+	return strings.Join(all, ", ")
+}
+
+// SearchGap returns what was not searched, and what to do about it.
+func SearchGap(g *adminv1.SearchGap) string {
+	switch g.Kind {
+	case adminv1.SearchGap_KIND_SYSTEM:
+		return "not all records of system " + g.Subject + " could be read (" + cmp.Or(g.Code, "it is stopped") + "); correct that and search again"
+	case adminv1.SearchGap_KIND_HISTORY:
+		return "the hub did not return the earlier values of pact " + g.Subject + " (" + g.Code + "); search again later"
+	case adminv1.SearchGap_KIND_FEED:
+		return "the agent has not received all changes of pact " + g.Subject + "; search again later"
+	case adminv1.SearchGap_KIND_SEALED:
+		return "this site cannot read some values of pact " + g.Subject + "; ask the other members to search too"
+	}
+	return "pact " + g.Subject + " is not active and was not searched; if it has ended, delete its data with entente pact erase"
+}
+
+// CopyAction returns what an erasure will do with the copy in one system.
+func CopyAction(c *adminv1.PlannedCopy) string {
+	switch c.Action {
+	case adminv1.PlannedCopy_ACTION_DELETE:
+		return "will be deleted"
+	case adminv1.PlannedCopy_ACTION_DELETE_OR_TASK:
+		return "will be deleted if that site's binding allows it; otherwise its operator gets a task"
+	case adminv1.PlannedCopy_ACTION_NONE:
+		return "is deleted already"
+	}
+	return "stays, and the operator gets a task to delete it"
+}
+
+// ErasureReport returns one agent's progress.
+func ErasureReport(r *adminv1.ErasureReport) string {
+	copies, reported := map[adminv1.ErasureReport_Copies]string{
+		adminv1.ErasureReport_COPIES_NONE: "it had no copy", adminv1.ErasureReport_COPIES_DELETED: "the copy is deleted",
+		adminv1.ErasureReport_COPIES_KEPT: "the operator has kept the copy", adminv1.ErasureReport_COPIES_PENDING: "the copy is not handled yet",
+		adminv1.ErasureReport_COPIES_TASK: "the copy waits for the operator",
+	}[r.Copies]
+	switch {
+	case !reported:
+		return "no report yet; the agent may be offline"
+	case r.Purged:
+		return "the agent has erased its data; " + copies
+	}
+	return "the agent is erasing its data; " + copies
+}

@@ -1,0 +1,171 @@
+package display
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Sync is a pact that has not ended, or that still has bindings.
+type Sync struct {
+	// Name is that of the pact.
+	Name string
+	Pact *adminv1.PactInfo
+	// Sides are this site's systems. Those that the name lists come in its order.
+	Sides []Side
+	// Partners are the other sites, including the invited ones.
+	Partners []string
+}
+
+// Side is one binding file: a project, or all the record types of a store or database.
+type Side struct {
+	// Title is a name such as "Jira OPS". It differs from that of the sync's other sides.
+	Title      string
+	Connection *adminv1.ConnectionInfo
+	// Mappings has one element for each record type.
+	Mappings []*adminv1.Mapping
+	// Pending means that the side's setup has not been finished, so that it shares nothing.
+	Pending bool
+}
+
+// Title returns a name such as "Zendesk Support ⇄ Jira OPS".
+func (s *Sync) Title() string {
+	var names []string
+	for _, side := range s.Sides {
+		names = append(names, side.Title)
+	}
+	if len(names) == 0 {
+		return s.Name
+	}
+	return strings.Join(append(names, s.Partners...), " ⇄ ")
+}
+
+// Path returns the address of the sync's page in the console.
+func (s *Sync) Path() string { return "/syncs/" + url.PathEscape(s.Name) }
+
+// Pending reports whether the sync lacks a side, or has one whose setup has not been finished.
+func (s *Sync) Pending() bool {
+	return len(s.Sides) == 0 || slices.ContainsFunc(s.Sides, func(side Side) bool { return side.Pending })
+}
+
+// ListSyncs returns the agent's syncs, sorted by name.
+func ListSyncs(ctx context.Context, api *admin.API) ([]*Sync, error) {
+	listed, err := api.ListPacts(ctx, &adminv1.ListPactsRequest{PageSize: 1})
+	if err != nil {
+		return nil, err
+	}
+	pacts, err := api.Pacts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	sides, err := listSides(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	var all []*Sync
+	for _, p := range pacts {
+		s := &Sync{Name: p.Name, Pact: p, Sides: sides[p.Name], Partners: partnersOf(p, listed.Self.GetSite())}
+		if len(s.Sides) > 0 || !IsOver(p) {
+			s.arrangeSides()
+			all = append(all, s)
+		}
+	}
+	slices.SortFunc(all, func(a, b *Sync) int { return cmp.Compare(a.Name, b.Name) })
+	return all, nil
+}
+
+// FindSync returns the sync with a name. The error has the status adminrpc.NotFound if there is none.
+func FindSync(ctx context.Context, api *admin.API, name string) (*Sync, error) {
+	all, err := ListSyncs(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range all {
+		if s.Name == name {
+			return s, nil
+		}
+	}
+	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "there is no sync %q", name).WithHint("see entente sync ls")
+}
+
+// listSides returns the sides of each pact.
+func listSides(ctx context.Context, api *admin.API) (map[string][]Side, error) {
+	mappings, err := api.ListMappings(ctx, &adminv1.ListMappingsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	connections, err := api.ListConnections(ctx, &adminv1.ListConnectionsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	setups, err := api.ListSetups(ctx, &adminv1.ListSetupsRequest{})
+	if err != nil {
+		return nil, err
+	}
+	sides := map[string][]Side{}
+	for _, m := range mappings.Mappings {
+		list := sides[m.Pact]
+		i := slices.IndexFunc(list, func(side Side) bool { return side.takes(m) })
+		if i < 0 {
+			connection := &adminv1.ConnectionInfo{Name: m.Connection, Connector: m.Connector, Title: m.Connection}
+			if j := slices.IndexFunc(connections.Connections, func(c *adminv1.ConnectionInfo) bool { return c.Name == m.Connection }); j >= 0 {
+				connection = connections.Connections[j]
+			}
+			i, list = len(list), append(list, Side{Connection: connection})
+		}
+		list[i].Mappings = append(list[i].Mappings, m)
+		list[i].Pending = list[i].Pending || slices.ContainsFunc(setups.Setups, func(s *adminv1.PendingSetup) bool { return slices.Contains(s.Systems, m.System) })
+		sides[m.Pact] = list
+	}
+	return sides, nil
+}
+
+// takes reports whether m is a further record type of the side, or a further project of one of its bindings.
+func (s Side) takes(m *adminv1.Mapping) bool {
+	return s.Connection.Name == m.Connection && (s.Mappings[0].File == m.File ||
+		!slices.ContainsFunc(s.Mappings, func(other *adminv1.Mapping) bool { return other.RecordType == m.RecordType }))
+}
+
+// arrangeSides sorts the sides, and sets their titles.
+func (s *Sync) arrangeSides() {
+	position := func(side Side) uint { return uint(strings.Index("-"+s.Name+"-", "-"+side.Connection.Name+"-")) } // -1 is last
+	slices.SortStableFunc(s.Sides, func(a, b Side) int { return cmp.Compare(position(a), position(b)) })
+	count := map[string]int{}
+	for i := range s.Sides {
+		side := &s.Sides[i]
+		side.Title = strings.TrimSpace(side.Connection.Title + " " + side.scopeName())
+		count[side.Title]++
+	}
+	for i := range s.Sides {
+		if side := &s.Sides[i]; count[side.Title] > 1 {
+			side.Title += " (" + side.Connection.Name + ")"
+		}
+	}
+}
+
+// scopeName returns the project, queue or file of a side that has only one, or "".
+func (s Side) scopeName() string {
+	if len(s.Mappings) > 1 {
+		return ""
+	}
+	scope := s.Mappings[0].Scope
+	return cmp.Or(scope["project"], scope["queue"], scope["repository"], scope["group"], scope["table"], scope["sobject"], scope["file"], scope["calendar"], scope["channel"])
+}
+
+func partnersOf(p *adminv1.PactInfo, self string) []string {
+	sites := slices.Clone(p.Active.GetMembers())
+	if p.Active == nil && len(p.Proposals) > 0 {
+		sites = slices.Clone(p.Proposals[0].Members)
+	}
+	for _, invitation := range p.Invitations {
+		sites = append(sites, invitation.Site)
+	}
+	slices.Sort(sites)
+	return slices.DeleteFunc(slices.Compact(sites), func(site string) bool { return site == self })
+}

@@ -1,0 +1,202 @@
+package cluster
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// Config configures a Manager. Package hub documents the settings and their defaults.
+type Config struct {
+	Self            identity.Node
+	HubID           command.HubID
+	Dir             string
+	ClusterFile     string
+	Peers           []Peer
+	PublicAddresses []string
+	// CheckFounding returns an error if a hub must not be founded, although all of its
+	// nodes are empty. It may be nil.
+	CheckFounding func(context.Context) error
+	// Advertise holds this node's own addresses. NodeAddress is empty if the node has no node port.
+	Advertise Peer
+
+	SoftwareVersion string
+	FeatureVersion  command.FeatureVersion
+	// Certificate returns the node's current certificate.
+	Certificate                          func() *x509.Certificate
+	Roots                                *x509.CertPool
+	IssuerFile, CertificateFile, KeyFile string
+	// AgentListenAddress is the local address of the agent port.
+	AgentListenAddress string
+	AgentLifetime      time.Duration
+	// Status returns this node's status for GetNodeStatus.
+	Status func() *adminv1.NodeStatus
+
+	ReconcileInterval time.Duration
+	Now               func() time.Time
+	Random            io.Reader
+	Log               *slog.Logger
+}
+
+// Peer is a node's name and addresses.
+type Peer struct {
+	Name         string
+	NodeAddress  string // host:port for other nodes
+	AgentAddress string // host:port for agents
+}
+
+// Manager is one node's part in managing the cluster. It implements
+// adminv1.MemberServiceHandler and is safe for concurrent use.
+type Manager struct {
+	// Revocations has the revoked intermediate CAs.
+	Revocations *Revocations
+
+	cfg      Config
+	replica  *replica.Replica
+	attached atomic.Bool // replica is set; connections can arrive earlier
+
+	// changeMu is held from checking a membership change until it is applied.
+	// Otherwise a concurrent check could count on a node that is being removed.
+	changeMu sync.Mutex
+
+	mu    sync.Mutex
+	dials map[string]int // dial attempts by node
+	// versions holds the feature versions that nodes have announced to this leader.
+	// The replicated state is not enough, because the leader needs them to decide
+	// whether it may propose the announcement itself.
+	versions  map[string]command.FeatureVersion
+	joinError error
+
+	nodeConns *connQueue
+	agents    *Agents
+}
+
+// New returns a Manager that has no replica yet.
+func New(cfg Config) *Manager {
+	m := &Manager{
+		cfg: cfg, dials: map[string]int{}, versions: map[string]command.FeatureVersion{},
+		nodeConns: newConnQueue(maxConns),
+	}
+	m.Revocations = &Revocations{cfg: &m.cfg, readIssuer: m.readIssuer}
+	m.agents = &Agents{m: m, conns: newConnQueue(maxEnrollmentConns), changed: make(chan struct{})}
+	return m
+}
+
+// Attach sets the replica. It must be called once, before Run and the service methods.
+func (m *Manager) Attach(r *replica.Replica) {
+	m.replica = r
+	m.attached.Store(true)
+}
+
+// Run serves other nodes and runs the background tasks until ctx ends.
+func (m *Manager) Run(ctx context.Context) {
+	var tasks sync.WaitGroup
+	tasks.Go(func() { m.serve(ctx, m.nodeConns, m.nodeHandler()) })
+	tasks.Go(func() { m.serve(ctx, m.agents.conns, m.agents.handler()) })
+	tasks.Go(func() { m.agents.watch(ctx) })
+	tasks.Go(func() { m.Revocations.run(ctx) })
+	if m.cfg.IssuerFile != "" {
+		tasks.Go(func() { m.renewLoop(ctx) })
+	}
+	tasks.Go(func() { m.announceLoop(ctx) })
+	m.reconcileLoop(ctx)
+	tasks.Wait()
+}
+
+// reconcileLoop repeats the leader's idempotent tasks, because this node can become
+// the leader at any time and a proposal can be lost.
+func (m *Manager) reconcileLoop(ctx context.Context) {
+	tick := time.NewTicker(m.cfg.ReconcileInterval)
+	defer tick.Stop()
+	clusterFileDone := false
+	for {
+		if !clusterFileDone {
+			clusterFileDone = m.writeClusterFile()
+		}
+		if err := m.updateFeatureVersion(); err != nil && ctx.Err() == nil {
+			m.cfg.Log.Debug("cannot read the members", "error", err)
+		}
+		if m.replica.Leading() {
+			if err := m.finishRemovals(); err != nil {
+				m.cfg.Log.Debug("membership change is still pending", "error", err)
+			}
+			if err := m.bootstrap(ctx); err != nil && ctx.Err() == nil && !isTemporary(err) {
+				m.cfg.Log.Error("cannot initialize the hub; retrying", "error", err)
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// membership returns the replicated record of nodes and agents, which is empty before Attach.
+func (m *Manager) membership() *state.Membership {
+	if !m.attached.Load() {
+		return &state.Membership{}
+	}
+	return m.replica.State().Membership()
+}
+
+// isMember reports whether node is in the Raft configuration.
+func (m *Manager) isMember(node string) bool {
+	members, err := m.replica.Members()
+	_, found := findMember(members, node)
+	return err == nil && found
+}
+
+func findMember(members []replica.Member, node string) (replica.Member, bool) {
+	for _, member := range members {
+		if member.Node == node {
+			return member, true
+		}
+	}
+	return replica.Member{}, false
+}
+
+// remoteLeader returns the leader's name if it is another node, and "" otherwise.
+func (m *Manager) remoteLeader() string {
+	if leader := m.replica.Leader(); leader != m.cfg.Self.Name {
+		return leader
+	}
+	return ""
+}
+
+// proposeTimeout limits the wait for a membership command to be applied.
+const proposeTimeout = 10 * time.Second
+
+// propose commits a membership command. Unlike other commands, it is accepted while
+// the nodes' states diverge or disk space is low.
+func (m *Manager) propose(ctx context.Context, c command.Command) error {
+	if err := m.updateFeatureVersion(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+	defer cancel()
+	result, err := m.replica.ProposeMembership(ctx, c)
+	if err != nil {
+		return replicaError(err)
+	}
+	if space := m.replica.Status().Disk; wire.Reason(result.Reason) == wire.ReasonHubReadonly && space.Level != disk.LevelOK {
+		return replicaError(fmt.Errorf("node %s cannot initialize the hub, because %w: %s", m.cfg.Self.Name, disk.ErrLow, space))
+	}
+	if result.Reason != "" {
+		return reasonError(result.Reason, "")
+	}
+	return nil
+}

@@ -1,0 +1,311 @@
+package service
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/peer"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/command"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// Admitter processes published batches and reseed batches.
+type Admitter interface {
+	Throttle(ctx context.Context, agent identity.Agent)
+	Admit(agent identity.Agent, b wire.Batch) *Pending
+	AdmitReseed(agent identity.Agent, o wire.ReseedBatch) *Pending
+}
+
+// Feeds serves subscribers.
+type Feeds interface {
+	Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position, allowed func() error, send func(wire.FeedBatch) error) error
+}
+
+// Blobs relays attachments.
+type Blobs interface {
+	WatchRequests(ctx context.Context, agent identity.Agent, send func(wire.BlobRequest) error) error
+	Put(ctx context.Context, agent identity.Agent, request uint64, recv func() ([]byte, error)) error
+	Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error
+}
+
+// State is the part of the state machine that handshakes and history calls read.
+type State interface {
+	Hub() (command.HubID, crdt.Epoch)
+	Pact(name crdt.Pact) (state.PactInfo, error)
+	// Authors returns the incarnations of an agent, oldest first.
+	Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) []state.AuthorState
+	History(query state.HistoryQuery) (state.HistoryPage, error)
+	AsOf(at state.AsOfQuery) (state.AsOfPage, error)
+}
+
+// Config configures a Server. All fields are required.
+type Config struct {
+	Admission Admitter
+	Feeds     Feeds
+	State     State
+	Blobs     Blobs
+	Ledgers   Ledgers
+	// Ready returns the reason why this node cannot serve requests, or nil.
+	Ready    func() *wire.Error
+	Now      func() time.Time
+	MaxDrift time.Duration
+}
+
+// Server implements wire.Server, wire.BlobServer and wire.PactServer. It is safe for concurrent use.
+type Server struct {
+	cfg      Config
+	draining chan struct{}
+	drain    sync.Once
+
+	publishers, subscribers, historyCalls, ledgerWatchers *streams
+	watchers, putters, getters                            *streams // attachment calls
+}
+
+var _ wire.Server = (*Server)(nil)
+
+// New returns a Server.
+func New(cfg Config) *Server {
+	return &Server{
+		cfg: cfg, draining: make(chan struct{}),
+		publishers: newStreams(maxPublishStreams), subscribers: newStreams(maxSubscriptions), historyCalls: newStreams(maxHistoryCalls),
+		watchers: newStreams(maxBlobWatches), putters: newStreams(maxBlobPuts), getters: newStreams(maxBlobGets),
+		ledgerWatchers: newStreams(maxLedgerWatches),
+	}
+}
+
+// Connected returns the number of agents per site that subscribe to a feed on this node.
+func (s *Server) Connected() map[crdt.Site]int { return s.subscribers.sites() }
+
+// Drain responds to the admitted batches and then ends every stream with an error that sends agents
+// to another node. gRPC's GracefulStop alone would wait forever for these streams.
+func (s *Server) Drain() { s.drain.Do(func() { close(s.draining) }) }
+
+// Handshake implements wire.Server.
+func (s *Server) Handshake(ctx context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+	agent, err := s.authenticate(ctx)
+	if err != nil {
+		return wire.HandshakeResponse{}, err
+	}
+	if h.Protocol > wire.Protocol {
+		return wire.HandshakeResponse{}, wire.Errorf(wire.ReasonVersionNewer, "the agent uses protocol %d, but this hub supports only %d; upgrade the hub", h.Protocol, wire.Protocol)
+	}
+	hub, epoch := s.cfg.State.Hub()
+	response := wire.HandshakeResponse{
+		Protocol: wire.Protocol, Hub: hub.String(), Epoch: epoch,
+		TimeMillis: s.cfg.Now().UnixMilli(), MaxDrift: s.cfg.MaxDrift,
+		Pacts: make([]wire.PactState, len(h.Pacts)),
+	}
+	for i, name := range h.Pacts {
+		response.Pacts[i] = s.pactState(agent, name)
+	}
+	return response, nil
+}
+
+func (s *Server) pactState(agent identity.Agent, name crdt.Pact) wire.PactState {
+	info, refused := s.memberPact(agent, name)
+	if refused != nil {
+		return wire.PactState{Pact: name, Refused: refused.Reason}
+	}
+	out := wire.PactState{
+		Pact: name, Document: info.Document, Version: info.Pact.Version, Head: info.Head, Lineage: info.Lineage,
+	}
+	authors := s.cfg.State.Authors(name, agent.Site, agent.Name)
+	for _, a := range authors[max(0, len(authors)-wire.MaxReportedAuthors):] {
+		out.Authors = append(out.Authors, wire.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded})
+	}
+	return out
+}
+
+// Publish implements wire.Server.
+func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
+	agent, release, err := s.openStream(ctx, s.publishers)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.Admit)
+}
+
+// Reseed implements wire.Server. Its streams share the limit for Publish.
+func (s *Server) Reseed(ctx context.Context, stream wire.ReseedStream) error {
+	agent, release, err := s.openStream(ctx, s.publishers)
+	if err != nil {
+		return err
+	}
+	defer release()
+	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.AdmitReseed)
+}
+
+// openStream authenticates the caller and counts a stream against a limit until release is called.
+func (s *Server) openStream(ctx context.Context, limit *streams) (identity.Agent, func(), error) {
+	agent, err := s.authenticate(ctx)
+	if err != nil {
+		return agent, nil, err
+	}
+	release, err := limit.acquire(agent)
+	return agent, release, err
+}
+
+// batchStream is a stream of requests that get their responses in order.
+type batchStream[M any] interface {
+	Recv() (M, error)
+	Send(wire.BatchResult) error
+}
+
+// serveBatches admits incoming batches while it responds to earlier ones, until the stream ends or
+// the server drains.
+func serveBatches[M any](ctx context.Context, s *Server, agent identity.Agent, stream batchStream[M],
+	admit func(identity.Agent, M) *Pending,
+) error {
+	admitted := make(chan *Pending, wire.MaxInFlight)
+	ended := make(chan error, 1)
+	go func() { // unblocked when the stream ends after this call returns
+		defer close(admitted)
+		for {
+			s.cfg.Admission.Throttle(ctx, agent)
+			message, err := stream.Recv()
+			if err != nil {
+				ended <- err
+				return
+			}
+			select {
+			case <-s.draining:
+				ended <- wire.Errorf(wire.ReasonHubDraining, "this node is shutting down; resend the batch to another node")
+				return
+			default:
+			}
+			select {
+			case admitted <- admit(agent, message):
+			case <-ctx.Done():
+				ended <- context.Cause(ctx)
+				return
+			}
+		}
+	}()
+	for {
+		select {
+		case pending, more := <-admitted:
+			if !more {
+				return ignoreEOF(<-ended)
+			}
+			if err := stream.Send(pending.Wait(ctx)); err != nil {
+				return err
+			}
+		case <-s.draining:
+			return drainBatches(ctx, stream, admitted)
+		}
+	}
+}
+
+// drainBatches responds to the batches already admitted and ends the stream. The agent resends the
+// others.
+func drainBatches[M any](ctx context.Context, stream batchStream[M], admitted <-chan *Pending) error {
+	for {
+		select {
+		case pending, more := <-admitted:
+			if more {
+				if err := stream.Send(pending.Wait(ctx)); err != nil {
+					return err
+				}
+				continue
+			}
+		default:
+		}
+		return wire.Errorf(wire.ReasonHubDraining, "this node is shutting down")
+	}
+}
+
+func ignoreEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// Subscribe implements wire.Server.
+func (s *Server) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Position, stream wire.FeedStream) error {
+	agent, err := s.authenticate(ctx)
+	if err != nil {
+		return err
+	}
+	release, err := s.subscribers.acquire(agent)
+	if err != nil {
+		return err
+	}
+	defer release()
+	ctx, cancel := s.untilDraining(ctx)
+	defer cancel()
+	allowed := func() error {
+		if _, refused := s.memberPact(agent, pact); refused != nil {
+			return refused
+		}
+		return nil
+	}
+	return s.cfg.Feeds.Serve(ctx, pact, agent.Site, cursor, allowed, stream.Send)
+}
+
+// untilDraining returns a context that is canceled with ReasonHubDraining when the server drains.
+func (s *Server) untilDraining(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		select {
+		case <-s.draining:
+			cancel(wire.Errorf(wire.ReasonHubDraining, "this node is shutting down"))
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
+
+// memberPact returns the status of a pact if the caller may read it.
+func (s *Server) memberPact(agent identity.Agent, name crdt.Pact) (state.PactInfo, *wire.Error) {
+	info, refused := state.Authorize(s.cfg.State, name, agent.Site, agent.Name)
+	if refused != nil {
+		return info, &wire.Error{Reason: wire.Reason(refused.Reason), Message: refused.Message}
+	}
+	return info, nil
+}
+
+// authenticate returns the agent named in the connection's certificate. It also fails if this node
+// is draining or not ready.
+func (s *Server) authenticate(ctx context.Context) (identity.Agent, error) {
+	select {
+	case <-s.draining:
+		return identity.Agent{}, wire.Errorf(wire.ReasonHubDraining, "this node is shutting down")
+	default:
+	}
+	leaf := certificateOf(ctx)
+	if leaf == nil {
+		return identity.Agent{}, wire.Errorf(wire.ReasonAuthorUnknown, "the caller presented no client certificate")
+	}
+	agent, err := identity.AgentFromCertificate(leaf)
+	if err != nil {
+		return identity.Agent{}, wire.Errorf(wire.ReasonAuthorUnknown, "%w", err)
+	}
+	if refused := s.cfg.Ready(); refused != nil {
+		return identity.Agent{}, refused
+	}
+	return agent, nil
+}
+
+// certificateOf returns the caller's verified certificate, or nil.
+func certificateOf(ctx context.Context) *x509.Certificate {
+	p, ok := peer.FromContext(ctx)
+	if !ok {
+		return nil
+	}
+	info, ok := p.AuthInfo.(credentials.TLSInfo)
+	if !ok || len(info.State.VerifiedChains) == 0 {
+		return nil
+	}
+	return info.State.PeerCertificates[0]
+}
