@@ -405,10 +405,10 @@ func loadBinding(t *testing.T, text string, p *pact.Pact) *binding.Binding {
 func dialNothing(string) (*grpc.ClientConn, error) { return nil, errors.New("no route") }
 
 // operatorName returns the name under which the agent records the test's actions.
-func operatorName(t *testing.T) string {
+func operatorName() string {
 	u, err := user.Current()
 	if err != nil {
-		t.Skip(err)
+		return fmt.Sprint("uid ", os.Getuid())
 	}
 	return u.Username
 }

@@ -26,7 +26,7 @@ func TestBackfillAndResyncRunToCompletion(t *testing.T) {
 			t.Fatal(err)
 		}
 		j := a.waitForJob(kind)
-		if !proto.Equal(j.Counts, &adminv1.RecordCounts{Unchanged: 5}) || j.Done != 5 || j.Total != 5 || j.Listing || j.Ended == nil || j.By != operatorName(t) {
+		if !proto.Equal(j.Counts, &adminv1.RecordCounts{Unchanged: 5}) || j.Done != 5 || j.Total != 5 || j.Listing || j.Ended == nil || j.By != operatorName() {
 			t.Errorf("job = %v", j)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestPauseSurvivesRestartAndLosesNothing(t *testing.T) {
-	desk, operator := newDesk(), operatorName(t)
+	desk, operator := newDesk(), operatorName()
 	c := newConfig(t, &hub{}, desk)
 	a := start(t, c)
 	a.waitUntilIdle(0)

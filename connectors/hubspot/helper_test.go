@@ -2,6 +2,7 @@ package hubspot
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -204,4 +205,31 @@ func (s *site) poll(c *connectors.Cursor) map[connectors.Key]bool {
 		*c, more = page.Next, page.More
 	}
 	return keys
+}
+
+// recording is a response of the real HubSpot.
+type recording struct {
+	Status   int
+	Headers  map[string]string
+	Response json.RawMessage
+}
+
+// replay returns a site that answers the calls whose method and path end in a key of recordings.
+// The simulator answers the others.
+func replay(t *testing.T, typ string, recordings map[string]recording) *site {
+	s := newSite(t, simkit.Config{})
+	s.object = openObject(t, connectors.Env{Auth: s.sim.Definition.SyncAuth, Transport: inProcess{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		for call, rec := range recordings {
+			if method, path, _ := strings.Cut(call, " "); method == r.Method && strings.HasSuffix(r.URL.Path, path) {
+				for name, v := range rec.Headers {
+					w.Header().Set(name, v)
+				}
+				w.WriteHeader(rec.Status)
+				_, _ = w.Write(rec.Response)
+				return
+			}
+		}
+		s.sim.ServeHTTP(w, r)
+	})}}, typ)
+	return s
 }

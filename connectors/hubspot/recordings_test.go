@@ -1,9 +1,10 @@
+//go:build contract
+
 package hubspot
 
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -11,15 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/contract"
-	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
-
-// recording is a response of the real HubSpot.
-type recording struct {
-	Status   int
-	Headers  map[string]string
-	Response json.RawMessage
-}
 
 func fixture(t *testing.T, name string) []byte {
 	b, err := os.ReadFile(contract.SharedPath(t, "fixtures", name+".json"))
@@ -35,26 +28,6 @@ func recordedBody(t *testing.T, status int, name string) recording {
 func cassette(t *testing.T, name string) (list []recording) {
 	must(t, json.Unmarshal(fixture(t, "hubspot-api-ruby/"+name), &list))
 	return list
-}
-
-// replay returns a site that answers the calls whose method and path end in a key of recordings.
-// The simulator answers the others.
-func replay(t *testing.T, typ string, recordings map[string]recording) *site {
-	s := newSite(t, simkit.Config{})
-	s.object = openObject(t, connectors.Env{Auth: s.sim.Definition.SyncAuth, Transport: inProcess{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		for call, rec := range recordings {
-			if method, path, _ := strings.Cut(call, " "); method == r.Method && strings.HasSuffix(r.URL.Path, path) {
-				for name, v := range rec.Headers {
-					w.Header().Set(name, v)
-				}
-				w.WriteHeader(rec.Status)
-				_, _ = w.Write(rec.Response)
-				return
-			}
-		}
-		s.sim.ServeHTTP(w, r)
-	})}}, typ)
-	return s
 }
 
 func TestRecordedListings(t *testing.T) {

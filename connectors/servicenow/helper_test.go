@@ -116,3 +116,14 @@ func wantError(t testing.TB, err error, class connectors.Class, field, message s
 		t.Errorf("got %v, want %s for the field %q with %q", err, class, field, message)
 	}
 }
+
+// replay returns an object whose every request gets the same response.
+func replay(t *testing.T, status int, header row, body []byte) *object {
+	return openObject(t, connectors.Env{Name: "snow", URL: "https://acme.example", Transport: direct{http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		for name, v := range header {
+			w.Header().Set(name, v)
+		}
+		w.WriteHeader(status)
+		_, _ = w.Write(body)
+	})}}, Scope{Table: "incident"})
+}

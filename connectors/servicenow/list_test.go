@@ -1,6 +1,7 @@
 package servicenow
 
 import (
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -179,4 +180,10 @@ func TestIgnoredConditionStopsTheSync(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCanceledTransactionIsNotAResult(t *testing.T) {
+	body := `{"result":[],"error":{"message":"Transaction cancelled: maximum execution time exceeded"},"status":"failure"}`
+	_, err := replay(t, http.StatusOK, nil, []byte(body)).getRows(t.Context(), query{table: "incident"})
+	wantError(t, err, connectors.ClassMalformed, "", "canceled the query")
 }

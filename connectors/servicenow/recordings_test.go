@@ -1,3 +1,5 @@
+//go:build contract
+
 package servicenow
 
 import (
@@ -19,17 +21,6 @@ func recording(t *testing.T, dir, name string) []byte {
 		t.Fatal(err)
 	}
 	return b
-}
-
-// replay returns an object whose every request gets the same response.
-func replay(t *testing.T, status int, header row, body []byte) *object {
-	return openObject(t, connectors.Env{Name: "snow", URL: "https://acme.example", Transport: direct{http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		for name, v := range header {
-			w.Header().Set(name, v)
-		}
-		w.WriteHeader(status)
-		_, _ = w.Write(body)
-	})}}, Scope{Table: "incident"})
 }
 
 func TestRecordedQueries(t *testing.T) {
@@ -80,10 +71,4 @@ func TestRecordedAttachment(t *testing.T) {
 	if got.Name != "testtattatxt" || got.Media != "text/plain" || got.Bytes != 38 || !got.Author.Self || got.At.IsZero() {
 		t.Errorf("got %+v", got)
 	}
-}
-
-func TestCanceledTransactionIsNotAResult(t *testing.T) {
-	body := `{"result":[],"error":{"message":"Transaction cancelled: maximum execution time exceeded"},"status":"failure"}`
-	_, err := replay(t, http.StatusOK, nil, []byte(body)).getRows(t.Context(), query{table: "incident"})
-	wantError(t, err, connectors.ClassMalformed, "", "canceled the query")
 }

@@ -3,6 +3,7 @@ package adminrpc_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"os"
 	"os/user"
@@ -92,11 +93,14 @@ func call(t *testing.T, path, procedure, in string) (string, error) {
 }
 
 func TestCallerIsSocketPeer(t *testing.T) {
-	me, err := user.Current()
-	if err != nil || runtime.GOOS != "linux" {
+	if runtime.GOOS != "linux" && runtime.GOOS != "darwin" {
 		t.Skip("the peer's user is not available")
 	}
-	if got, err := call(t, serve(t), "/test/Unary", ""); err != nil || got != me.Username+" (socket)" {
+	name := fmt.Sprint("uid ", os.Getuid())
+	if me, err := user.Current(); err == nil {
+		name = me.Username
+	}
+	if got, err := call(t, serve(t), "/test/Unary", ""); err != nil || got != name+" (socket)" {
 		t.Errorf("caller = %q, %v", got, err)
 	}
 }

@@ -2,6 +2,8 @@
 // description. Tests put it between a connector and a simulator, so that neither
 // can drift from what the vendor documents. It is for tests only.
 //
+// The descriptions are not in the repository, so validation needs the build tag contract.
+//
 // Within connectors, it may import sim/simkit.
 package contract
 
@@ -31,32 +33,36 @@ import (
 
 // SharedPath returns the path of a file in the directory "shared" beside the
 // repository, which holds the API descriptions ("specs") and recorded traffic
-// ("fixtures") that we may not redistribute. It skips the test if that directory
-// is missing, and fails it if only the file is.
+// ("fixtures") that we may not redistribute. It fails the test if the file is
+// missing, or if the test was built without the tag contract.
 func SharedPath(t testing.TB, elem ...string) string {
 	t.Helper()
-	shared, ok := sharedDir()
-	if !ok {
-		t.Skip("the API descriptions and recordings are not available: no directory ../shared beside the repository")
+	if !Enabled {
+		t.Fatal("this test reads a vendor's file, so it needs the line //go:build contract")
 	}
-	path := filepath.Join(append([]string{shared}, elem...)...)
-	if _, err := os.Stat(path); err != nil {
+	root, err := repositoryRoot()
+	if err != nil {
 		t.Fatal(err)
+	}
+	path := filepath.Join(filepath.Dir(root), "shared", filepath.Join(elem...))
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("%v\nThe tag contract needs the vendors' API descriptions and recordings in the directory \"shared\" beside the repository. "+
+			"Ask a maintainer for a copy, or test without the tag.", err)
 	}
 	return path
 }
 
-func sharedDir() (string, bool) {
+func repositoryRoot() (string, error) {
 	dir, err := os.Getwd()
-	for err == nil && dir != filepath.Dir(dir) {
-		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			shared := filepath.Join(filepath.Dir(dir), "shared")
-			_, err := os.Stat(shared)
-			return shared, err == nil
-		}
-		dir = filepath.Dir(dir)
+	if err != nil {
+		return "", err
 	}
-	return "", false
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir, nil
+		}
+	}
+	return "", errors.New("the working directory is not in a Go module")
 }
 
 // Options lists the accepted differences between the traffic and the description.
@@ -90,12 +96,10 @@ type Erratum struct {
 // logged. A request that the simulator rejects may be invalid, since tests send
 // bad requests on purpose.
 //
-// Where the descriptions are not available, Wrap reports a skipped subtest and
-// returns next, so that the rest of the test still runs.
+// Without the build tag contract, Wrap returns next.
 func Wrap(t *testing.T, spec string, opts Options, next http.Handler) http.Handler {
 	t.Helper()
-	if _, ok := sharedDir(); !ok {
-		t.Run("contract", func(t *testing.T) { SharedPath(t) })
+	if !Enabled {
 		return next
 	}
 	doc, err := load(SharedPath(t, "specs", spec))

@@ -1,7 +1,7 @@
 // Package shopifytest validates the traffic of a test against Shopify's official GraphQL schema,
 // which ".ci/setup-servers shopify-schema" installs.
 //
-// Within connectors, it may import shopify and sim/simkit.
+// Within connectors, it may import kit/..., shopify and sim/simkit.
 package shopifytest
 
 import (
@@ -11,7 +11,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"maps"
 	"net/http"
 	"net/http/httptest"
@@ -25,6 +24,7 @@ import (
 	"github.com/vektah/gqlparser/v2"
 	"github.com/vektah/gqlparser/v2/ast"
 
+	"github.com/entente-sync/entente/connectors/kit/contract"
 	"github.com/entente-sync/entente/connectors/shopify"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -43,13 +43,10 @@ var installed = sync.OnceValues(func() (*Schema, error) {
 	return loadSchema(filepath.Join(tools, "servers", "shopify", "admin_"+shopify.APIVersion+".json.gz"))
 })
 
-// Load returns the installed schema. If there is none, it skips the test, or fails it with CI=true.
+// Load returns the installed schema. If there is none, it fails the test.
 func Load(t testing.TB) *Schema {
 	t.Helper()
 	s, err := installed()
-	if errors.Is(err, fs.ErrNotExist) && os.Getenv("CI") != "true" {
-		t.Skip("Shopify's schema is not installed; run .ci/setup-servers shopify-schema")
-	}
 	if err != nil {
 		t.Fatalf("load Shopify's schema, which .ci/setup-servers shopify-schema installs: %v", err)
 	}
@@ -57,9 +54,12 @@ func Load(t testing.TB) *Schema {
 }
 
 // Wrap returns a handler that fails the test for each GraphQL request to h, and each response of h,
-// that violates the schema. It calls [Load].
+// that violates the schema. It calls [Load]. Without the build tag contract, it returns h.
 func Wrap(t testing.TB, h http.Handler) http.Handler {
 	t.Helper()
+	if !contract.Enabled {
+		return h
+	}
 	s := Load(t)
 	var exchanges, violations atomic.Int64
 	t.Cleanup(func() {

@@ -1,3 +1,5 @@
+//go:build contract
+
 package servicedeskplus
 
 import (

@@ -1,0 +1,6 @@
+//go:build !contract
+
+package contract
+
+// Enabled reports whether the tests were built with the tag contract.
+const Enabled = false
