@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/chaos/cluster"
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 )
@@ -22,8 +21,8 @@ type step struct {
 
 // runFaults injects the faults of a round at their planned times.
 func (r *run) runFaults(ctx context.Context, faults []Fault) error {
-	r.mayExit = map[*cluster.Node]bool{}
-	r.down = map[*cluster.Node]bool{}
+	r.mayExit = map[*node]bool{}
+	r.down = map[*node]bool{}
 	r.failing = nil
 	var steps []step
 	for _, f := range faults {
@@ -65,24 +64,24 @@ func (r *run) atEnd(f Fault, do func(context.Context) error) {
 
 // victims returns the nodes in the order in which a fault picks them, starting with those that have
 // its role. It returns nil if the role needs a leader and there is none.
-func (r *run) victims(ctx context.Context, f Fault) []*cluster.Node {
-	nodes := slices.Clone(r.cluster.Nodes)
+func (r *run) victims(ctx context.Context, f Fault) []*node {
+	nodes := slices.Clone(r.cluster.nodes)
 	first := f.Pick % len(nodes)
 	nodes = append(nodes[first:], nodes[:first]...)
 	if f.Role == AnyNode {
 		return nodes
 	}
-	leader := r.cluster.Leader(ctx)
+	leader := r.cluster.leader(ctx)
 	if leader == nil {
 		return nil
 	}
-	rank := func(n *cluster.Node) int {
+	rank := func(n *node) int {
 		if (n == leader) == (f.Role == LeaderNode) {
 			return 0
 		}
 		return 1
 	}
-	slices.SortStableFunc(nodes, func(a, b *cluster.Node) int { return rank(a) - rank(b) })
+	slices.SortStableFunc(nodes, func(a, b *node) int { return rank(a) - rank(b) })
 	return nodes
 }
 
@@ -97,7 +96,7 @@ func (r *run) inject(ctx context.Context, f Fault) error {
 	return nil
 }
 
-func (r *run) apply(ctx context.Context, f Fault, nodes []*cluster.Node) error {
+func (r *run) apply(ctx context.Context, f Fault, nodes []*node) error {
 	n := nodes[0]
 	switch f.Class {
 	case KillOne, KillLeader:
@@ -116,14 +115,14 @@ func (r *run) apply(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 	case Partition, OneWayCut, Isolation, Delay, RateLimit, HalfOpen:
 		return r.network(f, nodes)
 	case SlowDisk, StalledDisk:
-		n.Disk().Slow(f.Delay)
-		r.atEnd(f, func(context.Context) error { n.Disk().Slow(0); return nil })
+		n.disk.Slow(f.Delay)
+		r.atEnd(f, func(context.Context) error { n.disk.Slow(0); return nil })
 		r.mayExit[n] = r.mayExit[n] || f.Class == StalledDisk
 	case FullDisk:
-		n.Disk().Fill(f.Spare)
+		n.disk.Fill(f.Spare)
 		r.mayExit[n] = true
 	case FailedSync:
-		n.Disk().FailSyncs(1)
+		n.disk.FailSyncs(1)
 		r.mayExit[n] = true
 		r.failing = n
 	case PowerOne, PowerTornOne:
@@ -134,8 +133,8 @@ func (r *run) apply(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 		return r.flipBit(ctx, f, n)
 	case Restart:
 		r.countFault(f)
-		if err := n.Stop(); err != nil && !r.mayExit[n] {
-			r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.Log(2000))
+		if err := n.Stop(20 * time.Second); err != nil && !r.mayExit[n] {
+			r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.LogTail())
 		}
 		return n.Start()
 	}
@@ -147,7 +146,7 @@ func (r *run) apply(ctx context.Context, f Fault, nodes []*cluster.Node) error {
 
 func (r *run) countFault(f Fault) { r.count[f.Class]++ }
 
-func (r *run) kill(f Fault, nodes []*cluster.Node) error {
+func (r *run) kill(f Fault, nodes []*node) error {
 	r.countFault(f)
 	for _, n := range nodes {
 		if err := n.Kill(); err != nil {
@@ -160,7 +159,7 @@ func (r *run) kill(f Fault, nodes []*cluster.Node) error {
 }
 
 // restartAtEnd restarts nodes at the end of a fault.
-func (r *run) restartAtEnd(f Fault, nodes []*cluster.Node) {
+func (r *run) restartAtEnd(f Fault, nodes []*node) {
 	r.atEnd(f, func(context.Context) error {
 		for _, n := range nodes {
 			if r.down[n] && !n.Running() {
@@ -174,7 +173,7 @@ func (r *run) restartAtEnd(f Fault, nodes []*cluster.Node) {
 	})
 }
 
-func (r *run) powerOff(f Fault, nodes []*cluster.Node) error {
+func (r *run) powerOff(f Fault, nodes []*node) error {
 	r.countFault(f)
 	tear := disk.TearNone
 	if f.Class == PowerTornOne || f.Class == PowerTornAll {
@@ -188,7 +187,7 @@ func (r *run) powerOff(f Fault, nodes []*cluster.Node) error {
 		r.down[n] = true
 	}
 	for _, n := range nodes {
-		if err := n.PowerOff(tear, rng); err != nil {
+		if err := n.powerOff(tear, rng); err != nil {
 			return err
 		}
 	}
@@ -196,13 +195,13 @@ func (r *run) powerOff(f Fault, nodes []*cluster.Node) error {
 	return nil
 }
 
-func (r *run) network(f Fault, nodes []*cluster.Node) error {
+func (r *run) network(f Fault, nodes []*node) error {
 	n := nodes[0]
 	switch f.Class {
 	case Partition:
 		for _, other := range nodes[1:] {
-			r.cluster.Cut(n, other)
-			r.cluster.Cut(other, n)
+			n.cut(other)
+			other.cut(n)
 		}
 	case OneWayCut:
 		others := nodes[1:]
@@ -210,26 +209,26 @@ func (r *run) network(f Fault, nodes []*cluster.Node) error {
 			others = nodes[f.Toward : f.Toward+1]
 		}
 		for _, other := range others {
-			r.cluster.Cut(n, other)
+			n.cut(other)
 		}
 	case Isolation:
-		n.Isolate()
+		n.isolate()
 	case Delay, RateLimit:
-		n.Slow(f.Delay, f.Rate)
+		n.slow(f.Delay, f.Rate)
 	case HalfOpen:
-		if n.HalfOpen() == 0 {
+		if n.halfOpen() == 0 {
 			return nil
 		}
 	}
 	r.countFault(f)
-	r.atEnd(f, func(context.Context) error { n.HealNetwork(); return nil })
+	r.atEnd(f, func(context.Context) error { n.healNetwork(); return nil })
 	return nil
 }
 
 // immutableFiles returns the files that are written once: sealed log segments and database tables.
-func immutableFiles(n *cluster.Node) []disk.File {
+func immutableFiles(n *node) []disk.File {
 	var segments, out []disk.File
-	for _, f := range n.Disk().Files() {
+	for _, f := range n.disk.Files() {
 		switch {
 		case strings.HasSuffix(f.Path, ".wal"):
 			segments = append(segments, f)
@@ -246,9 +245,9 @@ func immutableFiles(n *cluster.Node) []disk.File {
 // flipBit stops a node and flips one bit on its disk. The node either refuses to start and gets an
 // empty disk, or starts and is checked like the others. On an empty disk, it joins under a
 // new name and replaces its predecessor.
-func (r *run) flipBit(ctx context.Context, f Fault, n *cluster.Node) error {
-	if err := n.Stop(); err != nil {
-		r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.Log(2000))
+func (r *run) flipBit(ctx context.Context, f Fault, n *node) error {
+	if err := n.Stop(20 * time.Second); err != nil {
+		r.ledger.Violate(ledger.Fault, "node %s did not stop cleanly: %v\n%s", n.Name, err, n.LogTail())
 	}
 	files := immutableFiles(n)
 	if len(files) == 0 {
@@ -256,7 +255,7 @@ func (r *run) flipBit(ctx context.Context, f Fault, n *cluster.Node) error {
 	}
 	rng := rand.New(rand.NewPCG(f.Seed, 1))
 	file := files[rng.IntN(len(files))]
-	at, ok := n.Disk().FlipBit(file, rng)
+	at, ok := n.disk.FlipBit(file, rng)
 	if !ok {
 		return n.Start()
 	}
@@ -271,18 +270,18 @@ func (r *run) flipBit(ctx context.Context, f Fault, n *cluster.Node) error {
 
 // waitRefusedOrReady waits until a damaged node is ready. If the node exits, it gets an empty disk
 // and is restarted.
-func (r *run) waitRefusedOrReady(ctx context.Context, n *cluster.Node) error {
+func (r *run) waitRefusedOrReady(ctx context.Context, n *node) error {
 	ctx, cancel := context.WithTimeout(ctx, convergeTimeout)
 	defer cancel()
 	r.setWriting(false) // the leader keeps only a short log for catching up
 	defer r.setWriting(true)
-	for !n.Ready(ctx) {
+	for n.CheckReady(ctx) != nil {
 		if !n.Running() {
 			r.refused++
 			if code := n.ExitCode(); code <= 0 {
-				r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a bit flip (%s)\n%s", n.Name, code, r.flipped, n.Log(3000))
+				r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a bit flip (%s)\n%s", n.Name, code, r.flipped, n.LogTail())
 			}
-			if err := errors.Join(n.NewDisk(), n.Start()); err != nil {
+			if err := errors.Join(n.newDisk(), n.Start()); err != nil {
 				return err
 			}
 		}

@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/bench/chaos/cluster"
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 	"github.com/entente-sync/entente/bench/chaos/load"
@@ -55,7 +54,7 @@ type Report struct {
 // run is the state of a run.
 type run struct {
 	cfg         Config
-	cluster     *cluster.Cluster
+	cluster     *cluster
 	ledger      *ledger.Ledger
 	publishers  []*load.Publisher
 	subscribers map[crdt.Pact][]*subscription
@@ -68,17 +67,17 @@ type run struct {
 
 	// The state of the current round.
 	steps   []step
-	mayExit map[*cluster.Node]bool
-	down    map[*cluster.Node]bool
-	failing *cluster.Node // its disk will fail a sync
-	catchUp *cluster.Node // to be killed while it catches up
+	mayExit map[*node]bool
+	down    map[*node]bool
+	failing *node // its disk will fail a sync
+	catchUp *node // to be killed while it catches up
 }
 
 // subscription is a subscriber with the node that it connects to.
 type subscription struct {
 	*load.Subscriber
 	name string
-	at   *cluster.Node // nil for any node
+	at   *node // nil for any node
 }
 
 // savedCursor is a replica from which a later round resumes the feed.
@@ -106,13 +105,13 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 	defer loops.Wait()
 	defer cancel()
 	var err error
-	if r.cluster, err = cluster.Start(cfg.Dir, cfg.Binary, 3); err != nil {
+	if r.cluster, err = startCluster(cfg.Dir, cfg.Binary, 3); err != nil {
 		return nil, err
 	}
 	closing := func() error {
 		cancel()
 		loops.Wait()
-		return r.cluster.Close()
+		return r.cluster.close()
 	}
 	if err := r.begin(ctx, &loops); err != nil {
 		return nil, errors.Join(err, closing())
@@ -137,7 +136,7 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) error {
 	founding, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for _, text := range pactTexts() {
-		if err := r.cluster.Found(founding, text, "main", "reader"); err != nil {
+		if err := r.cluster.found(founding, text, "main", "reader"); err != nil {
 			return fmt.Errorf("found a pact: %w\n%s", err, r.logs())
 		}
 	}
@@ -150,7 +149,7 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) error {
 			if err != nil {
 				return err
 			}
-			subscribe := func(name string, at *cluster.Node, peers []load.Peer) *subscription {
+			subscribe := func(name string, at *node, peers []load.Peer) *subscription {
 				s := &subscription{load.NewSubscriber(r.ledger, name, tlsConfig, p.name, peers), name, at}
 				r.subscribers[p.name] = append(r.subscribers[p.name], s)
 				n++
@@ -158,11 +157,11 @@ func (r *run) begin(ctx context.Context, loops *sync.WaitGroup) error {
 				loops.Go(func() { s.Run(ctx, rng) })
 				return s
 			}
-			node := r.cluster.Nodes[i%len(r.cluster.Nodes)]
-			subscribe(fmt.Sprintf("%s at %s", who.Site, node.Name), node, []load.Peer{node.Peer()})
-			view := subscribe(fmt.Sprintf("%s anywhere", who.Site), nil, r.cluster.Peers())
+			at := r.cluster.nodes[i%len(r.cluster.nodes)]
+			subscribe(fmt.Sprintf("%s at %s", who.Site, at.Name), at, []load.Peer{at.peer()})
+			view := subscribe(fmt.Sprintf("%s anywhere", who.Site), nil, r.cluster.peers())
 			n++
-			publisher := load.NewPublisher(r.ledger, who, tlsConfig, p.name, r.cluster.Peers(), view.Subscriber, p.workload, draws(n))
+			publisher := load.NewPublisher(r.ledger, who, tlsConfig, p.name, r.cluster.peers(), view.Subscriber, p.workload, draws(n))
 			r.publishers = append(r.publishers, publisher)
 			loops.Go(func() { publisher.Run(ctx) })
 		}
@@ -211,7 +210,7 @@ func (r *run) heal(ctx context.Context, rng *rand.Rand) error {
 			return err
 		}
 	}
-	if err := r.cluster.Heal(); err != nil {
+	if err := r.cluster.heal(); err != nil {
 		return err
 	}
 	if n := r.catchUp; n != nil {
@@ -234,22 +233,22 @@ func (r *run) heal(ctx context.Context, rng *rand.Rand) error {
 
 // mustHaveExited checks that a node exits after a failed sync. It then cuts the disk's power, so
 // that the unsynced data is lost.
-func (r *run) mustHaveExited(ctx context.Context, n *cluster.Node) error {
-	if n.Disk().FailedSyncs() == 0 {
+func (r *run) mustHaveExited(ctx context.Context, n *node) error {
+	if n.disk.FailedSyncs() == 0 {
 		return nil // the node had nothing to sync
 	}
 	r.countFault(Fault{Class: FailedSync})
 	select {
 	case <-n.Done():
 		if n.ExitCode() <= 0 {
-			r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a failed sync\n%s", n.Name, n.ExitCode(), n.Log(3000))
+			r.ledger.Violate(ledger.Fault, "node %s exited with code %d after a failed sync\n%s", n.Name, n.ExitCode(), n.LogTail())
 		}
 	case <-time.After(20 * time.Second):
-		r.ledger.Violate(ledger.Fault, "node %s keeps running after a failed sync\n%s", n.Name, n.Log(3000))
+		r.ledger.Violate(ledger.Fault, "node %s keeps running after a failed sync\n%s", n.Name, n.LogTail())
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	return n.PowerOff(disk.TearNone, nil)
+	return n.powerOff(disk.TearNone, nil)
 }
 
 // converge waits until all nodes are ready, all ops are acknowledged, and all subscribers are at
@@ -288,12 +287,12 @@ func (r *run) reconnectSubscriber(rng *rand.Rand) {
 // restartStopped starts the nodes that are down. It records a violation for each that exited
 // without a cause.
 func (r *run) restartStopped() {
-	for _, n := range r.cluster.Nodes {
+	for _, n := range r.cluster.nodes {
 		if n.Running() {
 			continue
 		}
 		if !r.down[n] && !r.mayExit[n] {
-			r.ledger.Violate(ledger.Fault, "node %s exited unexpectedly with code %d\n%s", n.Name, n.ExitCode(), n.Log(4000))
+			r.ledger.Violate(ledger.Fault, "node %s exited unexpectedly with code %d\n%s", n.Name, n.ExitCode(), n.LogTail())
 		}
 		r.down[n] = false
 		if err := n.Start(); err != nil {
@@ -319,8 +318,8 @@ func (r *run) pendingWork(ctx context.Context) string {
 			}
 		}
 	}
-	for _, n := range r.cluster.Nodes {
-		if !n.Ready(ctx) {
+	for _, n := range r.cluster.nodes {
+		if n.CheckReady(ctx) != nil {
 			return "node " + n.Name + " is not ready"
 		}
 	}
@@ -341,7 +340,7 @@ func (r *run) check(ctx context.Context, rng *rand.Rand) {
 		}
 	}
 	for _, p := range r.publishers {
-		if err := p.CheckAuthors(ctx, r.cluster.Nodes[rng.IntN(len(r.cluster.Nodes))].Peer()); err != nil {
+		if err := p.CheckAuthors(ctx, r.cluster.nodes[rng.IntN(len(r.cluster.nodes))].peer()); err != nil {
 			r.ledger.Violate(ledger.Diverged, "%v", err)
 		}
 	}
@@ -367,18 +366,18 @@ func (r *run) checkResume(ctx context.Context, rng *rand.Rand, now ledger.State)
 	}
 }
 
-func (r *run) randomNode(rng *rand.Rand) *cluster.Node {
-	return r.cluster.Nodes[rng.IntN(len(r.cluster.Nodes))]
+func (r *run) randomNode(rng *rand.Rand) *node {
+	return r.cluster.nodes[rng.IntN(len(r.cluster.nodes))]
 }
 
 // checkRead checks that reading the feed on top of from yields want.
-func (r *run) checkRead(ctx context.Context, pact crdt.Pact, n *cluster.Node, from, want *ledger.Replica) {
+func (r *run) checkRead(ctx context.Context, pact crdt.Pact, n *node, from, want *ledger.Replica) {
 	tlsConfig, err := r.cluster.TLS(identity.Agent{Site: member(pact), Name: "reader"})
 	if err != nil {
 		r.ledger.Violate(ledger.Fault, "%v", err)
 		return
 	}
-	got, err := load.Read(ctx, r.ledger, tlsConfig, pact, n.Peer(), from, want.Cursor.Offset)
+	got, err := load.Read(ctx, r.ledger, tlsConfig, pact, n.peer(), from, want.Cursor.Offset)
 	if err != nil {
 		r.ledger.Violate(ledger.Lost, "%v", err)
 		return
@@ -390,7 +389,7 @@ func (r *run) checkRead(ctx context.Context, pact crdt.Pact, n *cluster.Node, fr
 
 // readAll reads every pact at every node.
 func (r *run) readAll(ctx context.Context) error {
-	for _, n := range r.cluster.Nodes {
+	for _, n := range r.cluster.nodes {
 		for pact, want := range r.state {
 			r.checkRead(ctx, pact, n, ledger.NewReplica(), want)
 		}
@@ -412,7 +411,7 @@ func (r *run) report(rounds int, took time.Duration) *Report {
 
 // dump ends all nodes with a goroutine dump.
 func (r *run) dump() {
-	for _, n := range r.cluster.Nodes {
+	for _, n := range r.cluster.nodes {
 		if err := errors.Join(n.Resume(), n.Dump()); err != nil {
 			r.ledger.Violate(ledger.Fault, "node %s: %v", n.Name, err)
 		}
@@ -425,11 +424,11 @@ func (r *run) logs() string {
 	var b strings.Builder
 	dir, err := os.MkdirTemp("", "entente-crash-")
 	fmt.Fprintf(&b, "logs in %s, %v\n", dir, err)
-	for _, n := range r.cluster.Nodes {
-		if err := os.WriteFile(filepath.Join(dir, n.Name+".log"), []byte(n.Log(64<<20)), 0o600); err != nil {
+	for _, n := range r.cluster.nodes {
+		if err := os.WriteFile(filepath.Join(dir, n.Name+".log"), []byte(n.Log()), 0o600); err != nil {
 			fmt.Fprintln(&b, err)
 		}
-		fmt.Fprintf(&b, "--- %s\n%s", n.Name, n.Log(2000))
+		fmt.Fprintf(&b, "--- %s\n%s", n.Name, n.LogTail())
 	}
 	return b.String()
 }

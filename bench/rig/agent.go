@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
@@ -80,18 +79,17 @@ type Agent struct {
 	// A change of System takes effect at the next Restart.
 	System
 
+	runner
+
 	rig       *Rig
 	site      crdt.Site
 	state     connectors.MemoryState // outlives restarts
 	schema    connectors.Schema      // see FromAccount
 	rotations int                    // see SetKeys
 
-	running    *agent.Agent // nil while it is stopped
 	object     connectors.Object
 	binding    *binding.Binding
 	webhookURL string
-	cancel     context.CancelFunc
-	done       chan error
 }
 
 // connect opens the connection and the object, and loads the ready binding.
@@ -206,26 +204,10 @@ func (a *Agent) start() error {
 		c.Connections[0].Webhook = &webhook.Settings{Secret: connectors.NewSecret(webhookSecret)}
 		a.webhookURL = fmt.Sprintf("http://%s/webhooks/%s", c.Webhooks.Listener.Addr(), a.Connector)
 	}
-	running, err := agent.Open(c)
-	if err != nil {
+	if err := a.open(c); err != nil {
 		return errors.Join(err, conn.Close())
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	a.running, a.cancel, a.done = running, cancel, done
-	go func() { done <- running.Run(ctx) }()
 	return nil
-}
-
-func (a *Agent) stop() error {
-	if a.running == nil {
-		return nil
-	}
-	a.cancel()
-	runErr := <-a.done
-	closeErr := a.running.Close()
-	a.running = nil
-	return errors.Join(runErr, closeErr)
 }
 
 func (a *Agent) newKeyring() *keyring.Keyring {
@@ -241,12 +223,7 @@ func (a *Agent) SetKeys(rotations int) {
 
 // Restart stops the agent gracefully and starts it on the same store, with a new
 // connection. A registered webhook no longer reaches it.
-func (a *Agent) Restart() error {
-	if err := a.stop(); err != nil {
-		return err
-	}
-	return a.start()
-}
+func (a *Agent) Restart() error { return a.Interrupt(func() error { return nil }) }
 
 // Interrupt is like Restart, and calls during while the agent is stopped.
 func (a *Agent) Interrupt(during func() error) error {
@@ -293,9 +270,6 @@ func (a *Agent) Binds(field string) bool {
 
 // Object returns the object that the agent syncs.
 func (a *Agent) Object() connectors.Object { return a.object }
-
-// Admin returns the admin API of the running agent.
-func (a *Agent) Admin() *admin.API { return a.running.Admin() }
 
 // Status returns the agent's status.
 func (a *Agent) Status() (*adminv1.AgentStatus, error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -15,11 +14,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/keys/credentials"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -62,9 +62,7 @@ type Company struct {
 
 	tb     testing.TB
 	config agent.Config
-	agent  *agent.Agent // nil while stopped
-	cancel context.CancelFunc
-	done   chan error
+	runner
 }
 
 // StartCompany runs a site's agent with the default pact and binding until the test ends. The agent dials
@@ -141,26 +139,15 @@ func loadPact(tb testing.TB, text string) *pact.Pact {
 func (m *Company) Run() {
 	m.tb.Helper()
 	m.config.Metrics = prometheus.NewRegistry()
-	a, err := agent.Open(m.config)
-	if err != nil {
-		m.tb.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	m.agent, m.cancel, m.done = a, cancel, make(chan error, 1)
-	go func() { m.done <- a.Run(ctx) }()
+	must(m.tb, m.open(m.config))
 }
 
 // Stop shuts the agent down gracefully.
 func (m *Company) Stop() {
 	m.tb.Helper()
-	if m.agent == nil {
-		return
-	}
-	m.cancel()
-	if err := errors.Join(<-m.done, m.agent.Close()); err != nil {
+	if err := m.stop(); err != nil {
 		m.tb.Error(err)
 	}
-	m.agent = nil
 }
 
 // Copy clones a stopped agent and its store. The clone uses the same ticket system, and is stopped.
@@ -183,39 +170,13 @@ func (m *Company) LoseDisk() {
 	}
 }
 
-// CheckExit reports whether the agent has exited on its own. If so, it closes the agent and returns
-// its error.
-func (m *Company) CheckExit() (ended bool, err error) {
-	select {
-	case err = <-m.done:
-	default:
-		return false, nil
-	}
-	err = errors.Join(err, m.agent.Close())
-	m.agent = nil
-	return true, err
-}
-
 // TakeOver lets the agent run again after another copy has superseded it.
 func (m *Company) TakeOver() { m.config.TakeOver = true }
-
-// companyTimeout limits every wait. It allows for an agent's reconnect backoff of 15 seconds.
-const companyTimeout = 2 * time.Minute
-
-// Until polls until ok returns true, and fails the test after Timeout.
-func Until(tb testing.TB, what string, ok func() bool) {
-	tb.Helper()
-	for deadline := time.Now().Add(companyTimeout); !ok(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			tb.Fatalf("timed out after %s waiting for: %s", companyTimeout, what)
-		}
-	}
-}
 
 // Status returns the agent's status.
 func (m *Company) Status() *adminv1.AgentStatus {
 	m.tb.Helper()
-	s, err := m.agent.Admin().Status(context.Background())
+	s, err := m.Admin().Status(context.Background())
 	if err != nil {
 		m.tb.Fatal(err)
 	}
@@ -231,9 +192,6 @@ func (m *Company) WaitIdle() {
 		return s.Hub.Connected && p.Outbox == 0 && !p.Reseeding && p.Cursor == p.Head && d.PendingReads == 0 && d.PendingWrites == 0 && d.PendingNotes == 0
 	})
 }
-
-// Admin returns the admin API of the running agent.
-func (m *Company) Admin() *admin.API { return m.agent.Admin() }
 
 // CreateTicket creates a ticket as a user.
 func (m *Company) CreateTicket(title string) { m.System.Create("ana", titleFields(title), time.Time{}) }
@@ -293,4 +251,15 @@ func (m *Company) findTicket(title string) connectors.Key {
 	}
 	m.tb.Fatalf("no ticket %q at %s", title, m.config.Site)
 	return ""
+}
+
+// Keyring founds an agent's pacts at the cluster, unless it has them, and returns the agent's keys for
+// those ledgers.
+func Keyring(c *hubtest.Cluster, config *agent.Config) *keyring.Keyring {
+	var all []keyring.Pact
+	for _, p := range config.Pacts {
+		all = append(all, keyringtest.FromLedger(c.Found(p), identity.Agent{Site: config.Site, Name: config.Name}, 0))
+	}
+	c.Leader() // otherwise the agent may find its pacts unknown, and retry only after a second
+	return keyring.New(all...)
 }

@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -10,30 +11,55 @@ import (
 	"testing"
 )
 
-var loginLink = regexp.MustCompile(`(http://\S+)/login#\S+`)
+var loginLink = regexp.MustCompile(`(http://\S+)/login(?:\?now)?#\S+`)
 
-// CheckConsoleCanEdit signs in with the link in the output of "entente agent console". The test fails
-// unless the console offers the setup wizard, and lets the user change the mappings of systems. It
-// replaces the client's cookie jar.
-func CheckConsoleCanEdit(tb testing.TB, client *http.Client, output string, systems ...string) {
-	tb.Helper()
+// Console is a session in an agent's web console. Its client follows redirects.
+type Console struct {
+	*http.Client
+	URL string
+	// FirstPage is the path to which the sign-in has redirected. It was not requested.
+	FirstPage string
+}
+
+// SignIn uses the link in the output of "entente up" or "entente agent console". transport may be nil.
+func SignIn(transport http.RoundTripper, output string) (*Console, error) {
 	link := loginLink.FindStringSubmatch(output)
 	if link == nil {
-		tb.Fatalf("no login link in %q", output)
+		return nil, fmt.Errorf("no login link in %q", output)
 	}
-	var err error
-	client.Jar, err = cookiejar.New(nil)
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	c := &Console{Client: &http.Client{Transport: transport, Jar: jar, CheckRedirect: KeepRedirects}, URL: link[1]}
+	resp, err := c.PostForm(c.URL+"/login", url.Values{"link": {link[0]}})
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusSeeOther {
+		return nil, fmt.Errorf("sign in: %s", resp.Status)
+	}
+	c.FirstPage, c.CheckRedirect = resp.Header.Get("Location"), nil
+	return c, nil
+}
+
+// KeepRedirects is an http.Client.CheckRedirect that follows none.
+func KeepRedirects(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+
+// CheckConsoleCanEdit signs in through the client's transport. The test fails unless the console offers the setup
+// wizard, and lets the user change the mappings of systems.
+func CheckConsoleCanEdit(tb testing.TB, client *http.Client, output string, systems ...string) {
+	tb.Helper()
+	console, err := SignIn(client.Transport, output)
 	must(tb, err)
-	defer client.CloseIdleConnections()
-	login, err := client.PostForm(link[1]+"/login", url.Values{"link": {link[0]}})
-	must(tb, err)
-	must(tb, login.Body.Close())
+	defer console.CloseIdleConnections()
 	pages := map[string]string{"/setup": "Test and continue"}
 	for _, system := range systems {
 		pages["/mappings/"+system] = "Review changes"
 	}
 	for path, want := range pages {
-		resp, err := client.Get(link[1] + path)
+		resp, err := console.Get(console.URL + path)
 		must(tb, err)
 		page, err := io.ReadAll(resp.Body)
 		must(tb, err)

@@ -7,7 +7,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// IdleWatch follows the statuses of a group of agents. The zero Watch has seen none.
+// IdleWatch follows the statuses of a group of agents. The zero value has seen none.
 type IdleWatch struct {
 	since    time.Time // when the agents last had work
 	progress uint64    // the sum of their feeds' heads and their writes

@@ -132,19 +132,3 @@ func (r *Rig) Close() error {
 	}
 	return errors.Join(append(errs, r.hub.Close())...)
 }
-
-// Await calls check until it succeeds. When ctx ends, it returns the last error. It
-// pauses longer as time passes, so that a long wait does not load the machine.
-func Await(ctx context.Context, check func() error) error {
-	for began := time.Now(); ; {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("gave up waiting: %w", err)
-		case <-time.After(min(time.Millisecond+time.Since(began)/50, time.Second)):
-		}
-	}
-}

@@ -1,57 +1,106 @@
 package rig
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
-// Process is a started process. It is safe for concurrent use.
+// Process is a program with a directory, which can be started several times. It dies with its parent. Launch must
+// not run concurrently with another method.
 type Process struct {
-	cmd  *exec.Cmd
+	// Dir is the working directory. The output is appended to Name.log there.
+	Dir, Name string
+	// Command is the program and its first arguments. A test can put a wrapper in front, such as env or unshare.
+	Command []string
+	// Env has further environment variables.
+	Env []string
+
+	cmd  *exec.Cmd // nil before the first Launch
 	done chan struct{}
 	err  error // set before done is closed
 }
 
-// StartProcess runs binary in dir and appends its output to name.log there.
+// StartProcess launches a new Process.
 func StartProcess(dir, name, binary string, args ...string) (*Process, error) {
-	log, err := os.OpenFile(filepath.Join(dir, name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close() // the child has its own copy
-	cmd := exec.Command(binary, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start %s: %w", name, err)
-	}
-	p := &Process{cmd: cmd, done: make(chan struct{})}
-	go func() {
-		p.err = cmd.Wait()
-		close(p.done)
-	}()
-	return p, nil
+	p := &Process{Dir: dir, Name: name, Command: []string{binary}}
+	return p, p.Launch(args...)
 }
 
-// Kill sends SIGKILL and waits for the process to exit. It returns nil if it has already exited.
+func (p *Process) command(ctx context.Context, args []string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, p.Command[0], slices.Concat(p.Command[1:], args)...)
+	cmd.Dir = p.Dir
+	cmd.Env = append(cmd.Environ(), p.Env...)
+	return cmd
+}
+
+// Launch starts the program in the background. An earlier run must have ended.
+func (p *Process) Launch(args ...string) error {
+	if p.Running() {
+		return fmt.Errorf("%s in %s is already running", p.Name, p.Dir)
+	}
+	log, err := os.OpenFile(p.logFile(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close() // the child has its own copy
+	cmd, done := p.command(context.Background(), args), make(chan struct{})
+	cmd.Stdout, cmd.Stderr = log, log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("start %s: %w", p.Name, err)
+	}
+	p.cmd, p.done = cmd, done
+	go func() {
+		p.err = cmd.Wait()
+		close(done)
+	}()
+	return nil
+}
+
+// Exec runs the program once more, to its end, and returns its standard output. The error has both outputs.
+func (p *Process) Exec(ctx context.Context, args ...string) (string, error) {
+	var stdout, stderr strings.Builder
+	cmd := p.command(ctx, args)
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	if err := cmd.Run(); err != nil {
+		return stdout.String(), fmt.Errorf("%s %s: %w\n%s%s", filepath.Base(cmd.Path), strings.Join(cmd.Args[1:], " "), err, &stdout, &stderr)
+	}
+	return stdout.String(), nil
+}
+
+// Running reports whether the process exists, even if it is paused.
+func (p *Process) Running() bool {
+	select {
+	case <-p.done:
+		return false
+	default:
+		return p.cmd != nil
+	}
+}
+
+// Kill sends SIGKILL and waits for the process to exit. It returns nil if it is not running.
 func (p *Process) Kill() error {
-	if err := p.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if !p.Running() {
+		return nil
+	}
+	if err := p.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
 	<-p.done
 	return nil
 }
 
-// Stop sends SIGTERM and returns the process's exit error. After grace it kills the process.
+// Stop sends SIGTERM, also to a paused process, and returns its exit error. After grace it kills the process.
 func (p *Process) Stop(grace time.Duration) error {
-	if err := p.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := errors.Join(p.cmd.Process.Signal(syscall.SIGTERM), p.Resume()); err != nil {
 		return err
 	}
 	select {
@@ -65,7 +114,7 @@ func (p *Process) Stop(grace time.Duration) error {
 // Pause suspends the process until Resume. It returns nil if the process has exited.
 func (p *Process) Pause() error { return p.signal(syscall.SIGSTOP) }
 
-// Resume continues a paused process.
+// Resume continues the process, if it is paused.
 func (p *Process) Resume() error { return p.signal(syscall.SIGCONT) }
 
 // Dump makes a Go process print all goroutine stacks and exit.
@@ -81,25 +130,41 @@ func (p *Process) signal(s syscall.Signal) error {
 // PID returns the ID of the process.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// CPUTime returns the CPU time that all threads of the running process have used.
-func (p *Process) CPUTime() (time.Duration, error) {
-	var t unix.Timespec
-	clock := int32(^p.cmd.Process.Pid<<3 | 2) // as clock_getcpuclockid(3) computes it on Linux
-	if err := unix.ClockGettime(clock, &t); err != nil {
-		return 0, fmt.Errorf("read the CPU time: %w", err)
-	}
-	return time.Duration(t.Nano()), nil
-}
-
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
 // ExitCode returns the exit code, or -1 if the process is running or was ended by a signal.
 func (p *Process) ExitCode() int {
-	select {
-	case <-p.done:
-		return p.cmd.ProcessState.ExitCode()
-	default:
+	if p.Running() {
 		return -1
 	}
+	return p.cmd.ProcessState.ExitCode()
+}
+
+func (p *Process) logFile() string { return filepath.Join(p.Dir, p.Name+".log") }
+
+// Log returns the output of all runs.
+func (p *Process) Log() string {
+	text, _ := os.ReadFile(p.logFile()) // empty before the first run
+	return string(text)
+}
+
+// LogTail returns the last bytes of Log, for an error message.
+func (p *Process) LogTail() string {
+	const maxBytes = 4000
+	text := p.Log()
+	return text[max(0, len(text)-maxBytes):]
+}
+
+// WaitFor is like the function Await, but also fails when the process exits.
+func (p *Process) WaitFor(ctx context.Context, check func() error) error {
+	var exited error
+	err := Await(ctx, func() error {
+		if !p.Running() {
+			exited = fmt.Errorf("%s in %s has exited with %d:\n%s", p.Name, p.Dir, p.ExitCode(), p.LogTail())
+			return nil
+		}
+		return check()
+	})
+	return errors.Join(exited, err)
 }

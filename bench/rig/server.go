@@ -1,6 +1,7 @@
 package rig
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -11,30 +12,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
 )
-
-// Timeout bounds each wait. It is generous, because only a failing test waits that long.
-const Timeout = 3 * time.Minute
-
-// Eventually calls check until it returns nil, and fails the test after Timeout.
-func Eventually(tb testing.TB, what string, check func() error) {
-	tb.Helper()
-	Within(tb, Timeout, what, check)
-}
-
-// Within is like Eventually with another limit.
-func Within(tb testing.TB, limit time.Duration, what string, check func() error) {
-	tb.Helper()
-	for deadline := time.Now().Add(limit); ; time.Sleep(100 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			tb.Fatalf("waiting for %s: %v", what, err)
-		}
-	}
-}
 
 // FreeAddress returns an unused 127.0.0.1:PORT.
 func FreeAddress(tb testing.TB) string {
@@ -44,9 +24,28 @@ func FreeAddress(tb testing.TB) string {
 	return address
 }
 
-// Get returns the body of the response to a GET request. A status other than 200 is an error.
+// FreePort returns the port of a FreeAddress.
+func FreePort(tb testing.TB) string {
+	tb.Helper()
+	_, port, _ := strings.Cut(FreeAddress(tb), ":")
+	return port
+}
+
+// Get is Fetch with a timeout.
 func Get(url string) (string, error) {
-	response, err := (&http.Client{Timeout: 30 * time.Second}).Get(url)
+	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
+	defer cancel()
+	return Fetch(ctx, url)
+}
+
+// Fetch returns the body of the response to a GET request. A status other than 200 is an error.
+func Fetch(ctx context.Context, url string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return "", err
+	}
+	request.Close = true // the server may be killed before the next request
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
 		return "", err
 	}
@@ -65,13 +64,11 @@ func WriteFile(tb testing.TB, path, text string) {
 	must(tb, os.WriteFile(path, []byte(text), 0o600))
 }
 
-// Server is an agent or a hub node, with a directory of its own.
+// Server is an agent, a hub node or an "entente up", whose directory has its config file, data and log. Its
+// methods fail the test where those of Process return an error.
 type Server struct {
-	*Process        // nil before the first Start
-	Dir      string // has the config file, the data and the log
-	Metrics  string // HOST:PORT
-	// Command runs entente. A test can put a wrapper in front of it, such as env or unshare.
-	Command []string
+	*Process
+	Metrics string // HOST:PORT; not served by "entente up"
 
 	tb   testing.TB
 	role string // "agent" or "hub"
@@ -80,41 +77,92 @@ type Server struct {
 // NewServer returns an agent or hub node, depending on role, with an empty directory.
 func NewServer(tb testing.TB, binary, role string) *Server {
 	tb.Helper()
-	return &Server{tb: tb, role: role, Dir: Dir(tb), Metrics: FreeAddress(tb), Command: []string{binary}}
+	return &Server{Process: &Process{Dir: Dir(tb), Name: role, Command: []string{binary}}, Metrics: FreeAddress(tb), tb: tb, role: role}
 }
 
-// Entente runs a command in the server's directory and returns its output.
+// Up calls the method Up in a new directory.
+func Up(tb testing.TB, binary string, args ...string) *Server {
+	tb.Helper()
+	s := NewServer(tb, binary, "agent")
+	s.Up(args...)
+	return s
+}
+
+// Up runs "entente up" until the test ends. It returns the output once that has the console's link. A new hub gets a
+// free port, because tests that run in parallel would race for the default one.
+func (s *Server) Up(args ...string) (output string) {
+	s.tb.Helper()
+	_, err := os.Stat(filepath.Join(s.Dir, "agent.yaml"))
+	if err != nil && !slices.Contains(args, "--hub-port") && !slices.Contains(args, "--restore") && InvitationCode(strings.Join(args, " ")) == "" {
+		args = append([]string{"--hub-port", FreePort(s.tb)}, args...)
+	}
+	earlier := len(s.Log())
+	s.launch(append([]string{"up"}, args...))
+	s.waitFor(func() error {
+		if output = s.Log()[earlier:]; !loginLink.MatchString(output) {
+			return fmt.Errorf("entente up has printed no link:\n%s", output)
+		}
+		return nil
+	})
+	return output
+}
+
+func (s *Server) launch(args []string) {
+	s.tb.Helper()
+	must(s.tb, s.Launch(args...))
+	s.tb.Cleanup(func() { must(s.tb, s.Kill()) })
+}
+
+func (s *Server) waitFor(check func() error) {
+	s.tb.Helper()
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
+	defer cancel()
+	must(s.tb, s.WaitFor(ctx, check))
+}
+
+// Entente runs a command in the server's directory and returns its standard output.
 func (s *Server) Entente(args ...string) string {
 	s.tb.Helper()
-	return Run(s.tb, s.Dir, s.Command[0], slices.Concat(s.Command[1:], args)...)
+	out, err := s.Exec(s.tb.Context(), args...)
+	must(s.tb, err)
+	return out
+}
+
+// Try runs a command in the server's directory, and returns its combined output and its error.
+func (s *Server) Try(args ...string) (string, error) {
+	out, err := s.command(s.tb.Context(), args).CombinedOutput()
+	return string(out), err
+}
+
+// API returns a client for the admin API of an agent whose data is in the default place.
+func (s *Server) API() *admin.API { return admin.NewClient(filepath.Join(s.Dir, "data", "admin.sock")) }
+
+// Read returns a file of the server's directory.
+func (s *Server) Read(name string) string {
+	s.tb.Helper()
+	text, err := os.ReadFile(filepath.Join(s.Dir, name))
+	must(s.tb, err)
+	return string(text)
 }
 
 // AppendConfig adds top-level keys to the server's config file.
 func (s *Server) AppendConfig(yaml string) {
 	s.tb.Helper()
-	path := filepath.Join(s.Dir, s.role+".yaml")
-	text, err := os.ReadFile(path)
-	must(s.tb, err)
-	WriteFile(s.tb, path, string(text)+yaml+"\n")
+	name := s.role + ".yaml"
+	WriteFile(s.tb, filepath.Join(s.Dir, name), s.Read(name)+yaml+"\n")
 }
 
 // Start runs the server until the test ends, and waits until it is healthy.
 func (s *Server) Start(flags ...string) {
 	s.tb.Helper()
-	p, err := StartProcess(s.Dir, s.role, s.Command[0], slices.Concat(s.Command[1:], []string{s.role, "run"}, flags)...)
-	must(s.tb, err)
-	s.Process = p
-	s.tb.Cleanup(func() { must(s.tb, p.Kill()) })
+	s.launch(append([]string{s.role, "run"}, flags...))
 	s.Await("/healthz")
 }
 
 // Await waits until a path of the metrics listener responds with 200.
 func (s *Server) Await(path string) {
 	s.tb.Helper()
-	Eventually(s.tb, "the "+s.role+"'s "+path, func() error {
-		if code := s.ExitCode(); code >= 0 {
-			s.tb.Fatalf("the %s exited with %d", s.role, code)
-		}
+	s.waitFor(func() error {
 		_, err := Get("http://" + s.Metrics + path)
 		return err
 	})
@@ -212,6 +260,9 @@ var (
 	invitationCode = regexp.MustCompile(`entente-invite-\S+`)
 )
 
+// InvitationCode returns the first invitation code in a command's output, or "".
+func InvitationCode(output string) string { return invitationCode.FindString(output) }
+
 // Start starts both agents, makes the pact, and waits until they are ready.
 func (p *Pair) Start() {
 	p.tb.Helper()
@@ -225,15 +276,13 @@ func (p *Pair) MakePact() {
 	p.tb.Helper()
 	acme, globex := p.Acme.Agent, p.Globex.Agent
 	for _, agent := range []*Server{acme, globex} {
-		Eventually(p.tb, "the agent's admin API", func() error {
-			if out, err := Try(p.tb, agent.Dir, agent.Command[0], slices.Concat(agent.Command[1:], []string{"pact", "list"})...); err != nil {
-				return fmt.Errorf("%w: %s", err, out)
-			}
-			return nil
+		agent.waitFor(func() error {
+			_, err := agent.Exec(p.tb.Context(), "pact", "list")
+			return err
 		})
 	}
 	WriteFile(p.tb, filepath.Join(acme.Dir, "pact.yaml"), PairPact)
-	globex.Entente("pact", "accept", invitationCode.FindString(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
+	globex.Entente("pact", "accept", InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml")), "--yes")
 	acme.Await("/readyz")
 	globex.Await("/readyz")
 }

@@ -5,7 +5,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 )
 
@@ -78,13 +77,9 @@ func logTails(tb testing.TB, dir string) {
 // Run runs a program in dir and returns its standard output. It fails the test if the program fails.
 func Run(tb testing.TB, dir, program string, args ...string) string {
 	tb.Helper()
-	var stdout, stderr strings.Builder
-	cmd := exec.CommandContext(tb.Context(), program, args...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, &stdout, &stderr
-	if err := cmd.Run(); err != nil {
-		tb.Fatalf("%s %s: %v\n%s%s", filepath.Base(program), strings.Join(args, " "), err, &stdout, &stderr)
-	}
-	return stdout.String()
+	out, err := (&Process{Dir: dir, Command: []string{program}}).Exec(tb.Context(), args...)
+	must(tb, err)
+	return out
 }
 
 // Try runs a program in dir, and returns its combined output and its error.

@@ -101,9 +101,9 @@ func (in *injector) begin(f Fault) error {
 	case KillAgent, KillTwice:
 		return in.kill(f.Site)
 	case PauseHub:
-		return in.pair.Pause(pair.Hub)
+		return in.pair.Processes[pair.Hub].Pause()
 	case PauseAgent:
-		return in.pair.Pause(f.Site)
+		return in.pair.Processes[f.Site].Pause()
 	case CutFromHub:
 		in.hubProxies[f.Site].Block(tcpproxy.Upstream)
 		in.hubProxies[f.Site].Block(tcpproxy.Downstream)
@@ -132,9 +132,9 @@ func (in *injector) end(f Fault) error {
 	case KillAgent, KillTwice:
 		return in.start(f.Site)
 	case PauseHub:
-		return in.pair.Resume(pair.Hub)
+		return in.pair.Processes[pair.Hub].Resume()
 	case PauseAgent:
-		return in.pair.Resume(f.Site)
+		return in.pair.Processes[f.Site].Resume()
 	case CutFromHub, HalfOpen:
 		in.hubProxies[f.Site].Heal()
 	default:
@@ -153,7 +153,7 @@ func (in *injector) kill(names ...string) error {
 			return err
 		}
 		in.down[name] = true
-		if err := in.pair.Kill(name); err != nil {
+		if err := in.pair.Processes[name].Kill(); err != nil {
 			return err
 		}
 	}
@@ -175,7 +175,7 @@ func (in *injector) start(names ...string) error {
 
 // checkAlive returns an error if a process exited without being killed.
 func (in *injector) checkAlive(name string) error {
-	if !in.down[name] && in.pair.Exited(name) {
+	if !in.down[name] && !in.pair.Processes[name].Running() {
 		return fmt.Errorf("%s exited unexpectedly", name)
 	}
 	return nil
@@ -188,7 +188,7 @@ func (in *injector) heal() error {
 		in.hubProxies[site].Heal()
 	}
 	for _, name := range processes() {
-		if err := errors.Join(in.checkAlive(name), in.pair.Resume(name)); err != nil {
+		if err := errors.Join(in.checkAlive(name), in.pair.Processes[name].Resume()); err != nil {
 			return err
 		}
 	}

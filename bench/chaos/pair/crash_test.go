@@ -46,7 +46,7 @@ func TestKillsDuringTheBackfill(t *testing.T) {
 		linked := 1 + round*(initialIssues-2)/n // spread over the backfill
 		must(t, p.WaitLinked(ctx, pair.Globex, min(linked, initialIssues)))
 		pause(t, time.Duration(rng.IntN(600))*time.Millisecond)
-		must(t, p.Kill(name))
+		must(t, p.Processes[name].Kill())
 		pause(t, time.Duration(rng.IntN(400))*time.Millisecond)
 		must(t, p.Run(name))
 		kills[name]++

@@ -91,7 +91,7 @@ func TestBundleHasNoCanaries(t *testing.T) {
 func await(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
 	rig.Eventually(t, strings.Join(args, " "), func() error {
-		out, err := rig.Try(t, s.Dir, s.Command[0], args...)
+		out, err := s.Try(args...)
 		if want == "" && err != nil || !strings.Contains(out, want) {
 			return errors.New(out)
 		}

@@ -88,7 +88,7 @@ func TestAgentChartSyncs(t *testing.T) {
 	if out, err := active.try("pact", "invite", "globex", "--from", "tracker"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
 		t.Fatalf("--from with read-only bindings: %v: %s", err, out)
 	}
-	code := regexp.MustCompile(`entente-invite-\S+`).FindString(active.exec("pact", "invite", "globex"))
+	code := rig.InvitationCode(active.exec("pact", "invite", "globex"))
 	agentMust(t, os.Remove(filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml")))
 	globex.Agent.Entente("pact", "accept", code, "--from", "tracker", "--yes")
 	var binding string

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,7 +29,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 	rig.WriteFile(t, filepath.Join(acme.Dir, "tickets.yaml"), rig.PairPact)
 	rig.WriteFile(t, filepath.Join(acme.Dir, "orders.yaml"), strings.Replace(rig.PairPact, "tickets", "orders", 1))
 	for _, file := range []string{"tickets.yaml", "orders.yaml"} {
-		code := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Entente("pact", "invite", "globex", "--pact", file, "--yes"))
+		code := rig.InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", file, "--yes"))
 		globex.Entente("pact", "accept", code, "--yes")
 	}
 	acme.Await("/readyz")
@@ -121,7 +120,7 @@ func kill(t *testing.T, s *rig.Server) {
 func await(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
 	rig.Eventually(t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
-		out, _ := rig.Try(t, s.Dir, s.Command[0], args...)
+		out, _ := s.Try(args...)
 		if !strings.Contains(out, want) {
 			return errors.New(out)
 		}

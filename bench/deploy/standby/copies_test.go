@@ -87,7 +87,7 @@ func (s *site) awaitOn(pick func() *rig.Server, want string, args ...string) {
 	s.t.Helper()
 	rig.Eventually(s.t, fmt.Sprintf("%q from entente %s", want, strings.Join(args, " ")), func() error {
 		c := pick()
-		if out, _ := rig.Try(s.t, c.Dir, c.Command[0], args...); !strings.Contains(out, want) {
+		if out, _ := c.Try(args...); !strings.Contains(out, want) {
 			return errors.New(out)
 		}
 		return nil

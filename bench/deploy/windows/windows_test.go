@@ -134,7 +134,7 @@ func TestWindowsService(t *testing.T) {
 	globex.Start()
 	acme.Command = w.command
 	rig.WriteFile(t, filepath.Join(dir, "pact.yaml"), rig.PairPact)
-	invitation := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml"))
+	invitation := rig.InvitationCode(acme.Entente("pact", "invite", "globex", "--pact", "pact.yaml"))
 	globex.Entente("pact", "accept", invitation, "--yes")
 	globex.Await("/readyz")
 	load := rig.StartLoad(t, pair.Acme.System, pair.Globex.System, 200*time.Millisecond)

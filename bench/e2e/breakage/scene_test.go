@@ -58,8 +58,6 @@ type scene struct {
 // recordsPerSite is the number of records that each site starts with.
 const recordsPerSite = 3
 
-var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
-
 // newScene follows the tutorials up to an active pact.
 func newScene(t *testing.T, w *world, number int, b *breakage) *scene {
 	s := &scene{T: t, world: w, number: number, hub: w.hub, began: time.Now()}
@@ -70,7 +68,7 @@ func newScene(t *testing.T, w *world, number int, b *breakage) *scene {
 		s.startHub(b.smallHub)
 	}
 	s.near, s.far = s.join("acme", near, b.smallAgent), s.join("globex", far, false)
-	near.accept(s.near, invitationCode.FindString(far.invite(s.far, s.near.name)))
+	near.accept(s.near, rig.InvitationCode(far.invite(s.far, s.near.name)))
 	for _, at := range []*site{s.near, s.far} {
 		at.agent.Await("/readyz")
 		for range recordsPerSite {

@@ -251,7 +251,7 @@ func awaitTickets(t *testing.T, system *rig.Tracker, want ...string) {
 func awaitOutput(t *testing.T, s *rig.Server, want string, args ...string) {
 	t.Helper()
 	rig.Eventually(t, "entente "+strings.Join(args, " "), func() error {
-		if out, err := rig.Try(t, s.Dir, s.Command[0], args...); err != nil || !strings.Contains(out, want) {
+		if out, err := s.Try(args...); err != nil || !strings.Contains(out, want) {
 			return fmt.Errorf("error %v, want %q in:\n%s", err, want, out)
 		}
 		return nil

@@ -102,7 +102,7 @@ func (r release) pack(t *testing.T, archive string, dirs map[string]string) {
 	must(t, add("TEST-KEYS-ONLY.txt", []byte(keysNotice)))
 	for name, dir := range dirs {
 		must(t, fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
-			if err != nil || !entry.Type().IsRegular() || entry.Name() == "ballast" || slices.Contains([]string{"agent.log", "hub.log", "up.log"}, path) {
+			if err != nil || !entry.Type().IsRegular() || entry.Name() == "ballast" || slices.Contains([]string{"agent.log", "hub.log"}, path) {
 				return err
 			}
 			return add(name+"/"+path, read(t, dir, path))

@@ -54,21 +54,11 @@ func writeUp(t *testing.T, r release) {
 	r.pack(t, "up", map[string]string{"up": dir})
 }
 
-// startUp runs entente up on a free port until the test ends, and waits until its agent responds.
+// startUp runs entente up in dir, on a free port.
 func startUp(t *testing.T, r release, dir string, env []string, flags ...string) *rig.Server {
-	_, port, _ := strings.Cut(rig.FreeAddress(t), ":")
-	p, err := rig.StartProcess(dir, "up", "env", append(append(env, r.binary, "up", "--hub-port", port), flags...)...)
-	must(t, err)
-	t.Cleanup(func() { must(t, p.Kill()) })
 	s := rig.NewServer(t, r.binary, "agent")
-	s.Dir, s.Process = dir, p
-	rig.Eventually(t, "the agent", func() error {
-		if p.ExitCode() >= 0 {
-			t.Fatalf("entente up has exited:\n%s", read(t, dir, "up.log"))
-		}
-		_, err := rig.Try(t, dir, r.binary, "sync", "ls")
-		return err
-	})
+	s.Dir, s.Env = dir, env
+	s.Up(append([]string{"--hub-port", rig.FreePort(t)}, flags...)...)
 	return s
 }
 

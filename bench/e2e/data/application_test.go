@@ -183,7 +183,7 @@ func writeOnBothSides(t *testing.T, tables []*table, a, b *site) {
 		run()
 	}
 	written := []contents{a.contents(tables, mixed), b.contents(tables, mixed)}
-	b.start()
+	b.agent.Up()
 	awaitEqual(t, "writes on both sides", tables, a, b)
 	final := a.contents(tables, mixed)
 	for i, app := range apps {

@@ -106,7 +106,7 @@ func (s *site) replace(path string) {
 		s.exec("PRAGMA wal_checkpoint(TRUNCATE)")
 		s.run("cp", path, s.file)
 	}
-	s.start()
+	s.agent.Up()
 }
 
 var brakeLine = regexp.MustCompile(`(?m)^\S+ +\w+-shop-(\S+) +\S+ +(\w+) +(\d+) `)
@@ -202,7 +202,7 @@ func TestRestoreFromDump(t *testing.T) {
 			sqlite: `CREATE TABLE next (id integer PRIMARY KEY, author_id integer NOT NULL REFERENCES authors (id), title varchar(40));
 				INSERT INTO next SELECT * FROM posts; DROP TABLE posts; ALTER TABLE next RENAME TO posts; VACUUM`,
 		}[a.kind])
-		a.start()
+		a.agent.Up()
 		awaitEqual(t, "routine work", tables, a, b)
 		a.awaitBrakes()
 	})

@@ -134,29 +134,14 @@ func (s *site) entente(args ...string) string {
 
 // report returns the output of a command whose exit code depends on the agent's health.
 func (s *site) report(args ...string) string {
-	out, _ := rig.Try(s.t, s.agent.Dir, s.agent.Command[0], args...)
+	out, _ := s.agent.Try(args...)
 	return out
-}
-
-// start runs "entente up" until the test ends.
-func (s *site) start(flags ...string) {
-	s.t.Helper()
-	p, err := rig.StartProcess(s.agent.Dir, "up", s.agent.Command[0], append([]string{"up"}, flags...)...)
-	must(s.t, err)
-	s.agent.Process = p
-	s.t.Cleanup(func() { must(s.t, p.Kill()) })
-	rig.Eventually(s.t, "the agent's admin API", func() error {
-		_, err := rig.Try(s.t, s.agent.Dir, s.agent.Command[0], "pact", "list")
-		return err
-	})
 }
 
 // install runs "entente up" for the first time, and connects the systems of s and of the company's other sites.
 func (s *site) install(others ...*site) {
 	s.t.Helper()
-	s.agent = rig.NewServer(s.t, rig.Binary(s.t), "agent")
-	_, port, _ := net.SplitHostPort(rig.FreeAddress(s.t))
-	s.start("--site", s.name, "--hub-port", port)
+	s.agent = rig.Up(s.t, rig.Binary(s.t), "--site", s.name)
 	for _, one := range append([]*site{s}, others...) {
 		if one.agent = s.agent; one.kind == sqlite {
 			s.entente("sync", "connect", one.file)
@@ -171,8 +156,6 @@ func (s *site) install(others ...*site) {
 // setup copies the tables or objects in scope, such as ":orders" or "" for all, from a to b.
 type setup func(a, b *site, scope string)
 
-var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
-
 // asPartners is the setup of docs/guides/share-a-database.md.
 func asPartners(a, b *site, scope string) {
 	a.t.Helper()
@@ -182,7 +165,7 @@ func asPartners(a, b *site, scope string) {
 	if a.db != nil {
 		a.administer(a.entente("binding", "prepare", "--from", a.name, "--pact", "shop.yaml"))
 	}
-	b.entente("pact", "accept", invitationCode.FindString(a.entente("pact", "invite", b.name, "--pact", "shop.yaml")), "--yes")
+	b.entente("pact", "accept", rig.InvitationCode(a.entente("pact", "invite", b.name, "--pact", "shop.yaml")), "--yes")
 	b.administer(b.entente("binding", "prepare", "--from", b.name, "--pact", "shop"))
 	b.entente("binding", "init", "--from", b.name, "--pact", "shop")
 }
@@ -206,7 +189,7 @@ var neededStatements = regexp.MustCompile(`(?s)-- (\w+) needs these statements:\
 func createSync(a, b *site, args ...string) (statements map[string]string, output string) {
 	a.t.Helper()
 	args, statements = append([]string{"sync", "create", "--name", "shop"}, args...), map[string]string{}
-	output, err := rig.Try(a.t, a.agent.Dir, a.agent.Command[0], args...)
+	output, err := a.agent.Try(args...)
 	if err == nil {
 		return statements, output
 	}

@@ -6,7 +6,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -160,9 +159,4 @@ func (c *Company) Pact(args ...string) string {
 		args = append(args, "--match", fmt.Sprintf("%q in it.tags", c.ShareLabel))
 	}
 	return c.Agent.Entente(args...)
-}
-
-// InvitationCode returns the code in the output of "pact invite".
-func InvitationCode(output string) string {
-	return regexp.MustCompile(`entente-invite-\S+`).FindString(output)
 }

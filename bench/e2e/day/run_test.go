@@ -200,8 +200,7 @@ func (r *run) keepFile(name, text string) {
 // report prints the figures, and fails the test if more than one action in 1,000 needed a person.
 func (r *run) report(actions int, took time.Duration) {
 	for _, c := range r.withAgents() {
-		log, _ := os.ReadFile(filepath.Join(c.Agent.Dir, "agent.log")) // empty if it is missing
-		r.keepFile(c.Name+".log", string(log))
+		r.keepFile(c.Name+".log", c.Agent.Log())
 		for _, path := range c.bindingFiles() {
 			r.keepFile(filepath.Base(path), readFile(r.T, path))
 		}

@@ -1,12 +1,10 @@
 package day
 
 import (
-	"net"
 	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/rig"
 )
 
@@ -15,7 +13,7 @@ import (
 // SyncOwn syncs two systems of one company, with a template of "entente sync create".
 func SyncOwn(t *testing.T, binary, template string, first, second *Company) {
 	t.Helper()
-	agent := startUp(t, binary, hubPort(t)...)
+	agent := rig.Up(t, binary)
 	args := []string{"sync", "create", "--template", template, "--existing", "copy"}
 	for _, c := range []*Company{first, second} {
 		c.connect(t, agent)
@@ -30,33 +28,10 @@ func SyncOwn(t *testing.T, binary, template string, first, second *Company) {
 // SyncPartners syncs the systems of two companies, each with its own Template. Globex joins acme's hub with its code.
 func SyncPartners(t *testing.T, binary string, acme, globex *Company) {
 	t.Helper()
-	acme.connect(t, startUp(t, binary, append(hubPort(t), "--site", "acme")...))
-	code := InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
-	globex.connect(t, startUp(t, binary, code))
+	acme.connect(t, rig.Up(t, binary, "--site", "acme"))
+	code := rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
+	globex.connect(t, rig.Up(t, binary, code))
 	globex.Pact("accept", code)
-}
-
-// hubPort returns the flag for a free port. Tests that run in parallel would race for the default one.
-func hubPort(t *testing.T) []string {
-	_, port, _ := net.SplitHostPort(rig.FreeAddress(t)) // the address is valid
-	return []string{"--hub-port", port}
-}
-
-// startUp runs "entente up" in a new directory until the test ends.
-func startUp(t *testing.T, binary string, args ...string) *rig.Server {
-	t.Helper()
-	agent := rig.NewServer(t, binary, "agent")
-	p, err := rig.StartProcess(agent.Dir, "agent", binary, append([]string{"up"}, args...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	agent.Process = p
-	t.Cleanup(func() {
-		if err := p.Kill(); err != nil {
-			t.Error(err)
-		}
-	})
-	return agent
 }
 
 // connect waits for the agent, and runs "entente sync connect" with the values in c.Connect.
@@ -79,7 +54,7 @@ func (c *Company) connect(t *testing.T, agent *rig.Server) {
 // use makes agent the company's, and waits until it responds.
 func (c *Company) use(t *testing.T, agent *rig.Server) {
 	t.Helper()
-	c.Agent, c.API = agent, admin.NewClient(filepath.Join(agent.Dir, "data", "admin.sock"))
+	c.Agent, c.API = agent, agent.API()
 	rig.Eventually(t, "the admin API", func() error {
 		if code := agent.ExitCode(); code >= 0 {
 			t.Fatalf("the agent exited with %d", code)

@@ -158,8 +158,7 @@ type setup struct {
 }
 
 var (
-	hubSection     = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
-	invitationCode = regexp.MustCompile(`entente-invite-\S+`)
+	hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
 )
 
 // newWorld starts everything, with empty tables.
@@ -215,7 +214,7 @@ connections:
 	}
 	w.old.other, w.new.other = w.new, w.old
 	rig.WriteFile(t, filepath.Join(w.old.agent.Dir, "pact.yaml"), strings.Replace(pact, "KEY", c.orderKey, 1))
-	w.new.agent.Entente("pact", "accept", invitationCode.FindString(w.old.agent.Entente("pact", "invite", "new", "--pact", "pact.yaml")), "--yes")
+	w.new.agent.Entente("pact", "accept", rig.InvitationCode(w.old.agent.Entente("pact", "invite", "new", "--pact", "pact.yaml")), "--yes")
 	w.old.agent.Await("/readyz")
 	w.new.agent.Await("/readyz")
 	return w

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/bench/docs/page"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 const routinePostgres = `
@@ -57,7 +58,7 @@ func TestRoutineWork(t *testing.T) {
 	sql(acme, routinePostgres)
 	acme.Run("entente binding init --from postgres --new-pact shop.yaml --partner globex")
 	acme.Run(prepareAcme)
-	code := regexp.MustCompile(`entente-invite-\S+`).FindString(acme.Run("entente pact invite globex --pact shop.yaml"))
+	code := rig.InvitationCode(acme.Run("entente pact invite globex --pact shop.yaml"))
 	globex.Run("entente pact accept --yes " + code)
 	globex.Run(prepareGlobex)
 	sql(globex, routineMySQL)

@@ -51,7 +51,7 @@ func TestFilesSurviveKilledAgents(t *testing.T) {
 			case <-ctx.Done():
 				t.Fatalf("the agent of %s uploaded no file", site)
 			}
-			must(t, p.Kill(site))
+			must(t, p.Processes[site].Kill())
 			close(upload.killed)
 			must(t, p.Run(site))
 			files.waitForFiles(ctx, t)

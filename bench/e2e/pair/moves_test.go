@@ -107,7 +107,7 @@ func (p fixture) testBackfill(t *testing.T) {
 	p.wantRTMails(t, ticket.Key, 6) // as the warning predicted
 
 	for _, site := range []string{pair.Acme, pair.Globex} {
-		must(t, p.Stop(site))
+		must(t, p.Processes[site].Stop(15*time.Second))
 		must(t, p.EditConfig(site+".yaml", onlyBackfills, poll))
 		must(t, p.Run(site))
 	}

@@ -10,10 +10,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
@@ -47,10 +45,11 @@ type Pair struct {
 	Dir        string // configuration, data and logs
 	Binary     string
 	HubAddress string // address of the hub's agent port
+	// Processes has Hub, Acme and Globex.
+	Processes map[string]*rig.Process
 	// Flags has further flags for Run, by the name of the process.
 	Flags map[string][]string
 
-	processes         map[string]*rig.Process
 	founders          []pacts.Founder // nil once they have the pact
 	customDescription bool            // see UseDescriptionField
 }
@@ -58,7 +57,10 @@ type Pair struct {
 // Start builds the binary from the repository at root, starts both systems and writes the
 // configuration below dir. Call Run to start the hub and the agents.
 func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, error) {
-	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), processes: map[string]*rig.Process{}}
+	p := &Pair{Dir: dir, Binary: filepath.Join(dir, "entente"), Processes: map[string]*rig.Process{}}
+	for _, name := range []string{Hub, Acme, Globex} {
+		p.Processes[name] = &rig.Process{Dir: dir, Name: name, Command: []string{p.Binary}}
+	}
 	fmt.Fprintln(progress, "building entente")
 	if err := rig.InstallBinary(ctx, root, p.Binary); err != nil {
 		return nil, err
@@ -109,10 +111,8 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, p.Binary, "hub", "cert", "init")
-	cmd.Dir = p.Dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("entente hub cert init: %w: %s", err, out)
+	if _, err := p.Processes[Hub].Exec(ctx, "hub", "cert", "init"); err != nil {
+		return err
 	}
 	ca, err := cluster.CADir(filepath.Join(p.Dir, "ca")).Load()
 	if err != nil {
@@ -188,44 +188,11 @@ func (p *Pair) Run(names ...string) error {
 		if name == Hub {
 			args[0] = "hub"
 		}
-		started, err := rig.StartProcess(p.Dir, name, p.Binary, append(args, p.Flags[name]...)...)
-		if err != nil {
+		if err := p.Processes[name].Launch(append(args, p.Flags[name]...)...); err != nil {
 			return err
 		}
-		p.processes[name] = started
 	}
 	return nil
-}
-
-// Kill sends SIGKILL to a process.
-func (p *Pair) Kill(name string) error { return p.processes[name].Kill() }
-
-// Exited reports whether a started process has exited.
-func (p *Pair) Exited(name string) bool {
-	select {
-	case <-p.processes[name].Done():
-		return true
-	default:
-		return false
-	}
-}
-
-// Pause suspends a process until Resume. It is not an error if the process has exited.
-func (p *Pair) Pause(name string) error { return p.processes[name].Pause() }
-
-// Resume continues a paused process.
-func (p *Pair) Resume(name string) error { return p.processes[name].Resume() }
-
-// Stop shuts a process down gracefully and returns its exit error.
-func (p *Pair) Stop(name string) error { return p.processes[name].Stop(15 * time.Second) }
-
-// Log returns the log of a process.
-func (p *Pair) Log(name string) string {
-	text, err := os.ReadFile(filepath.Join(p.Dir, name+".log"))
-	if err != nil {
-		return err.Error()
-	}
-	return string(text)
 }
 
 // Socket returns the path of the admin socket of a site's agent.
@@ -237,7 +204,7 @@ func (p *Pair) Agent(site string) *admin.API { return admin.NewClient(p.Socket(s
 // Close kills all processes and stops both systems.
 func (p *Pair) Close() error {
 	var errs []error
-	for _, proc := range p.processes {
+	for _, proc := range p.Processes {
 		errs = append(errs, proc.Kill())
 	}
 	if p.Redmine != nil {

@@ -51,7 +51,7 @@ func TestBackfillAndEditsOnBothSides(t *testing.T) {
 		t.Errorf("%d writes at rest", n-quiet)
 	}
 	for _, name := range []string{pair.Acme, pair.Globex, pair.Hub} {
-		if err := p.Stop(name); err != nil {
+		if err := p.Processes[name].Stop(15 * time.Second); err != nil {
 			t.Errorf("%s did not stop gracefully: %v", name, err)
 		}
 	}

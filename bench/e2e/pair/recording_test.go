@@ -49,8 +49,8 @@ func TestRecordingReplaysAndLeaksNothing(t *testing.T) {
 	must(t, p.Redmine.Edit(ctx, p.Redmine.Human, issue, map[string]any{"subject": "Refund for " + planted.add("Perpetua Oyelaran")}))
 	must(t, p.RT.Edit(ctx, p.RT.Human, ticket, map[string]any{"Subject": "Visit of " + planted.add("Casimir Vondracek")}))
 	waitIdle(ctx, t, p)
-	must(t, p.Stop(pair.Acme))
-	must(t, p.Stop(pair.Globex))
+	must(t, p.Processes[pair.Acme].Stop(15*time.Second))
+	must(t, p.Processes[pair.Globex].Stop(15*time.Second))
 	must(t, p.Redmine.Close())
 	must(t, p.RT.Close())
 	hosts := planter{strings.TrimPrefix(p.Redmine.URL, "http://"), strings.TrimPrefix(p.RT.URL, "http://"), "127.0.0.1", "acme", "globex"}
@@ -67,8 +67,8 @@ func TestRecordingReplaysAndLeaksNothing(t *testing.T) {
 		must(t, err)
 		hosts.wantNoneIn(t, path, string(text))
 		planted.wantNoneIn(t, path, string(text))
-		planted.wantNoneIn(t, "the log of "+site, p.Log(site))
-		if !strings.Contains(p.Log(site), "HTTP request") {
+		planted.wantNoneIn(t, "the log of "+site, p.Processes[site].Log())
+		if !strings.Contains(p.Processes[site].Log(), "HTTP request") {
 			t.Errorf("the debug log of %s lists no requests", site)
 		}
 		results := recordingtest.Run(t, specs, path)

@@ -27,7 +27,7 @@ func StartForTest(t *testing.T, root string, n int, limit time.Duration) (contex
 	t.Cleanup(func() {
 		if t.Failed() {
 			for _, name := range []string{Hub, Acme, Globex} {
-				t.Logf("--- %s\n%s", name, p.Log(name))
+				t.Logf("--- %s\n%s", name, p.Processes[name].Log())
 			}
 		}
 		if err := p.Close(); err != nil {

@@ -233,7 +233,7 @@ func mySQL(s *site) *system {
 
 func sqLite(s *site) *system {
 	file := fmt.Sprintf("shop%d.db", len(s.systems))
-	db, err := sql.Open("sqlite", filepath.Join(s.dir, file)+"?_pragma=busy_timeout(30000)")
+	db, err := sql.Open("sqlite", filepath.Join(s.Dir, file)+"?_pragma=busy_timeout(30000)")
 	must(s.t, err)
 	s.t.Cleanup(func() { must(s.t, db.Close()) })
 	_, err = db.ExecContext(s.t.Context(), "CREATE TABLE items (id INTEGER PRIMARY KEY AUTOINCREMENT, title TEXT)")
@@ -244,7 +244,7 @@ func sqLite(s *site) *system {
 }
 
 func csvFile(s *site) *system {
-	path, id := filepath.Join(s.dir, "files", fmt.Sprintf("items%d.csv", len(s.systems))), firstID(s)
+	path, id := filepath.Join(s.Dir, "files", fmt.Sprintf("items%d.csv", len(s.systems))), firstID(s)
 	rig.WriteFile(s.t, path, fmt.Sprintf("id,title\n%d,first\n", id))
 	read := func() string {
 		text, err := os.ReadFile(path)

@@ -3,7 +3,6 @@
 package promises
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 )
 
@@ -25,15 +23,16 @@ func must(t testing.TB, err error) {
 
 // site is a company's "entente up".
 type site struct {
-	t                 *testing.T
-	name, dir, binary string
-	index             int        // in the order of their start
-	api               *admin.API // nil until it runs
-	systems           []*system
+	*rig.Server
+	t       *testing.T
+	name    string
+	index   int        // in the order of their start
+	api     *admin.API // nil until it runs
+	systems []*system
 }
 
 func (r *run) newSite(name string) *site {
-	s := &site{t: r.T, name: name, dir: rig.Dir(r), binary: r.binary, index: len(r.sites)}
+	s := &site{Server: rig.NewServer(r.T, r.binary, "agent"), t: r.T, name: name, index: len(r.sites)}
 	r.sites = append(r.sites, s)
 	return s
 }
@@ -41,29 +40,16 @@ func (r *run) newSite(name string) *site {
 // up starts the site with a hub of its own, or with a partner's code.
 func (s *site) up(code string) {
 	s.t.Helper()
-	args := []string{"up", code}
 	if code == "" {
-		_, port, _ := strings.Cut(rig.FreeAddress(s.t), ":") // parallel cases would race for the default
-		args = []string{"up", "--site", s.name, "--hub-port", port}
+		s.Up("--site", s.name)
+	} else {
+		s.Up(code)
 	}
-	p, err := rig.StartProcess(s.dir, "up", s.binary, args...)
-	must(s.t, err)
-	s.t.Cleanup(func() { must(s.t, p.Kill()) })
-	rig.Eventually(s.t, "entente up", func() error {
-		log, _ := os.ReadFile(filepath.Join(s.dir, "up.log")) // empty until it exists
-		if p.ExitCode() >= 0 {
-			s.t.Fatalf("entente up has exited:\n%s", log)
-		}
-		if !strings.Contains(string(log), "Entente is running") {
-			return errors.New(string(log))
-		}
-		return nil
-	})
-	s.api = admin.NewClient(filepath.Join(s.dir, "data", "admin.sock"))
+	s.api = s.API()
 }
 
 func (s *site) try(args ...string) (string, error) {
-	out, err := rig.Try(s.t, s.dir, s.binary, args...)
+	out, err := s.Try(args...)
 	if err != nil {
 		err = fmt.Errorf("%s$ entente %s: %w\n%s", s.name, strings.Join(args, " "), err, out)
 	} else if *transcript {
@@ -89,10 +75,10 @@ func (s *site) connect(kind string) *system {
 		sys.name += "2"
 	}
 	s.systems = append(s.systems, sys)
-	rig.WriteFile(s.t, filepath.Join(s.dir, sys.name+".token"), sys.secret)
+	rig.WriteFile(s.t, filepath.Join(s.Dir, sys.name+".token"), sys.secret)
 	switch {
 	case sys.connection != "":
-		path := filepath.Join(s.dir, "agent.yaml")
+		path := filepath.Join(s.Dir, "agent.yaml")
 		text, err := os.ReadFile(path)
 		must(s.t, err)
 		emptied := strings.Replace(string(text), "\nconnections: {}", "\nconnections:", 1)
@@ -160,7 +146,7 @@ func (r *run) syncPartner(t template, a *system, partner, kind string) *system {
 	r.Helper()
 	a.guard(t.forward)
 	invitation := a.invite(partner, t.sides[0])
-	code, other := day.InvitationCode(invitation), r.newSite(partner)
+	code, other := rig.InvitationCode(invitation), r.newSite(partner)
 	other.up(code)
 	b := other.connect(kind)
 	r.addLinks(t, a, b)

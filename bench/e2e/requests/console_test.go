@@ -5,15 +5,15 @@ package requests
 import (
 	"cmp"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"golang.org/x/net/html"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // console operates a site's web console as a user without script would: by the labels of what a page shows. It cannot
@@ -28,12 +28,10 @@ type console struct {
 }
 
 func (c *site) signIn() *console {
-	link := regexp.MustCompile(`(http://\S+)/login#\S+`).FindStringSubmatch(c.Agent.Entente("agent", "console"))
-	jar, err := cookiejar.New(nil)
+	session, err := rig.SignIn(nil, c.Agent.Entente("agent", "console"))
 	c.setup.must(err)
-	k := &console{t: c.setup.T, client: &http.Client{Jar: jar}, url: &url.URL{}}
-	k.load(link[1]+"/login", url.Values{"link": {link[0]}})
-	return k
+	k := &console{t: c.setup.T, client: session.Client, url: &url.URL{}}
+	return k.load(session.URL+session.FirstPage, nil)
 }
 
 // load gets an address, or posts form to it unless that is nil.

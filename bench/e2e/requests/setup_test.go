@@ -151,7 +151,7 @@ func (s *setup) start() {
 		c.Agent.Entente("config", "lint", "ticket.yaml", path)
 		c.Agent.Entente("agent", "reload")
 	}
-	code := day.InvitationCode(s.acme.Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
+	code := rig.InvitationCode(s.acme.Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
 	s.globex.Agent.Entente("pact", "accept", code, "--yes")
 	s.settle()
 }

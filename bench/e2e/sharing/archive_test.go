@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -44,7 +43,7 @@ func TestHostileErasureLeavesNoMemberInAnArchive(t *testing.T) {
 	})
 	at(globex, func(a *mailchimpsim.Account) error { return a.DeletePermanently(partners) })
 	// The agent's own retry may close the hold first.
-	if out, err := rig.Try(t, globex.Dir, globex.Command[0], "holds", "retry", "--code", "record.erased"); err != nil && !strings.Contains(out, "hold.unknown") {
+	if out, err := globex.Try("holds", "retry", "--code", "record.erased"); err != nil && !strings.Contains(out, "hold.unknown") {
 		t.Fatal(out)
 	}
 	w.awaitReports(acme, copyDeleted, copyDeleted)

@@ -31,7 +31,7 @@ func (s *site) mustRefuse(text string, args ...string) {
 // inviteNewKeys returns the code with which a partner replaces its keys in the pact support.
 func (s *site) inviteNewKeys(partner *site) string {
 	s.w.Helper()
-	return invitationCode.FindString(s.Entente("pact", "invite", partner.name, "--pact", "support", "--replace", "--yes"))
+	return rig.InvitationCode(s.Entente("pact", "invite", partner.name, "--pact", "support", "--replace", "--yes"))
 }
 
 func TestHostilePartnerCannotReplaceKeysButTheirOwnerCan(t *testing.T) {
@@ -146,8 +146,8 @@ func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 			t.Errorf("no warning about the keys:\n%s", out)
 		}
 	}
-	mustWarn(invitationCode.FindString(fake.Entente("pact", "invite", "initech", "--pact", "ticket", "--name", "support2", "--yes")))
-	fake.Entente("pact", "accept", invitationCode.FindString(globex.Entente("pact", "invite", "acme", "--pact", "hosting", "--add-member", "--yes")), "--yes")
+	mustWarn(rig.InvitationCode(fake.Entente("pact", "invite", "initech", "--pact", "ticket", "--name", "support2", "--yes")))
+	fake.Entente("pact", "accept", rig.InvitationCode(globex.Entente("pact", "invite", "acme", "--pact", "hosting", "--add-member", "--yes")), "--yes")
 	w.await("the proposal", func() bool {
 		_, err := initech.try("pact", "accept", "hosting", "--dry-run")
 		return err == nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -17,7 +18,7 @@ import (
 // admitThird adds initech to the pact support of two sites.
 func admitThird(inviter, partner *site) *site {
 	initech := inviter.w.join("initech", "sandbox")
-	initech.accept(invitationCode.FindString(inviter.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")))
+	initech.accept(rig.InvitationCode(inviter.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")))
 	inviter.w.await("the partner's consent", func() bool {
 		out, _ := partner.try("pact", "accept", "support", "--yes")
 		return strings.Contains(out, "has taken effect")

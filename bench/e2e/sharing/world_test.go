@@ -230,14 +230,12 @@ func (s *site) bind(flags []string) []string {
 	return append(from, flags...)
 }
 
-var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
-
 // invite offers a new pact with the given name, binds it, and returns the invitation code. It is the
 // built-in pact ticket unless flags has --pact.
 func (s *site) invite(partner *site, pact string, flags ...string) string {
 	s.w.Helper()
 	args := []string{"pact", "invite", partner.name, "--pact", "ticket", "--name", pact, "--yes"}
-	return invitationCode.FindString(s.Entente(append(args, s.bind(flags)...)...))
+	return rig.InvitationCode(s.Entente(append(args, s.bind(flags)...)...))
 }
 
 // accept joins a pact and binds it. It returns the command's output.

@@ -90,7 +90,7 @@ func (h *hub) lead(t *testing.T, n *node) {
 		if values, err := n.metrics(t.Context()); err != nil || values["entente_hub_raft_is_leader"] == 1 {
 			return err
 		}
-		out, _ := rig.Try(t, n.Dir, n.Command[0], "hub", "transfer", n.name) // the metric shows the result
+		out, _ := n.Try("hub", "transfer", n.name) // the metric shows the result
 		return fmt.Errorf("entente hub transfer: %s", out)
 	})
 }

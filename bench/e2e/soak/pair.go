@@ -148,7 +148,7 @@ type pair struct {
 
 func newPair(a, b *site, seed uint64) *pair {
 	p := &pair{Day: day.NewDay([2]day.Site{a.company.Site, b.company.Site}, seed), sites: [2]*site{a, b}}
-	b.company.Pact("accept", day.InvitationCode(a.company.Pact("invite", b.name, "--pact", "ticket")))
+	b.company.Pact("accept", rig.InvitationCode(a.company.Pact("invite", b.name, "--pact", "ticket")))
 	p.Paired = true
 	a.Await("/readyz")
 	b.Await("/readyz")

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt/value"
@@ -24,7 +23,7 @@ func (w *sites) await(what string, check func() error) {
 		if time.Since(start) > w.timeout || w.t.Failed() {
 			for _, agent := range w.agents {
 				for _, command := range []string{"status", "holds"} {
-					out, _ := rig.Try(w.t, agent.Dir, agent.Command[0], command)
+					out, _ := agent.Try(command)
 					w.t.Log("\n" + out)
 				}
 			}

@@ -162,7 +162,7 @@ func joinWarehouse(t *testing.T, hub *rig.Server, site string, db *pgtest.Databa
 // and a warehouse those of the example.
 func agree(t *testing.T, store *rig.Server, connector string, partner *rig.Server, partnerSite, partnerConnector string) {
 	for _, pact := range []string{"catalog", "order"} {
-		code := invitationCode.FindString(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
+		code := rig.InvitationCode(store.Entente("pact", "invite", partnerSite, "--pact", pact, "--from", connector))
 		partner.Entente("pact", "accept", code, "--yes")
 		if file := "bindings/" + pact + ".yaml"; partnerConnector == "postgres" {
 			rig.WriteFile(t, filepath.Join(partner.Dir, file), exampleFile(t, file))
@@ -174,8 +174,7 @@ func agree(t *testing.T, store *rig.Server, connector string, partner *rig.Serve
 }
 
 var (
-	hubSection     = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
-	invitationCode = regexp.MustCompile(`entente-invite-\S+`)
+	hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
 )
 
 // ServeHTTP serves the store's API, and counts the adjustments whose idempotency key was used before.
@@ -238,7 +237,7 @@ func (w *sites) metric(agent *rig.Server, name string) (sum float64) {
 // checkHolds reports an error unless the output of "entente holds" has a text at both sites.
 func (w *sites) checkHolds(want string) (err error) {
 	for _, agent := range w.agents {
-		if out, _ := rig.Try(w.t, agent.Dir, agent.Command[0], "holds"); !strings.Contains(out, want) {
+		if out, _ := agent.Try("holds"); !strings.Contains(out, want) {
 			err = errors.Join(err, fmt.Errorf("got these holds, want %s:\n%s", want, out))
 		}
 	}

@@ -22,13 +22,13 @@ import (
 // invite offers a new pact to a site, and returns the code.
 func (in *instance) invite(site, name string, flags ...string) string {
 	in.t.Helper()
-	return day.InvitationCode(in.entente(append([]string{"pact", "invite", site, "--name", name}, flags...)...))
+	return rig.InvitationCode(in.Entente(append([]string{"pact", "invite", site, "--name", name}, flags...)...))
 }
 
 func (in *instance) awaitActive(name string) {
 	in.t.Helper()
 	rig.Eventually(in.t, "pact "+name, func() error {
-		resp, err := in.api().GetPact(in.t.Context(), &adminv1.GetPactRequest{Pact: name})
+		resp, err := in.API().GetPact(in.t.Context(), &adminv1.GetPactRequest{Pact: name})
 		if state := resp.GetPact().GetState(); err == nil && state != adminv1.PactState_PACT_STATE_ACTIVE {
 			return fmt.Errorf("it is in %v", state)
 		}
@@ -39,9 +39,9 @@ func (in *instance) awaitActive(name string) {
 // wantSecret fails the test if a log has a part of the code.
 func (in *instance) wantSecret(code string) {
 	in.t.Helper()
-	for _, name := range []string{"up.log", "data/audit.jsonl", "agent.yaml"} {
+	for _, name := range []string{"agent.log", "data/audit.jsonl", "agent.yaml"} {
 		invitation, token, _ := strings.Cut(code, ".")
-		if text := in.read(name); strings.Contains(text, invitation) || strings.Contains(text, token) {
+		if text := in.Read(name); strings.Contains(text, invitation) || strings.Contains(text, token) {
 			in.t.Errorf("%s has the code", name)
 		}
 	}
@@ -51,33 +51,33 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	t.Parallel()
 	binary, dir := rig.Binary(t), rig.Dir(t)
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
-	inviter := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t))
 	inviter.connect(acme)
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
-	code := day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
+	code := rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
 
 	wantRefusal(t, binary, dir, "incomplete or mistyped", code[:len(code)-2])
 	wantRefusal(t, binary, dir, "leave out --site", code, "--site", "initech")
 	partner := start(t, binary, dir, code[:80], code[80:]) // as wrapped in an e-mail
-	wantText(t, partner.read("up.log"), "local has invited you as globex")
-	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil || inviter.firstPage != "/setup" || partner.firstPage != "/setup/invitation" {
-		t.Errorf("the links open %s and %s, and the partner's hub: %v", inviter.firstPage, partner.firstPage, err)
+	wantText(t, partner.output, "local has invited you as globex")
+	if _, err := os.Stat(filepath.Join(dir, "hub")); err == nil || inviter.console.FirstPage != "/setup" || partner.console.FirstPage != "/setup/invitation" {
+		t.Errorf("the links open %s and %s, and the partner's hub: %v", inviter.console.FirstPage, partner.console.FirstPage, err)
 	}
 	wantRefusal(t, binary, rig.Dir(t), "the code has been used already", code)
 
 	must(t, partner.Kill())
-	if partner = start(t, binary, dir); partner.firstPage != "/setup/invitation" {
-		t.Errorf("after a crash, the link opens %s", partner.firstPage)
+	if partner = start(t, binary, dir); partner.console.FirstPage != "/setup/invitation" {
+		t.Errorf("after a crash, the link opens %s", partner.console.FirstPage)
 	}
-	_, err = partner.api().AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{})
+	_, err = partner.API().AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{})
 	must(t, err)
-	if _, err := partner.api().PreviewInvitation(t.Context(), &adminv1.PreviewInvitationRequest{}); adminrpc.CodeOf(err) != adminrpc.CodeNotFound {
+	if _, err := partner.API().PreviewInvitation(t.Context(), &adminv1.PreviewInvitationRequest{}); adminrpc.CodeOf(err) != adminrpc.CodeNotFound {
 		t.Errorf("the preview of an accepted code: %v", err)
 	}
 	partner.awaitActive("ticket")
 	partner.connect(globex)
-	partner.entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
+	partner.Entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
 	awaitTitles(t, globex, "first")
 	inviter.wantSecret(code)
 	partner.wantSecret(code)
@@ -90,14 +90,14 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "second"}))
 	partner = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
 	rig.Eventually(t, "the resumed system", func() error {
-		_, err := rig.Try(t, partner.dir, binary, "agent", "resume", "jira")
+		_, err := partner.Try("agent", "resume", "jira")
 		return err
 	})
 	awaitTitles(t, globex, "second")
 	awaitTitles(t, acme, "second")
 
 	must(t, partner.Stop(time.Minute))
-	if log := start(t, binary, partner.dir, code).read("up.log"); strings.Contains(log, "not opened") {
+	if log := start(t, binary, partner.Dir, code).output; strings.Contains(log, "not opened") {
 		t.Errorf("the first command, run again, complains:\n%s", log)
 	}
 }
@@ -105,18 +105,18 @@ func TestPartnerNeedsOneCommand(t *testing.T) {
 func TestRunningAgentJoinsByPasting(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
-	inviter := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
-	partner := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t), "--site", "acme")
+	partner := start(t, binary, rig.Dir(t))
 	paste := func(code string) string { return partner.post("/setup/code", "code", code) }
 
 	wantText(t, paste(inviter.invite("globex", "other")), "for a site named globex, but this one is named local", "entente up CODE in a new, empty directory")
-	wantText(t, paste(inviter.entente("hub", "token", "create", "--site", "initech", "-f", "hub/hub.yaml")), "and not an invitation code")
+	wantText(t, paste(inviter.Entente("hub", "token", "create", "--site", "initech", "-f", "hub/hub.yaml")), "and not an invitation code")
 	expired := inviter.invite("hooli", "expired", "--ttl", "1s")
 	expiry := time.Now().Add(time.Second)
 	canceled := inviter.invite("local", "canceled")
-	inviter.entente("pact", "cancel", "canceled")
+	inviter.Entente("pact", "cancel", "canceled")
 	wantText(t, paste(canceled), "has expired, was canceled, or was replaced", "for a new code")
-	if text := partner.read("agent.yaml"); strings.Contains(text, "hubs:") {
+	if text := partner.Read("agent.yaml"); strings.Contains(text, "hubs:") {
 		t.Errorf("a refused code has changed the agent's file:\n%s", text)
 	}
 	time.Sleep(time.Until(expiry))
@@ -128,8 +128,8 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 			t.Fatalf("pasting leads to %s", got)
 		}
 	}
-	preview := partner.entente("pact", "accept", code, "--yes")
-	words := regexp.MustCompile(`read aloud: (.*)`).FindStringSubmatch(inviter.entente("pact", "list"))[1]
+	preview := partner.Entente("pact", "accept", code, "--yes")
+	words := regexp.MustCompile(`read aloud: (.*)`).FindStringSubmatch(inviter.Entente("pact", "list"))[1]
 	wantText(t, preview, "acme/main: "+words)
 	partner.awaitActive("first")
 	wantText(t, paste(code), "already joined pact first")
@@ -141,15 +141,15 @@ func TestRunningAgentJoinsByPasting(t *testing.T) {
 		t.Error("the code has a token")
 	}
 
-	awaitBackup(t, partner.dir)
+	awaitBackup(t, partner.Dir)
 	must(t, partner.Stop(time.Minute))
-	restored := start(t, binary, rig.Dir(t), "--restore", filepath.Join(partner.dir, "backups"), "--recovery-key-file", only(t, partner.dir, "entente-recovery-*"))
+	restored := start(t, binary, rig.Dir(t), "--restore", filepath.Join(partner.Dir, "backups"), "--recovery-key-file", only(t, partner.Dir, "entente-recovery-*"))
 	restored.awaitActive("first")
 }
 
 func TestHubAddress(t *testing.T) {
 	t.Parallel()
-	binary, dir, port := rig.Binary(t), rig.Dir(t), freePort(t)
+	binary, dir, port := rig.Binary(t), rig.Dir(t), rig.FreePort(t)
 	in := start(t, binary, dir, "--hub-port", port)
 	in.invite("globex", "first")
 	check := func(address string) string {
@@ -184,10 +184,10 @@ func TestHubAddress(t *testing.T) {
 	must(t, err)
 	defer taken.Close()
 	wantRefusal(t, binary, dir, "the hub cannot use port "+port)
-	port = freePort(t)
+	port = rig.FreePort(t)
 	in = start(t, binary, dir, "--hub-port", port)
 	wantOpen(true)
-	wantText(t, in.entente("pact", "invite", "hooli", "--name", "third"), "reach your hub at hub.invalid:")
+	wantText(t, in.Entente("pact", "invite", "hooli", "--name", "third"), "reach your hub at hub.invalid:")
 	wantText(t, check(""), "has no public address")
 	wantOpen(false)
 }

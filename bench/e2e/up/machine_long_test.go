@@ -41,11 +41,11 @@ func pairUp(t *testing.T, dir string) (inviter, partner *instance, acme, globex 
 	t.Helper()
 	binary := rig.Binary(t)
 	acme, globex = day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
-	inviter = start(t, binary, dir, "--site", "acme", "--hub-port", freePort(t))
+	inviter = start(t, binary, dir, "--site", "acme")
 	inviter.connect(acme)
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
-	code := day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
+	code := rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket"))
 	partner = start(t, binary, rig.Dir(t), code)
 	partner.connect(globex)
 	globex.Pact("accept", code)
@@ -60,7 +60,7 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 	in, _, _, _, _ := pairUp(t, dir)
 	awaitBackup(t, dir)
 	t.Log("in use:", rig.Run(t, dir, "du", "-sh", "."))
-	if status := in.entente("status"); strings.Contains(status, "disk") {
+	if status := in.Entente("status"); strings.Contains(status, "disk") {
 		t.Errorf("the status mentions the disk:\n%s", status)
 	}
 
@@ -71,7 +71,7 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 		}
 		return nil
 	})
-	resp, err := in.client.Get(in.url)
+	resp, err := in.console.Get(in.console.URL)
 	must(t, err)
 	defer resp.Body.Close()
 	page, err := io.ReadAll(resp.Body)
@@ -83,7 +83,7 @@ func TestUpNeedsOneGigabyteAndReportsItsHub(t *testing.T) {
 func TestUpMovesToACluster(t *testing.T) {
 	in, partner, acme, globex, key := pairUp(t, rig.Dir(t))
 	must(t, in.Stop(time.Minute))
-	file := in.read("hub/hub.yaml")
+	file := in.Read("hub/hub.yaml")
 	agents := []string{regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(file), rig.FreeAddress(t), rig.FreeAddress(t)}
 	nodes := []string{rig.FreeAddress(t), rig.FreeAddress(t), rig.FreeAddress(t)}
 	var list string
@@ -93,15 +93,15 @@ func TestUpMovesToACluster(t *testing.T) {
 	fileOf := func(i int) string {
 		return strings.NewReplacer(
 			fmt.Sprintf("listen: {agents: %q}", agents[0]), fmt.Sprintf("listen: {agents: %q, nodes: %q}", agents[i], nodes[i]),
-			fmt.Sprintf("    n1: {agents: %q}\n", agents[0]), list, "name: n1", fmt.Sprint("name: n", i+1), "../backups", filepath.Join(in.dir, "backups"),
+			fmt.Sprintf("    n1: {agents: %q}\n", agents[0]), list, "name: n1", fmt.Sprint("name: n", i+1), "../backups", filepath.Join(in.Dir, "backups"),
 		).Replace(file)
 	}
-	rig.WriteFile(t, filepath.Join(in.dir, "hub", "hub.yaml"), fileOf(0))
-	in = start(t, in.binary, in.dir)
+	rig.WriteFile(t, filepath.Join(in.Dir, "hub", "hub.yaml"), fileOf(0))
+	in = start(t, in.binary, in.Dir)
 	var node *rig.Server
 	for i := 1; i < len(agents); i++ {
 		node = rig.NewServer(t, in.binary, "hub")
-		must(t, os.CopyFS(filepath.Join(node.Dir, "ca"), os.DirFS(filepath.Join(in.dir, "hub", "ca"))))
+		must(t, os.CopyFS(filepath.Join(node.Dir, "ca"), os.DirFS(filepath.Join(in.Dir, "hub", "ca"))))
 		rig.WriteFile(t, filepath.Join(node.Dir, "hub.yaml"), fileOf(i)+"metrics: "+node.Metrics+"\n")
 		node.Start()
 	}
@@ -113,15 +113,15 @@ func TestUpMovesToACluster(t *testing.T) {
 	})
 	for _, site := range []*instance{in, partner} {
 		first := fmt.Sprintf("- %q", agents[0])
-		rig.WriteFile(t, filepath.Join(site.dir, "agent.yaml"), strings.Replace(site.read("agent.yaml"), first, fmt.Sprintf("- %q\n    - %q", agents[1], agents[2]), 1))
-		site.entente("agent", "reload")
+		rig.WriteFile(t, filepath.Join(site.Dir, "agent.yaml"), strings.Replace(site.Read("agent.yaml"), first, fmt.Sprintf("- %q\n    - %q", agents[1], agents[2]), 1))
+		site.Entente("agent", "reload")
 	}
 
 	// The agent needs no hub beside it any more.
 	must(t, in.Stop(time.Minute))
-	must(t, os.RemoveAll(filepath.Join(in.dir, "hub")))
+	must(t, os.RemoveAll(filepath.Join(in.Dir, "hub")))
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "second"}))
-	start(t, in.binary, in.dir)
+	start(t, in.binary, in.Dir)
 	awaitTitles(t, globex, "second")
 	awaitTitles(t, acme, "second")
 }
@@ -133,9 +133,9 @@ func TestSudoLeavesNoFilesOfRoot(t *testing.T) {
 	}
 	binary, dir := rig.Binary(t), rig.Dir(t)
 	openSQLite(t, filepath.Join(dir, "shop.db")).run(shopSchema)
-	in := start(t, binary, dir, "--hub-port", freePort(t))
+	in := start(t, binary, dir)
 	rig.Run(t, dir, "chown", "nobody", "agent.yaml")
-	in.entente("sync", "create", "shop.db", "copy.db", "--yes")
+	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
 	if files := rig.Run(t, dir, "find", "agent.yaml", "copy.db", "!", "-user", "nobody"); files != "" {
 		t.Errorf("sync create has given these to root:\n%s", files)
 	}

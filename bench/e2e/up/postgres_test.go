@@ -19,8 +19,8 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	server, err := pgtest.Start(15)
 	must(t, err)
 	t.Cleanup(server.Close)
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
-	rig.WriteFile(t, filepath.Join(in.dir, "password"), pgtest.Password)
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	rig.WriteFile(t, filepath.Join(in.Dir, "password"), pgtest.Password)
 	schema := strings.ReplaceAll(shopSchema, "id INTEGER PRIMARY KEY", "id serial PRIMARY KEY")
 	args, databases := []string{"sync", "create", "eu", "us"}, map[string]database{}
 	for name, schema := range map[string]string{
@@ -34,11 +34,11 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	}
 
 	// Without a terminal, the command only prints the statements, which the administrators run.
-	out, _ := rig.Try(t, in.dir, in.binary, args...)
+	out, _ := in.Try(args...)
 	for _, m := range regexp.MustCompile(`(?s)-- (\w+) needs these statements:\n(.*?);\n\n`).FindAllStringSubmatch(out, -1) {
 		databases[m[1]].run(m[2])
 	}
-	wantText(t, in.entente(args...), "started PostgreSQL")
+	wantText(t, in.Entente(args...), "started PostgreSQL")
 	editBoth(databases["eu"], databases["us"])
 	for name, db := range databases {
 		db.run("INSERT INTO orders (customer_id, note) VALUES (7, '" + name + "')")
@@ -46,10 +46,10 @@ func TestOwnPostgreSQLDatabasesKeepTheirIDsApart(t *testing.T) {
 	for _, db := range databases {
 		db.await("1:Zoë:urgent 4:Zoë:eu 9:Anna:new 1000000000:Zoë:us")
 	}
-	wantText(t, in.entente("sync", "ls"), "syncing")
+	wantText(t, in.Entente("sync", "ls"), "syncing")
 
 	// A slot that nobody reads would make the server keep its WAL.
-	in.entente("sync", "rm", "eu-us", "--yes")
+	in.Entente("sync", "rm", "eu-us", "--yes")
 	var slots int
 	must(t, databases["eu"].QueryRowContext(t.Context(), "SELECT count(*) FROM pg_replication_slots").Scan(&slots))
 	if slots > 0 {

@@ -45,14 +45,15 @@ func TestUpInstallsItselfAsAService(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return fmt.Sprintf("%s(%v)", out, err)
 	}
-	files := &instance{t: t, dir: home}
+	files := rig.NewServer(t, binary, "agent")
+	files.Dir = home
 	defer entente("agent", "service", "uninstall", "--name", "entente") // after a failure
 
-	wantText(t, entente("up", "--dir", "my sync", "--hub-port", freePort(t), "--install-service"), "entente-recovery-", "/login?now#", "runs as a service", "(<nil>)")
-	wantText(t, files.read("calls"), "loginctl enable-linger", "systemctl --user enable entente.service")
+	wantText(t, entente("up", "--dir", "my sync", "--hub-port", rig.FreePort(t), "--install-service"), "entente-recovery-", "/login?now#", "runs as a service", "(<nil>)")
+	wantText(t, files.Read("calls"), "loginctl enable-linger", "systemctl --user enable entente.service")
 	wantText(t, entente("agent", "service", "status", "--name", "entente"), "is running")
 	wantText(t, entente("up", "--dir", "my sync"), "already running")
-	if log := files.read("service.log"); strings.Contains(log, "/login?now#") {
+	if log := files.Read("service.log"); strings.Contains(log, "/login?now#") {
 		t.Errorf("the service's log has a login link:\n%s", log)
 	}
 	wantText(t, entente("agent", "service", "uninstall", "--name", "entente"), "removed service")

@@ -71,7 +71,7 @@ func editBoth(first, second database) {
 
 func (in *instance) wantFailure(message string, args ...string) {
 	in.t.Helper()
-	if out, err := rig.Try(in.t, in.dir, in.binary, args...); err == nil || !strings.Contains(out, message) {
+	if out, err := in.Try(args...); err == nil || !strings.Contains(out, message) {
 		in.t.Errorf("entente %v: %v, want %q:\n%s", args, err, message, out)
 	}
 }
@@ -81,24 +81,24 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir)
 	in.wantFailure("no such file", "sync", "create", "typo.db", "copy.db")
-	wantText(t, in.entente("sync", "create", "shop.db", "copy.db", "--yes"), "started SQLite (shop) ⇄ SQLite (copy)")
+	wantText(t, in.Entente("sync", "create", "shop.db", "copy.db", "--yes"), "started SQLite (shop) ⇄ SQLite (copy)")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
 	editBoth(shop, copied)
 
 	in.wantFailure("already sync in shop-copy", "sync", "create", "copy.db", "shop.db", "--yes")
-	wantText(t, in.entente("sync", "ls"), "shop-copy", "syncing")
-	wantText(t, in.entente("doctor", "--check", "binding"), "its ids cannot be kept apart")
-	wantText(t, strings.Join(strings.Fields(in.entente("sync", "show", "shop-copy")), " "), "customer.name name <-> name")
+	wantText(t, in.Entente("sync", "ls"), "shop-copy", "syncing")
+	wantText(t, in.Entente("doctor", "--check", "binding"), "its ids cannot be kept apart")
+	wantText(t, strings.Join(strings.Fields(in.Entente("sync", "show", "shop-copy")), " "), "customer.name name <-> name")
 
 	// A hold ends with its sync.
-	in.entente("agent", "pause", "shop-copy")
+	in.Entente("agent", "pause", "shop-copy")
 	shop.run("INSERT INTO customers VALUES (8, 'Ben')")
 	copied.run("INSERT INTO customers VALUES (8, 'Cy')")
-	in.entente("agent", "resume", "shop-copy")
+	in.Entente("agent", "resume", "shop-copy")
 	countHolds := func() uint32 {
-		status, err := in.api().Status(t.Context())
+		status, err := in.API().Status(t.Context())
 		must(t, err)
 		return status.Holds
 	}
@@ -108,10 +108,10 @@ func TestTwoSQLiteFilesNeedOneMoreCommand(t *testing.T) {
 		}
 		return nil
 	})
-	if in.entente("sync", "rm", "shop-copy", "--yes"); countHolds() > 0 {
+	if in.Entente("sync", "rm", "shop-copy", "--yes"); countHolds() > 0 {
 		t.Error("the hold has outlived its sync")
 	}
-	wantText(t, in.entente("sync", "ls"), "there are no syncs")
+	wantText(t, in.Entente("sync", "ls"), "there are no syncs")
 	shop.await("1:Zoë:urgent 9:Anna:new")
 }
 
@@ -121,46 +121,46 @@ func TestNewSyncIsInTheBackup(t *testing.T) {
 	binary, dir := rig.Binary(t), rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, binary, dir, "--hub-port", freePort(t))
+	in := start(t, binary, dir)
 	awaitBackup(t, dir)
-	in.entente("sync", "create", "shop.db", "copy.db", "--yes")
+	in.Entente("sync", "create", "shop.db", "copy.db", "--yes")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	must(t, in.Stop(time.Minute))
 
 	in = start(t, binary, rig.Dir(t), "--restore", filepath.Join(dir, "backups"), "--recovery-key-file", only(t, dir, "entente-recovery-*"))
-	wantText(t, in.read("up.log"), "entente binding plan --system NAME", "entente agent resume --all")
+	wantText(t, in.output, "entente binding plan --system NAME", "entente agent resume --all")
 	rig.Eventually(t, "the plan", func() error {
-		status, err := in.api().Status(t.Context())
+		status, err := in.API().Status(t.Context())
 		if err != nil || len(status.Systems) < 4 {
 			return errors.Join(err, errors.New("systems are missing"))
 		}
-		_, err = rig.Try(t, in.dir, binary, "binding", "plan", "--system", status.Systems[0].System)
+		_, err = in.Try("binding", "plan", "--system", status.Systems[0].System)
 		return err
 	})
-	in.entente("agent", "resume", "--all")
+	in.Entente("agent", "resume", "--all")
 	editBoth(shop, copied)
 
 	// The pause of the restore has ended, also for later syncs.
-	openSQLite(t, filepath.Join(in.dir, "north.db")).run(shopSchema)
-	in.entente("sync", "create", "north.db", "south.db", "--yes")
-	openSQLite(t, filepath.Join(in.dir, "south.db")).await("1:Zoë:- 2:Ana:gift 3:Ana:late")
+	openSQLite(t, filepath.Join(in.Dir, "north.db")).run(shopSchema)
+	in.Entente("sync", "create", "north.db", "south.db", "--yes")
+	openSQLite(t, filepath.Join(in.Dir, "south.db")).await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 }
 
 func TestSyncCreateConnectsBothSystems(t *testing.T) {
 	t.Parallel()
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t))
 	args := []string{"sync", "create", "jira:" + team.Scope["project"], "zendesk"}
 	in.wantFailure("run entente sync connect jira --url ADDRESS", args...)
 	for _, c := range []*day.Company{desk, team} {
-		rig.WriteFile(t, filepath.Join(in.dir, c.Connector+".txt"), c.Secret)
+		rig.WriteFile(t, filepath.Join(in.Dir, c.Connector+".txt"), c.Secret)
 		args = append(args, "--url", c.Connector+"="+c.Connect[1], c.Connect[4], c.Connector+"="+c.Connect[5], "--secret-file", c.Connector+"="+c.Connector+".txt")
 	}
 	in.wantFailure("Jira does not accept the credentials", append(args, "--secret-file", "jira=zendesk.txt")...)
-	wantText(t, in.entente(append(args, "--no-start")...), "Zendesk ⇄ Jira OPS, which has not been started")
-	wantText(t, in.entente("sync", "ls"), "not started")
-	wantText(t, in.entente(args...), "started Zendesk ⇄ Jira OPS", "sync show zendesk-jira\n")
+	wantText(t, in.Entente(append(args, "--no-start")...), "Zendesk ⇄ Jira OPS, which has not been started")
+	wantText(t, in.Entente("sync", "ls"), "not started")
+	wantText(t, in.Entente(args...), "started Zendesk ⇄ Jira OPS", "sync show zendesk-jira\n")
 	_, err := desk.System.Create(t.Context(), map[string]string{"title": "private"})
 	must(t, err)
 	key, err := desk.System.Create(t.Context(), map[string]string{"title": "escalated", "labels": "escalate"})
@@ -174,15 +174,15 @@ func TestSyncCreateConnectsBothSystems(t *testing.T) {
 		}
 		return err
 	})
-	wantText(t, strings.Join(strings.Fields(in.entente("sync", "show", "zendesk-jira")), " "), "title subject -> summary")
+	wantText(t, strings.Join(strings.Fields(in.Entente("sync", "show", "zendesk-jira")), " "), "title subject -> summary")
 
 	// A team-managed project has no priority.
-	files, _ := filepath.Glob(filepath.Join(in.dir, "bindings", "*jira.yaml")) // the pattern is valid
+	files, _ := filepath.Glob(filepath.Join(in.Dir, "bindings", "*jira.yaml")) // the pattern is valid
 	text, err := os.ReadFile(files[0])
 	must(t, err)
 	rig.WriteFile(t, files[0], string(text)+"routes: [{scope: {project: KAN}}]\n")
 	rig.Eventually(t, "the route's warning", func() error {
-		if out, _ := rig.Try(t, in.dir, in.binary, "status"); !strings.Contains(out, `local field "priority" is not on`) {
+		if out, _ := in.Try("status"); !strings.Contains(out, `local field "priority" is not on`) {
 			return errors.New(out)
 		}
 		return nil
@@ -201,18 +201,18 @@ func TestWizardSharesADatabaseWithAPartner(t *testing.T) {
 		return revision
 	}
 	connect := func(in *instance, statements string) (database, []string) {
-		path := filepath.Join(in.dir, "files", "shop.db")
+		path := filepath.Join(in.Dir, "files", "shop.db")
 		db := openSQLite(t, path)
 		db.run(statements)
 		return db, []string{"a", "new:sqlite", "a.url", "file://" + filepath.ToSlash(path)}
 	}
-	inviter := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t), "--site", "acme")
 	first, form := connect(inviter, shopSchema)
 	wantText(t, inviter.post("/setup", append(form, "b", "partner", "partner", "globex")...), "/setup/records?a=sqlite&partner=globex")
 	const sync = "acme-sqlite-globex"
 	wantText(t, inviter.post("/setup/start?partner=globex&sync="+sync, "revision", setUp(inviter, "a=sqlite&partner=globex", sync)), "/invite?partner=globex")
 	page := inviter.post("/syncs/"+sync+"/invite", "partner", "globex")
-	code, _, _ := strings.Cut(day.InvitationCode(page), "<")
+	code, _, _ := strings.Cut(rig.InvitationCode(page), "<")
 
 	partner := start(t, binary, rig.Dir(t), code)
 	second, form := connect(partner, "VACUUM")
@@ -229,14 +229,14 @@ func TestDeleteAtACopyStaysThere(t *testing.T) {
 	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
-	in.entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
+	in := start(t, rig.Binary(t), dir)
+	in.Entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
 	copied := openSQLite(t, filepath.Join(dir, "copy.db"))
 	copied.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	copied.run("UPDATE orders SET note = 'mine' WHERE id = 3; DELETE FROM orders WHERE id = 1")
 	in.awaitHold("record.deleted_here")
 	rig.Eventually(t, "the edit to show", func() error {
-		if out := in.entente("record", "why", "copy-shop-copy-order:3", "note"); !strings.Contains(out, "copy-shop-copy-order has a different version") {
+		if out := in.Entente("record", "why", "copy-shop-copy-order:3", "note"); !strings.Contains(out, "copy-shop-copy-order has a different version") {
 			return errors.New(out)
 		}
 		return nil
@@ -244,15 +244,15 @@ func TestDeleteAtACopyStaysThere(t *testing.T) {
 	shop.run("DELETE FROM orders WHERE id = 3")
 	copied.await("2:Ana:gift")
 	shop.await("1:Zoë:- 2:Ana:gift")
-	in.entente("holds", "skip", "--code", "record.deleted_here")
+	in.Entente("holds", "skip", "--code", "record.deleted_here")
 	copied.await("1:Zoë:- 2:Ana:gift")
 }
 
 func TestTicketWhoseIssueWasDeletedSaysSo(t *testing.T) {
 	t.Parallel()
 	desk, team := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false)
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
-	in.entente("sync", "create", in.addSystem("desk", desk), in.addSystem("team", team))
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	in.Entente("sync", "create", in.addSystem("desk", desk), in.addSystem("team", team))
 	key, err := desk.System.Create(t.Context(), map[string]string{"title": "Crash", "labels": "escalate"})
 	must(t, err)
 	awaitTitles(t, team, "Crash")
@@ -280,10 +280,10 @@ func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 	dir := rig.Dir(t)
 	shop := openSQLite(t, filepath.Join(dir, "shop.db"))
 	shop.run(shopSchema)
-	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
-	in.entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
+	in := start(t, rig.Binary(t), dir)
+	in.Entente("sync", "create", "shop.db", "copy.db", "--template", "copy", "--yes")
 	openSQLite(t, filepath.Join(dir, "copy.db")).await("1:Zoë:- 2:Ana:gift 3:Ana:late")
-	in.entente("sync", "create", "copy.db", "third.db", "--template", "copy", "--yes")
+	in.Entente("sync", "create", "copy.db", "third.db", "--template", "copy", "--yes")
 	in.awaitHold("record.other_pact")
 	third := openSQLite(t, filepath.Join(dir, "third.db"))
 	third.await("")
@@ -292,7 +292,7 @@ func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 	text, err := os.ReadFile(file)
 	must(t, err)
 	must(t, os.WriteFile(file, []byte(strings.ReplaceAll(string(text), "\nfields:", "\npass_to: [copy-third]\nfields:")), 0o600))
-	in.entente("agent", "reload")
+	in.Entente("agent", "reload")
 	third.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 	shop.run("UPDATE customers SET name = 'Anna' WHERE id = 1; DELETE FROM orders WHERE id = 3; INSERT INTO orders VALUES (9, 7, 'new')")
 	third.await("1:Zoë:- 2:Anna:gift 9:Zoë:new")
@@ -301,7 +301,7 @@ func TestChainOfSyncsNeedsPassTo(t *testing.T) {
 func (in *instance) awaitHold(code string) {
 	in.t.Helper()
 	rig.Eventually(in.t, "the hold "+code, func() error {
-		if out := in.entente("holds", "ls"); !strings.Contains(out, code) {
+		if out := in.Entente("holds", "ls"); !strings.Contains(out, code) {
 			return errors.New(out)
 		}
 		return nil
@@ -312,32 +312,32 @@ func (in *instance) awaitHold(code string) {
 func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
-	acme := start(t, binary, rig.Dir(t), "--site", "acme", "--hub-port", freePort(t))
-	first := openSQLite(t, filepath.Join(acme.dir, "shop.db"))
+	acme := start(t, binary, rig.Dir(t), "--site", "acme")
+	first := openSQLite(t, filepath.Join(acme.Dir, "shop.db"))
 	first.run(shopSchema)
-	acme.entente("sync", "connect", "shop.db")
-	acme.entente("binding", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
-	first.run(acme.entente("binding", "prepare", "--from", "shop", "--pact", "shop.yaml"))
-	globex := start(t, binary, rig.Dir(t), "--site", "globex", "--hub-port", freePort(t))
-	second := openSQLite(t, filepath.Join(globex.dir, "shop.db"))
+	acme.Entente("sync", "connect", "shop.db")
+	acme.Entente("binding", "init", "--from", "shop", "--new-pact", "shop.yaml", "--partner", "globex")
+	first.run(acme.Entente("binding", "prepare", "--from", "shop", "--pact", "shop.yaml"))
+	globex := start(t, binary, rig.Dir(t), "--site", "globex")
+	second := openSQLite(t, filepath.Join(globex.Dir, "shop.db"))
 	second.run("VACUUM")
-	globex.entente("sync", "connect", "shop.db")
-	invitation := acme.entente("pact", "invite", "globex", "--pact", "shop.yaml")
+	globex.Entente("sync", "connect", "shop.db")
+	invitation := acme.Entente("pact", "invite", "globex", "--pact", "shop.yaml")
 	if strings.Contains(invitation, "nothing syncs") {
 		t.Errorf("the binding is not recognized:\n%s", invitation)
 	}
-	globex.entente("pact", "accept", "--yes", day.InvitationCode(invitation))
-	second.run(globex.entente("binding", "prepare", "--from", "shop", "--pact", "shop"))
-	globex.entente("binding", "init", "--from", "shop", "--pact", "shop")
+	globex.Entente("pact", "accept", "--yes", rig.InvitationCode(invitation))
+	second.run(globex.Entente("binding", "prepare", "--from", "shop", "--pact", "shop"))
+	globex.Entente("binding", "init", "--from", "shop", "--pact", "shop")
 	second.await("1:Zoë:- 2:Ana:gift 3:Ana:late")
 
 	first.run("INSERT INTO orders (customer_id, note) VALUES (1, 'first')")
 	second.run("INSERT INTO orders (customer_id, note) VALUES (1, 'second')")
 	held, want := second, "4:Ana:first 5000:Ana:second"
 	rig.Eventually(t, "the hold", func() error {
-		if strings.Contains(acme.entente("holds", "ls"), "key.collision") { // Globex's row was faster
+		if strings.Contains(acme.Entente("holds", "ls"), "key.collision") { // Globex's row was faster
 			held, want = first, "4:Ana:second 5000:Ana:first"
-		} else if out := globex.entente("holds", "ls"); !strings.Contains(out, "key.collision") {
+		} else if out := globex.Entente("holds", "ls"); !strings.Contains(out, "key.collision") {
 			return errors.New(out)
 		}
 		return nil
@@ -346,5 +346,5 @@ func TestRowsWithOneKeyArriveAfterOneGetsAnother(t *testing.T) {
 	for _, db := range []database{first, second} {
 		db.await("1:Zoë:- 2:Ana:gift 3:Ana:late " + want)
 	}
-	wantText(t, acme.entente("holds", "ls")+globex.entente("holds", "ls"), "no holds\nno holds")
+	wantText(t, acme.Entente("holds", "ls")+globex.Entente("holds", "ls"), "no holds\nno holds")
 }

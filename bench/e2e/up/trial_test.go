@@ -22,7 +22,7 @@ import (
 // addSystem connects a company's system under a name, and returns it as an argument of "sync create".
 func (in *instance) addSystem(name string, c *day.Company) string {
 	in.t.Helper()
-	rig.WriteFile(in.t, filepath.Join(in.dir, name+".txt"), c.Secret)
+	rig.WriteFile(in.t, filepath.Join(in.Dir, name+".txt"), c.Secret)
 	args := []string{"sync", "connect", name, "--connector", c.Connector, "--secret-file", name + ".txt"}
 	for pair := range slices.Chunk(c.Connect, 2) {
 		switch flag, value := pair[0], pair[1]; flag {
@@ -36,7 +36,7 @@ func (in *instance) addSystem(name string, c *day.Company) string {
 			args = append(args, flag, value)
 		}
 	}
-	in.entente(args...)
+	in.Entente(args...)
 	for _, key := range []string{"project", "repository", "table", "sobject"} {
 		if value := c.Scope[key]; value != "" {
 			return name + ":" + value
@@ -48,7 +48,7 @@ func (in *instance) addSystem(name string, c *day.Company) string {
 // try runs a command that must succeed, and returns both of its outputs.
 func (in *instance) try(args ...string) string {
 	in.t.Helper()
-	out, err := rig.Try(in.t, in.dir, in.binary, args...)
+	out, err := in.Try(args...)
 	if err != nil {
 		in.t.Fatalf("entente %v: %v\n%s", args, err, out)
 	}
@@ -58,8 +58,8 @@ func (in *instance) try(args ...string) string {
 // wantNoTrace checks that a trial has left nothing that needs attention.
 func (in *instance) wantNoTrace() {
 	in.t.Helper()
-	in.entente("verify")
-	if text := in.entente("holds"); !strings.Contains(text, "no holds") {
+	in.Entente("verify")
+	if text := in.Entente("holds"); !strings.Contains(text, "no holds") {
 		in.t.Errorf("the trial has left holds:\n%s", text)
 	}
 }
@@ -67,10 +67,10 @@ func (in *instance) wantNoTrace() {
 func TestTrialGoesThroughTheSync(t *testing.T) {
 	t.Parallel()
 	desk, team, other := day.Simulate(t, "zendesk", false), day.Simulate(t, "jira", false), day.Simulate(t, "servicenow", false)
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t))
 	args := []string{"sync", "create", in.addSystem("desk", desk), in.addSystem("team", team), "--try"}
 	wantText(t, in.try(append(args, "--no-start")...), "skipped: all steps, because the sync has not been started")
-	in.entente("sync", "create", "desk", in.addSystem("other", other), "--template", "mirror")
+	in.Entente("sync", "create", "desk", in.addSystem("other", other), "--template", "mirror")
 	wantText(t, in.try(args...),
 		"team: skipped: a new record, because no other system receives", "team: the copy of 1 arrived from desk as OPS-1",
 		"team: the edit of title arrived from desk", "team: the comment arrived from desk", "team: the file arrived from desk",
@@ -84,11 +84,11 @@ func TestTrialGoesThroughTheSync(t *testing.T) {
 	in.wantNoTrace()
 
 	// Both systems take a file, but the sync does not.
-	path := only(t, in.dir, "bindings", "*team.yaml")
-	text := in.read(filepath.Join("bindings", filepath.Base(path)))
+	path := only(t, in.Dir, "bindings", "*team.yaml")
+	text := in.Read(filepath.Join("bindings", filepath.Base(path)))
 	before, _, _ := strings.Cut(text, "  attachments:")
 	rig.WriteFile(t, path, before+"  attachments: {field: attachments, direction: receive, max: 10}\n")
-	in.entente("agent", "reload")
+	in.Entente("agent", "reload")
 	in.wantFailure("the file did not arrive from desk within a minute; team holds", "doctor", "--check", "sync", "--trial", "team")
 	awaitTitles(t, team, "")
 	in.wantNoTrace()
@@ -99,7 +99,7 @@ func TestTrialPassesWithEveryTicketSystem(t *testing.T) {
 		t.Run(d.Name, func(t *testing.T) {
 			t.Parallel()
 			first, second := day.Simulate(t, d.Name, false), day.Simulate(t, "jira", false)
-			in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
+			in := start(t, rig.Binary(t), rig.Dir(t))
 			args := []string{"sync", "create", in.addSystem("first", first), in.addSystem("second", second), "--template", "mirror", "--try"}
 			if d.Name == "jsm-datacenter" { // its creates need a setting that only the binding's file can have
 				in.wantFailure("the copy did not arrive from second within a minute; first holds a change: create.refused", args...)
@@ -124,7 +124,7 @@ func TestTrialOfDatabases(t *testing.T) {
 	shop, source := openSQLite(t, filepath.Join(dir, "shop.db")), openSQLite(t, filepath.Join(dir, "source.db"))
 	shop.run(shopSchema)
 	source.run(shopSchema + "; CREATE TRIGGER untouched BEFORE INSERT ON customers BEGIN SELECT RAISE(ABORT, 'written'); END")
-	in := start(t, rig.Binary(t), dir, "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), dir)
 	out := in.try("sync", "create", "source.db", "report.db", "--template", "copy", "--yes", "--try")
 	if wantText(t, out, "this system only sends, and is never written"); strings.Contains(out, "created") {
 		t.Errorf("the trial of a copy has written:\n%s", out)
@@ -148,7 +148,7 @@ func TestTrialAsksBeforeItReachesThePublic(t *testing.T) {
 			_, _ = io.WriteString(w, strings.ReplaceAll(response.Body.String(), `"private":true`, `"private":false`))
 		})
 	})
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
+	in := start(t, rig.Binary(t), rig.Dir(t))
 	args := []string{"sync", "create", in.addSystem("code", repository), in.addSystem("team", day.Simulate(t, "jira", false)), "--template", "mirror"}
 	wantText(t, in.try(append(args, "--public", "--yes", "--try")...), "skipped: all steps, because the record would reach the public in code")
 	awaitTitles(t, repository, "")
@@ -159,14 +159,14 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	t.Parallel()
 	binary := rig.Binary(t)
 	acme, globex := day.Simulate(t, "jira", false), day.Simulate(t, "jira", false)
-	inviter := start(t, binary, rig.Dir(t), "--hub-port", freePort(t))
+	inviter := start(t, binary, rig.Dir(t))
 	inviter.connect(acme)
-	partner := start(t, binary, rig.Dir(t), day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
-	_, err := partner.api().AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{})
+	partner := start(t, binary, rig.Dir(t), rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
+	_, err := partner.API().AcceptInvitation(t.Context(), &adminv1.AcceptInvitationRequest{})
 	must(t, err)
 	partner.awaitActive("ticket")
 	partner.connect(globex)
-	partner.entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
+	partner.Entente("binding", "init", "--pact", "ticket", "--from", "jira", "--scope", "project="+globex.Scope["project"], "--existing", "copy")
 	_, err = globex.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
 	awaitTitles(t, acme, "first")
@@ -174,7 +174,7 @@ func TestTrialAsksBeforeItReachesAPartner(t *testing.T) {
 	args := []string{"doctor", "--check", "sync", "--trial", "jira"}
 	inviter.wantFailure("skipped: all steps, because the record would reach globex", args...)
 	awaitTitles(t, acme, "first")
-	wantText(t, inviter.entente(append(args, "--outside")...), "the copy of OPS-2 arrived at globex as OPS-2", "skipped: the file for globex", "left the copy at globex")
+	wantText(t, inviter.Entente(append(args, "--outside")...), "the copy of OPS-2 arrived at globex as OPS-2", "skipped: the file for globex", "left the copy at globex")
 	inviter.wantNoTrace()
 	partner.wantNoTrace()
 }

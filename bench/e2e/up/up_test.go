@@ -10,18 +10,14 @@ import (
 	"fmt"
 	"html"
 	"io"
-	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/day"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/hub/cluster"
@@ -44,42 +40,23 @@ func must(t testing.TB, err error) {
 
 // instance is a running "entente up", with a session in its console.
 type instance struct {
-	*rig.Process
-	binary, dir string
-	t           testing.TB
-	client      *http.Client
-	url         string // of the console
-	// firstPage is the path that the link has opened.
-	firstPage string
+	*rig.Server
+	t       testing.TB
+	binary  string
+	console *rig.Console // follows no redirect
+	output  string       // up to the link
 }
 
 // start runs "entente up" until the test ends, and signs in with the link that it prints.
 func start(t testing.TB, binary, dir string, flags ...string) *instance {
 	t.Helper()
-	log := filepath.Join(dir, "up.log")
-	must(t, os.RemoveAll(log))
-	p, err := rig.StartProcess(dir, "up", binary, append([]string{"up"}, flags...)...)
+	in := &instance{Server: rig.NewServer(t, binary, "agent"), t: t, binary: binary}
+	in.Dir = dir
+	in.output = in.Up(flags...)
+	var err error
+	in.console, err = rig.SignIn(nil, in.output)
 	must(t, err)
-	t.Cleanup(func() { must(t, p.Kill()) })
-	var link []byte
-	rig.Eventually(t, "the link", func() error {
-		text, _ := os.ReadFile(log) // empty until it exists
-		if p.ExitCode() >= 0 {
-			t.Fatalf("entente up has exited:\n%s", text)
-		}
-		if link = regexp.MustCompile(`(?m)^  (http\S+)$`).Find(text); link == nil {
-			return errors.New(string(text))
-		}
-		return nil
-	})
-	jar, err := cookiejar.New(nil)
-	must(t, err)
-	keepRedirects := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	in := &instance{Process: p, t: t, binary: binary, dir: dir, client: &http.Client{Jar: jar, CheckRedirect: keepRedirects}}
-	in.url, _, _ = strings.Cut(strings.TrimSpace(string(link)), "/login")
-	if in.firstPage = in.post("/login", "link", string(link)); !strings.HasPrefix(in.firstPage, "/") {
-		t.Fatalf("the link does not sign in: %s", in.firstPage)
-	}
+	in.console.CheckRedirect = rig.KeepRedirects
 	return in
 }
 
@@ -90,7 +67,7 @@ func (in *instance) post(path string, pairs ...string) string {
 	for pair := range slices.Chunk(pairs, 2) {
 		form.Set(pair[0], pair[1])
 	}
-	resp, err := in.client.PostForm(in.url+path, form)
+	resp, err := in.console.PostForm(in.console.URL+path, form)
 	must(in.t, err)
 	defer resp.Body.Close()
 	page, err := io.ReadAll(resp.Body)
@@ -98,37 +75,14 @@ func (in *instance) post(path string, pairs ...string) string {
 	return cmp.Or(resp.Header.Get("Location"), html.UnescapeString(string(page)))
 }
 
-func (in *instance) entente(args ...string) string {
-	in.t.Helper()
-	return rig.Run(in.t, in.dir, in.binary, args...)
-}
-
-func (in *instance) api() *admin.API {
-	return admin.NewClient(filepath.Join(in.dir, "data", "admin.sock"))
-}
-
-func (in *instance) read(name string) string {
-	in.t.Helper()
-	text, err := os.ReadFile(filepath.Join(in.dir, name))
-	must(in.t, err)
-	return string(text)
-}
-
 // connect adds a company's system to the agent.
 func (in *instance) connect(c *day.Company) {
 	in.t.Helper()
-	rig.WriteFile(in.t, filepath.Join(in.dir, "secrets", "jira"), c.Secret)
-	rig.WriteFile(in.t, filepath.Join(in.dir, "agent.yaml"), strings.Replace(in.read("agent.yaml"), "connections: {}", fmt.Sprintf(
+	rig.WriteFile(in.t, filepath.Join(in.Dir, "secrets", "jira"), c.Secret)
+	rig.WriteFile(in.t, filepath.Join(in.Dir, "agent.yaml"), strings.Replace(in.Read("agent.yaml"), "connections: {}", fmt.Sprintf(
 		"connections: {jira: {connector: jira, url: %q, poll: 1s, auth: {username: %q, secret_file: secrets/jira}}}", c.Connect[1], c.Connect[5]), 1))
-	c.Agent = rig.NewServer(in.t, in.binary, "agent")
-	c.Agent.Dir = in.dir
+	c.Agent = in.Server
 	c.Agent.Entente("agent", "reload")
-}
-
-// freePort returns a port for --hub-port. Tests that run in parallel would race for the default one.
-func freePort(t *testing.T) string {
-	_, port, _ := strings.Cut(rig.FreeAddress(t), ":")
-	return port
 }
 
 func wantText(t *testing.T, got string, wants ...string) {
@@ -186,7 +140,7 @@ func awaitBackup(t *testing.T, dir string) {
 func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	t.Parallel()
 	binary, dir := rig.Binary(t), rig.Dir(t)
-	p := start(t, binary, dir, "--site", "acme", "--hub-port", freePort(t))
+	p := start(t, binary, dir, "--site", "acme")
 	recovery := filepath.Join(t.TempDir(), "recovery.txt")
 	must(t, os.Rename(only(t, dir, "entente-recovery-*"), recovery))
 	wantRefusal(t, binary, dir, "already running")
@@ -204,7 +158,7 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 	globex.Join(t, hub, "globex")
 	key, err := acme.System.Create(t.Context(), map[string]string{"title": "first"})
 	must(t, err)
-	globex.Pact("accept", day.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
+	globex.Pact("accept", rig.InvitationCode(acme.Pact("invite", "globex", "--pact", "ticket")))
 	awaitTitles(t, globex, "first")
 
 	must(t, p.Kill())
@@ -221,7 +175,7 @@ func TestUpSurvivesACrashAndALostDisk(t *testing.T) {
 
 	restore := []string{"--restore", filepath.Join(dir, "backups"), "--recovery-key-file", recovery}
 	wantRefusal(t, binary, dir, "choose a new directory", restore...)
-	acme.Agent.Dir = rig.Dir(t)
+	acme.Agent = rig.NewServer(t, binary, "agent")
 	wantRefusal(t, binary, acme.Agent.Dir, "give a copy of the subdirectory backups", "--restore", dir, "--recovery-key-file", recovery)
 	must(t, acme.System.Edit(t.Context(), key, map[string]string{"title": "third"}))
 	start(t, binary, acme.Agent.Dir, restore...)

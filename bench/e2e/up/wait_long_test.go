@@ -24,13 +24,13 @@ func TestFileThatCannotBeDownloadedBecomesAProblem(t *testing.T) {
 			sim.ServeHTTP(w, r)
 		})
 	})
-	in := start(t, rig.Binary(t), rig.Dir(t), "--hub-port", freePort(t))
-	in.entente("sync", "create", in.addSystem("team", team), in.addSystem("desk", day.Simulate(t, "zendesk", false)), "--template", "mirror")
+	in := start(t, rig.Binary(t), rig.Dir(t))
+	in.Entente("sync", "create", in.addSystem("team", team), in.addSystem("desk", day.Simulate(t, "zendesk", false)), "--template", "mirror")
 	key, err := team.System.Create(t.Context(), map[string]string{"title": "Crash"})
 	must(t, err)
 	must(t, team.System.Attach(t.Context(), key, simkit.File{Name: "dump.txt", Content: []byte("stack")}))
 	for began := time.Now(); ; time.Sleep(10 * time.Second) {
-		out, err := rig.Try(t, in.dir, in.binary, "status", "--exit-code")
+		out, err := in.Try("status", "--exit-code")
 		if err != nil {
 			wantText(t, out, "1 change waiting", "the file cannot be downloaded from this system: HTTP 500")
 			return

@@ -126,7 +126,7 @@ func startDatabases(t *testing.T, hub *rig.Server) *scene {
 	a.administer(shopSchema)
 	a.agent.Entente("binding", "init", "--from", "postgres", "--new-pact", "shop.yaml", "--partner", "globex")
 	a.administer(a.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", "shop.yaml"))
-	b.agent.Entente("pact", "accept", day.InvitationCode(a.agent.Entente("pact", "invite", "globex", "--pact", "shop.yaml")), "--yes")
+	b.agent.Entente("pact", "accept", rig.InvitationCode(a.agent.Entente("pact", "invite", "globex", "--pact", "shop.yaml")), "--yes")
 	b.administer(b.agent.Entente("binding", "prepare", "--from", "postgres", "--pact", "shop"))
 	b.agent.Entente("binding", "init", "--from", "postgres", "--pact", "shop")
 	rig.Eventually(t, "the first load", func() error {

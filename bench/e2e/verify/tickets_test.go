@@ -237,7 +237,7 @@ func pair(t *testing.T, hub *rig.Server, trackers [2]*tracker) {
 		}
 		c.Agent.Entente("agent", "reload")
 	}
-	code := day.InvitationCode(trackers[0].Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
+	code := rig.InvitationCode(trackers[0].Agent.Entente("pact", "invite", "globex", "--pact", "ticket.yaml", "--yes"))
 	trackers[1].Agent.Entente("pact", "accept", code, "--yes")
 }
 

@@ -113,8 +113,8 @@ func (b *testbed) bytesPerOp(ctx context.Context, send func() error) (float64, e
 		if err != nil {
 			return 0, 0, err
 		}
-		bytes, err = b.hub.Nodes[0].LogBytes(ctx)
-		return bytes, idle.Ops, err
+		metrics, err := b.hub.Nodes[0].Scrape(ctx)
+		return metrics["entente_hub_raft_log_bytes"], idle.Ops, err
 	}
 	bytesBefore, opsBefore, err := totals()
 	if err != nil {

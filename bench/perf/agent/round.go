@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // pollInterval is the agent's default. The benchmark also triggers a poll after each edit.
@@ -44,7 +45,7 @@ func (b *testbed) open(ctx context.Context, dir string, plain bool) (err error) 
 	if err := b.hub.Found(ctx, l); err != nil {
 		return err
 	}
-	if b.emptyHub, err = nodes.DiskBytes(b.hub.Nodes[0].Dir()); err != nil {
+	if b.emptyHub, err = rig.DiskBytes(b.hub.Nodes[0].Dir); err != nil {
 		return err
 	}
 	for i, site := range sites {
@@ -122,9 +123,9 @@ func (b *testbed) addTraffic(name string, sent, received int64, records int) {
 // disk records the space that each store takes for a record. The hub's includes its Raft log and its
 // history, but not the reserve that an empty hub has too.
 func (b *testbed) disk(linked, applied int) error {
-	source, errSource := nodes.DiskBytes(filepath.Join(b.dirs[0], "store"))
-	target, errTarget := nodes.DiskBytes(filepath.Join(b.dirs[1], "store"))
-	hub, errHub := nodes.DiskBytes(b.hub.Nodes[0].Dir())
+	source, errSource := rig.DiskBytes(filepath.Join(b.dirs[0], "store"))
+	target, errTarget := rig.DiskBytes(filepath.Join(b.dirs[1], "store"))
+	hub, errHub := rig.DiskBytes(b.hub.Nodes[0].Dir)
 	b.r.Add("disk of the source agent", "B/record", float64(source)/float64(linked))
 	b.r.Add("disk of the target agent", "B/record", float64(target)/float64(applied))
 	b.r.Add("disk of the hub", "B/record", float64(hub-b.emptyHub)/float64(linked))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 // scalePasses is the number of times that scale changes a tenth of settings.Records at each size.
@@ -76,8 +77,8 @@ func (b *testbed) footprint(ctx context.Context, linked int, at string) error {
 	if err := nodes.Sleep(ctx, b.s.Window); err != nil {
 		return err
 	}
-	memory, errMemory := nodes.AnonymousRSS(b.source.cmd.Process.Pid)
-	disk, errDisk := nodes.DiskBytes(filepath.Join(b.dirs[0], "store"))
+	memory, errMemory := rig.AnonymousRSS(b.source.cmd.Process.Pid)
+	disk, errDisk := rig.DiskBytes(filepath.Join(b.dirs[0], "store"))
 	b.r.Add("scale: memory at rest"+at, "MB", float64(memory)/1e6)
 	b.r.Add("scale: disk per record"+at, "B", float64(disk)/float64(linked))
 	return errors.Join(errMemory, errDisk)
@@ -95,7 +96,7 @@ func watchMemory(ctx context.Context, p *process) *peakMemory {
 	ctx, peak.stop = context.WithCancel(ctx)
 	go func() {
 		for nodes.Sleep(ctx, interval) == nil {
-			bytes, _ := nodes.AnonymousRSS(p.cmd.Process.Pid) // if the process has ended, its next request fails
+			bytes, _ := rig.AnonymousRSS(p.cmd.Process.Pid) // if the process has ended, its next request fails
 			peak.bytes.Store(max(peak.bytes.Load(), bytes))
 		}
 	}()

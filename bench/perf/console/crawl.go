@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"net/http"
-	"net/http/cookiejar"
 	"net/url"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"golang.org/x/net/html"
 
+	"github.com/entente-sync/entente/bench/rig"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -76,24 +76,11 @@ func signIn(ctx context.Context, agent *server) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	jar, err := cookiejar.New(nil)
+	session, err := rig.SignIn(nil, link.Url)
 	if err != nil {
 		return nil, err
 	}
-	// Following the redirect would request the overview before it is measured.
-	c := &client{base: link.ConsoleUrl, agent: agent, http: &http.Client{
-		Jar: jar, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
-	resp, err := c.http.PostForm(c.base+"/login", url.Values{"link": {link.Url}})
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusSeeOther {
-		return nil, fmt.Errorf("sign in: %s", resp.Status)
-	}
-	c.http.CheckRedirect = nil
-	return c, nil
+	return &client{http: session.Client, base: session.URL, agent: agent}, nil
 }
 
 // response is a page's body, the time until its last byte, and the agent's CPU time meanwhile.
@@ -114,7 +101,7 @@ func (c *client) fetch(ctx context.Context, p *page) (*response, error) {
 		return nil, err
 	}
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	before, err := c.agent.process.CPUTime()
+	before, err := rig.CPUTime(c.agent.PID())
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +116,7 @@ func (c *client) fetch(ctx context.Context, p *page) (*response, error) {
 		return nil, err
 	}
 	wall := time.Since(began)
-	after, err := c.agent.process.CPUTime()
+	after, err := rig.CPUTime(c.agent.PID())
 	if err != nil {
 		return nil, err
 	}

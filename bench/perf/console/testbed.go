@@ -9,9 +9,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"time"
 
@@ -42,54 +40,41 @@ type testbed struct {
 
 // server is a hub or an agent, with its own directory.
 type server struct {
-	binary, dir, role string
-	api               *admin.API   // of an agent
-	process           *rig.Process // nil while it is stopped
+	*rig.Process
+	api *admin.API // of an agent
 }
 
 func (b *testbed) newServer(name, role string) *server {
-	s := &server{binary: b.binary, dir: filepath.Join(b.dir, name), role: role}
+	s := &server{Process: &rig.Process{Dir: filepath.Join(b.dir, name), Name: role, Command: []string{b.binary}}}
 	s.api = admin.NewClient(s.socket())
 	return s
 }
 
-func (s *server) socket() string { return filepath.Join(s.dir, "admin.sock") }
+func (s *server) socket() string { return filepath.Join(s.Dir, "admin.sock") }
 
-func (s *server) start() (err error) {
-	s.process, err = rig.StartProcess(s.dir, s.role, s.binary, s.role, "run", "-f", s.role+".yaml", "--log-level", "warn")
-	return err
+func (s *server) start() error {
+	return s.Launch(s.Name, "run", "-f", s.Name+".yaml", "--log-level", "warn")
 }
 
 func (s *server) stop() error {
-	if s == nil || s.process == nil {
+	if s == nil || !s.Running() {
 		return nil
 	}
-	p := s.process
-	s.process = nil
-	if err := p.Stop(patience); err != nil {
-		return fmt.Errorf("stop the %s in %s: %w", s.role, s.dir, err)
-	}
-	return nil
+	return s.Stop(patience)
 }
 
 // entente runs a command in the server's directory, and returns its standard output.
 func (s *server) entente(ctx context.Context, args ...string) (string, error) {
-	if err := os.MkdirAll(s.dir, 0o700); err != nil {
+	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return "", err
 	}
-	var stderr strings.Builder
-	cmd := exec.CommandContext(ctx, s.binary, args...)
-	cmd.Dir, cmd.Stderr = s.dir, &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("entente %s %s: %w: %s", args[0], args[1], err, &stderr)
-	}
-	return strings.TrimSpace(string(out)), nil
+	out, err := s.Exec(ctx, args...)
+	return strings.TrimSpace(out), err
 }
 
 func (s *server) writeFiles(files map[string]string) error {
 	for name, text := range files {
-		path := filepath.Join(s.dir, name)
+		path := filepath.Join(s.Dir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
@@ -103,33 +88,23 @@ func (s *server) writeFiles(files map[string]string) error {
 // await calls check until it succeeds. It fails if the server exits, or if the error stays the same
 // for too long.
 func (s *server) await(ctx context.Context, check func() error) error {
-	var last string
-	changed, printed := time.Now(), time.Now()
-	for {
-		began := time.Now()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stuck := time.AfterFunc(patience, cancel)
+	defer stuck.Stop()
+	last, printed := "", time.Now()
+	return s.WaitFor(ctx, func() error {
 		err := check()
-		took := time.Since(began)
-		switch {
-		case err == nil:
-			return nil
-		case err.Error() != last:
-			last, changed = err.Error(), time.Now()
-		case time.Since(changed) > patience:
-			return fmt.Errorf("no progress for %s: %w", patience, err)
+		if err != nil && err.Error() != last {
+			last = err.Error()
+			stuck.Reset(patience)
 		}
-		if time.Since(printed) > 15*time.Second {
+		if err != nil && time.Since(printed) > 15*time.Second {
 			printed = time.Now()
-			progress("%s: %v", filepath.Base(s.dir), err)
+			progress("%s: %v", filepath.Base(s.Dir), err)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-s.process.Done():
-			log, _ := os.ReadFile(filepath.Join(s.dir, s.role+".log")) // the exit is the error
-			return fmt.Errorf("the %s in %s has exited:\n%s", s.role, s.dir, log[max(0, len(log)-4000):])
-		case <-time.After(max(100*time.Millisecond, 5*took)): // a slow check must not starve the server
-		}
-	}
+		return err
+	})
 }
 
 // counts is the size of an agent's state.
@@ -291,7 +266,7 @@ func (b *testbed) join(ctx context.Context, agent *server, address string, syste
 	if err := b.serve(address, system); err != nil {
 		return err
 	}
-	site := filepath.Base(agent.dir)
+	site := filepath.Base(agent.Dir)
 	var token string
 	if err := b.hub.await(ctx, func() (err error) {
 		token, err = b.hub.entente(ctx, "hub", "token", "create", "--site", site)
@@ -318,14 +293,12 @@ func (b *testbed) join(ctx context.Context, agent *server, address string, syste
 	})
 }
 
-var invitationCode = regexp.MustCompile(`entente-invite-\S+`)
-
 func (b *testbed) makePact(ctx context.Context) error {
 	out, err := b.acme.entente(ctx, "pact", "invite", "globex", "--pact", "pact.yaml")
 	if err != nil {
 		return err
 	}
-	_, err = b.globex.entente(ctx, "pact", "accept", invitationCode.FindString(out), "--yes")
+	_, err = b.globex.entente(ctx, "pact", "accept", rig.InvitationCode(out), "--yes")
 	return err
 }
 

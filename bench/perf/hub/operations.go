@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
@@ -155,7 +156,7 @@ func measureRestart(ctx context.Context, r *report.Run, b *testbed) error {
 		return err
 	}
 	r.Add("restart after kill -9 until ready", "s", time.Since(began).Seconds())
-	rss, err := b.follower.RSS()
+	rss, err := rig.RSS(b.follower.PID())
 	if err == nil {
 		r.Add("memory after the restart", "MB", float64(rss)/1e6)
 		r.Add("memory per register, after the restart", "B", (float64(rss)-slices.Max(b.emptyRSS))/float64(b.s.Registers))
@@ -171,7 +172,7 @@ func measureIdle(ctx context.Context, r *report.Run, b *testbed) error {
 		return err
 	}
 	r.Add("memory per register at rest", "B", each)
-	disk, err := b.leader.StateBytes()
+	disk, err := rig.DiskBytes(filepath.Join(b.leader.Dir, "data", "state")) // without the log, whose size does not depend on the state
 	r.Add("disk per register", "B", float64(disk)/float64(b.s.Registers))
 	return err
 }
@@ -180,7 +181,7 @@ func (b *testbed) memoryAtRest(ctx context.Context) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.s.idle+setupTimeout)
 	defer cancel()
 	for _, n := range b.cluster.Nodes {
-		if err := n.WaitCheckpoint(ctx); err != nil {
+		if err := nodes.WaitCheckpoint(ctx, n); err != nil {
 			return 0, err
 		}
 	}
@@ -199,13 +200,13 @@ func (b *testbed) memoryAtRest(ctx context.Context) (float64, error) {
 func measureSnapshot(ctx context.Context, r *report.Run, b *testbed) error {
 	stopping, cancel := context.WithTimeout(ctx, setupTimeout)
 	defer cancel()
-	if err := b.follower.WaitCheckpoint(stopping); err != nil {
+	if err := nodes.WaitCheckpoint(stopping, b.follower); err != nil {
 		return err
 	}
-	if err := b.follower.Stop(stopping); err != nil {
+	if err := b.follower.Stop(setupTimeout); err != nil {
 		return err
 	}
-	dir := b.follower.Dir()
+	dir := b.follower.Dir
 	file := filepath.Join(dir, "snapshot")
 	from, err := store.Open(filepath.Join(dir, "data", "state"), store.Options{})
 	if err != nil {

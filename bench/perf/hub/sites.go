@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/report"
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/ledger"
@@ -91,7 +92,7 @@ func measurePairs(ctx context.Context, s *settings, r *report.Run, dir string, n
 		return err
 	}
 	r.Add("merged"+suffix, "fields/s", rate)
-	rss, err := b.leader.RSS()
+	rss, err := rig.RSS(b.leader.PID())
 	r.Add("memory after the load"+suffix, "MB", float64(rss)/1e6)
 	return err
 }
@@ -101,10 +102,10 @@ type idleUse struct{ bytes, percent float64 }
 
 func (b *testbed) idleLeader(ctx context.Context) (idleUse, error) {
 	began := time.Now()
-	before, errBefore := b.leader.CPU()
+	before, errBefore := rig.CPUTime(b.leader.PID())
 	errSleep := nodes.Sleep(ctx, b.s.idle)
-	after, errAfter := b.leader.CPU()
-	rss, errRSS := b.leader.RSS()
+	after, errAfter := rig.CPUTime(b.leader.PID())
+	rss, errRSS := rig.RSS(b.leader.PID())
 	return idleUse{float64(rss), 100 * (after - before).Seconds() / time.Since(began).Seconds()}, errors.Join(errBefore, errSleep, errAfter, errRSS)
 }
 

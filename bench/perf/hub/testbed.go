@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -24,7 +25,7 @@ type testbed struct {
 	s                *settings
 	shape            workload.Shape
 	cluster          *nodes.Cluster
-	leader, follower *nodes.Node
+	leader, follower *rig.Node
 	clock            *client.Clock
 	publishers       client.Publishers
 	subscriber       *client.Subscriber
@@ -99,7 +100,7 @@ func (b *testbed) start(ctx context.Context) error {
 	return err
 }
 
-func (b *testbed) client(n *nodes.Node, agent identity.Agent) (*wire.Client, error) {
+func (b *testbed) client(n *rig.Node, agent identity.Agent) (*wire.Client, error) {
 	conn, err := b.cluster.Connect(n, agent)
 	if err != nil {
 		return nil, err
@@ -111,7 +112,7 @@ func (b *testbed) client(n *nodes.Node, agent identity.Agent) (*wire.Client, err
 // reader is the identity of subscribers.
 var reader = identity.Agent{Site: crdt.Site(workload.Sites()[0]), Name: "reader"}
 
-func (b *testbed) subscribe(n *nodes.Node, from crdt.Position) (*client.Subscriber, error) {
+func (b *testbed) subscribe(n *rig.Node, from crdt.Position) (*client.Subscriber, error) {
 	c, err := b.client(n, reader)
 	if err != nil {
 		return nil, err
@@ -130,11 +131,11 @@ func (b *testbed) close() error {
 // memory returns the resident bytes of every node, leader first.
 func (b *testbed) memory() ([]float64, error) {
 	var out []float64
-	for _, n := range append([]*nodes.Node{b.leader}, b.cluster.Nodes...) {
+	for _, n := range append([]*rig.Node{b.leader}, b.cluster.Nodes...) {
 		if n == b.leader && len(out) > 0 {
 			continue
 		}
-		rss, err := n.RSS()
+		rss, err := rig.RSS(n.PID())
 		if err != nil {
 			return nil, err
 		}
@@ -187,9 +188,9 @@ func (b *testbed) throughput(ctx context.Context, window time.Duration) (through
 // cpu returns the CPU times of the leader, a follower and this process.
 func (b *testbed) cpu() (used [3]time.Duration, err error) {
 	var errs [3]error
-	used[0], errs[0] = b.leader.CPU()
-	used[1], errs[1] = b.follower.CPU()
-	used[2], errs[2] = nodes.CPU(os.Getpid())
+	used[0], errs[0] = rig.CPUTime(b.leader.PID())
+	used[1], errs[1] = rig.CPUTime(b.follower.PID())
+	used[2], errs[2] = rig.CPUTime(os.Getpid())
 	return used, errors.Join(errs[:]...)
 }
 
@@ -210,10 +211,10 @@ func (b *testbed) profile(ctx context.Context, window time.Duration) (done func(
 		}
 		group.Go(func() error {
 			file := filepath.Join(b.s.profile, role)
-			if err := n.Profile(ctx, "profile", window, file+".cpu"); err != nil {
+			if err := b.cluster.Profile(ctx, n, "profile", window, file+".cpu"); err != nil {
 				return err
 			}
-			return n.Profile(ctx, "heap", 0, file+".heap")
+			return b.cluster.Profile(ctx, n, "heap", 0, file+".heap")
 		})
 	}
 	return group.Wait

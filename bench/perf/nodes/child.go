@@ -10,6 +10,7 @@ import (
 	"net/http/pprof"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/perf/client"
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/cmd/entente/cli"
 	"github.com/entente-sync/entente/cmd/entente/daemon"
 	"github.com/entente-sync/entente/hub/config"
@@ -26,7 +28,6 @@ import (
 // Environment variables of a child process.
 const (
 	envChild  = "ENTENTE_BENCH_CHILD" // kindHub or kindCeiling
-	envFile   = "ENTENTE_BENCH_FILE"
 	envPprof  = "ENTENTE_BENCH_PPROF"
 	envWindow = "ENTENTE_BENCH_WINDOW"
 
@@ -43,12 +44,11 @@ func RunIfChild() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
 	go servePprof(os.Getenv(envPprof))
-	file := os.Getenv(envFile)
 	switch kind {
 	case kindHub:
-		os.Exit(cli.Run(ctx, []string{"hub", "run", "-f", file, "--log-level", "warn"}, cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
+		os.Exit(cli.Run(ctx, append(os.Args[1:], "--log-level", "warn"), cli.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}))
 	case kindCeiling:
-		if err := ceilingNode(ctx, file); err != nil {
+		if err := ceilingNode(ctx, "hub.yaml"); err != nil {
 			fmt.Fprintln(os.Stderr, "ceiling:", err)
 			os.Exit(1)
 		}
@@ -72,7 +72,10 @@ func servePprof(address string) {
 // ceilingInFlight is the number of entries that the ceiling's leader keeps in flight.
 const ceilingInFlight = 64
 
-// ceilingResult is printed by the leader of a ceiling cluster.
+// resultFile has the ceilingResult. It is in the directory above those of the nodes.
+const resultFile = "ceiling.json"
+
+// ceilingResult is measured by the leader of a ceiling cluster.
 type ceilingResult struct {
 	Ops     int
 	Elapsed time.Duration
@@ -118,7 +121,11 @@ func ceilingNode(ctx context.Context, file string) error {
 	if result.Error == "" {
 		result = commit(node, entry, window)
 	}
-	if err := json.NewEncoder(os.Stdout).Encode(result); err != nil {
+	text, err := json.Marshal(result)
+	if err != nil {
+		return err
+	}
+	if err := os.WriteFile(filepath.Join("..", resultFile), text, 0o600); err != nil {
 		return err
 	}
 	select {
@@ -138,7 +145,7 @@ func ceilingEntry() ([]byte, error) {
 	for range workload.Batch {
 		c.Ops = append(c.Ops, shape.CRDT(w.Next(), author))
 	}
-	sealer, err := new(Cluster).Sealer(workload.Pact, 0)
+	sealer, err := (&Cluster{Cluster: new(rig.Cluster)}).Sealer(workload.Pact, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -175,42 +182,36 @@ func commit(node *bareRaft, entry []byte, d time.Duration) ceilingResult {
 // MeasureCeiling runs a no-op Raft cluster of size nodes below dir. It returns the ops per second
 // committed during window, after one second of warm-up. Each entry holds one batch.
 func MeasureCeiling(ctx context.Context, dir string, size int, window time.Duration) (float64, error) {
-	c, err := createFiles(&Cluster{dir: dir, kind: kindCeiling, env: []string{envWindow + "=" + window.String()}}, size)
-	if err != nil {
+	var c Cluster
+	if err := c.create(dir, size, "", envChild+"="+kindCeiling, envWindow+"="+window.String()); err != nil {
 		return 0, err
 	}
+	defer c.Kill() //nolint:errcheck // a cleanup failure does not affect the figure
 	for _, n := range c.Nodes {
 		if err := n.Start(); err != nil {
-			return 0, errors.Join(err, c.Kill())
-		}
-	}
-	type line struct {
-		text []byte
-		err  error
-	}
-	first := make(chan line, len(c.Nodes))
-	for _, n := range c.Nodes {
-		out := n.run.out
-		go func() {
-			text, err := out.ReadBytes('\n')
-			first <- line{text, err}
-		}()
-	}
-	defer c.Kill() //nolint:errcheck // a cleanup failure does not affect the figure
-	select {
-	case got := <-first:
-		if got.err != nil {
-			return 0, fmt.Errorf("the ceiling failed: %w\n%s", got.err, c.Nodes[0].logTail())
-		}
-		var result ceilingResult
-		if err := json.Unmarshal(got.text, &result); err != nil {
 			return 0, err
 		}
-		if result.Error != "" {
-			return 0, fmt.Errorf("%w: the ceiling lost its leader: %s", client.ErrDisturbed, result.Error)
-		}
-		return float64(result.Ops) / result.Elapsed.Seconds(), nil
-	case <-ctx.Done():
-		return 0, context.Cause(ctx)
 	}
+	var result ceilingResult
+	var exited error
+	err := rig.Await(ctx, func() error {
+		for _, n := range c.Nodes {
+			if !n.Running() {
+				exited = fmt.Errorf("%s has exited:\n%s", n.Name, n.LogTail())
+				return nil
+			}
+		}
+		text, err := os.ReadFile(filepath.Join(dir, resultFile))
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(text, &result)
+	})
+	if err := errors.Join(exited, err); err != nil {
+		return 0, fmt.Errorf("the ceiling failed: %w", err)
+	}
+	if result.Error != "" {
+		return 0, fmt.Errorf("%w: the ceiling lost its leader: %s", client.ErrDisturbed, result.Error)
+	}
+	return float64(result.Ops) / result.Elapsed.Seconds(), nil
 }

@@ -1,5 +1,5 @@
-// Package nodes runs hubs for benchmarks as in production: each node is a process that runs
-// "entente hub run" with a configuration file, mutual TLS on both ports and data on disk.
+// Package nodes adds to a rig.Cluster what benchmarks need: the workload's pacts, profiles, and the ceiling
+// that Raft alone reaches.
 //
 // The nodes are child processes of the calling program, whose main function must call RunIfChild
 // first. This ensures that the current build is measured, and allows profiling each node.
@@ -12,44 +12,40 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
-	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
-
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/hub/cluster"
-	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
-	"github.com/entente-sync/entente/proto/platform/porttest"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Cluster is a hub on this machine. Only Connect and Found are safe for concurrent use.
+// Cluster is a hub with the workload's pact.
 type Cluster struct {
-	Nodes []*Node
+	*rig.Cluster
 
-	dir        string
-	id         string
-	ca         *authority.Authority
-	kind       string        // kindHub or kindCeiling
-	checkpoint time.Duration // checkpoint interval; 0 for the default
-	shared     bool          // add OtherPact and keep the default limits
-	env        []string      // additional environment variables of the nodes
+	shared bool                 // add OtherPact and keep the default limits
+	pprof  map[*rig.Node]string // the address at which each node serves profiles
 }
 
 // New writes the certificates and configuration of a hub with size nodes below dir, without
 // starting it. checkpoint is the checkpoint interval, or 0 for the default.
 func New(dir string, size int, checkpoint time.Duration) (*Cluster, error) {
-	return createFiles(&Cluster{dir: dir, kind: kindHub, checkpoint: checkpoint}, size)
+	settings := fmt.Sprintf("limits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
+		opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
+	if checkpoint > 0 {
+		settings += fmt.Sprintf("timing: {checkpoint_interval: %s}\n", checkpoint)
+	}
+	c := &Cluster{}
+	return c, c.create(dir, size, settings, envChild+"="+kindHub)
 }
 
 // OtherPact is a copy of the workload's pact with another name.
@@ -57,36 +53,47 @@ const OtherPact = "other"
 
 // NewShared is like New, but the hub also has OtherPact and uses the default limits.
 func NewShared(dir string, size int) (*Cluster, error) {
-	return createFiles(&Cluster{dir: dir, kind: kindHub, shared: true}, size)
+	c := &Cluster{shared: true}
+	return c, c.create(dir, size, "", envChild+"="+kindHub)
 }
 
-func createFiles(c *Cluster, size int) (*Cluster, error) {
-	caDir := cluster.CADir(filepath.Join(c.dir, "ca"))
-	id, err := caDir.Create(func(string) error { return nil })
+// create writes the nodes' files. It issues their certificates, so that the names have no random suffix and
+// a ceiling node knows the names of its peers.
+func (c *Cluster) create(dir string, size int, settings string, env ...string) error {
+	self, err := os.Executable()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	ca, err := caDir.Load()
-	if err != nil {
-		return nil, err
+	if c.Cluster, err = rig.NewCluster(dir, self, size); err != nil {
+		return err
 	}
-	ports, err := porttest.Reserve(4 * size)
-	if err != nil {
-		return nil, err
-	}
-	c.id, c.ca = id, ca
-	for i := range size {
-		c.Nodes = append(c.Nodes, &Node{
-			Name: fmt.Sprintf("n%d", i+1), cluster: c,
-			Agents: ports[4*i], nodes: ports[4*i+1], metrics: ports[4*i+2], pprof: ports[4*i+3],
-		})
-	}
+	c.pprof = map[*rig.Node]string{}
 	for _, n := range c.Nodes {
-		if err := c.writeNode(n); err != nil {
-			return nil, err
+		if c.pprof[n], err = rig.ReserveAddress(); err != nil {
+			return err
+		}
+		n.Env = append([]string{envPprof + "=" + c.pprof[n]}, env...)
+		pair, err := c.CA.Issue(identity.Node{Hub: c.ID, Name: n.Name}, "127.0.0.1")
+		if err != nil {
+			return err
+		}
+		if err := writeFiles(n.Dir, map[string][]byte{"node.crt": pair.CertPEM, "node.key": pair.KeyPEM}); err != nil {
+			return err
+		}
+		if err := c.Configure(n, "dir: .\n"+settings, nil); err != nil {
+			return err
 		}
 	}
-	return c, nil
+	return nil
+}
+
+func writeFiles(dir string, files map[string][]byte) error {
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func pactText(name string, members, fields []string) string {
@@ -103,40 +110,6 @@ func pactText(name string, members, fields []string) string {
 
 // opsPerSecond is a quota so high that admission control runs but rejects nothing.
 const opsPerSecond = 100_000_000
-
-// writeNode writes a node's files. It issues the certificate, so that the name has no random suffix and
-// a ceiling node knows the names of its peers.
-func (c *Cluster) writeNode(n *Node) error {
-	pair, err := c.ca.Issue(identity.Node{Hub: c.id, Name: n.Name}, "127.0.0.1")
-	if err != nil {
-		return err
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Hub\ndir: .\n"+
-		"listen: {agents: %q, nodes: %q}\nmetrics: %q\n", n.Agents, n.nodes, n.metrics)
-	if !c.shared {
-		fmt.Fprintf(&b, "limits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
-			opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
-	}
-	fmt.Fprintf(&b, "cluster:\n  ca: ../ca\n  name: %s\n  nodes:\n", n.Name)
-	for _, p := range c.Nodes {
-		fmt.Fprintf(&b, "    %s: {agents: %q, nodes: %q}\n", p.Name, p.Agents, p.nodes)
-	}
-	if c.checkpoint > 0 {
-		fmt.Fprintf(&b, "timing: {checkpoint_interval: %s}\n", c.checkpoint)
-	}
-	if err := os.MkdirAll(n.Dir(), 0o700); err != nil {
-		return err
-	}
-	for name, text := range map[string][]byte{
-		"hub.yaml": []byte(b.String()), "node.crt": pair.CertPEM, "node.key": pair.KeyPEM,
-	} {
-		if err := os.WriteFile(filepath.Join(n.Dir(), name), text, 0o600); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // Start starts all nodes, waits until they are ready, and founds the pacts.
 func (c *Cluster) Start(ctx context.Context) error {
@@ -195,45 +168,8 @@ func (c *Cluster) Sealer(pact string, writer int) (*workload.Sealer, error) {
 	return workload.NewSealer(l, workload.Author(writer))
 }
 
-// Found uploads a pact's ledger as the agent "main" of its first member.
-func (c *Cluster) Found(ctx context.Context, l *ledger.Ledger) error {
-	var conns []*grpc.ClientConn
-	for _, n := range c.Nodes {
-		conn, err := c.Connect(n, identity.Agent{Site: l.Active().Pact.Members[0], Name: "main"})
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-		conns = append(conns, conn)
-	}
-	return hubtest.UploadVia(ctx, l, conns...)
-}
-
-// Kill kills all nodes.
-func (c *Cluster) Kill() error {
-	var errs []error
-	for _, n := range c.Nodes {
-		errs = append(errs, n.Kill())
-	}
-	return errors.Join(errs...)
-}
-
-// Leader waits until a node is the leader and returns it.
-func (c *Cluster) Leader(ctx context.Context) (*Node, error) {
-	for {
-		for _, n := range c.Nodes {
-			if n.isLeader(ctx) {
-				return n, nil
-			}
-		}
-		if err := Sleep(ctx, pollInterval); err != nil {
-			return nil, fmt.Errorf("no leader was elected: %w", err)
-		}
-	}
-}
-
 // Follower returns a node other than n, or n if there is none.
-func (c *Cluster) Follower(n *Node) *Node {
+func (c *Cluster) Follower(n *rig.Node) *rig.Node {
 	for _, m := range c.Nodes {
 		if m != n {
 			return m
@@ -242,23 +178,10 @@ func (c *Cluster) Follower(n *Node) *Node {
 	return n
 }
 
-// Connect dials a node as the given agent.
-func (c *Cluster) Connect(n *Node, agent identity.Agent) (*grpc.ClientConn, error) {
-	pair, err := c.ca.Issue(agent)
-	if err != nil {
-		return nil, err
-	}
-	settings, err := authority.TLSConfig(pair, c.ca.CertPEM())
-	if err != nil {
-		return nil, err
-	}
-	return grpc.NewClient(n.Agents, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(settings)))...)
-}
-
 // WriteAgentFiles writes agent.crt, agent.key, ca.crt and ledger.json for an agent into dir. The last
 // has the entries of l.
 func (c *Cluster) WriteAgentFiles(agent identity.Agent, l *ledger.Ledger, dir string) error {
-	pair, err := c.ca.Issue(agent)
+	pair, err := c.CA.Issue(agent)
 	if err != nil {
 		return err
 	}
@@ -266,17 +189,35 @@ func (c *Cluster) WriteAgentFiles(agent identity.Agent, l *ledger.Ledger, dir st
 	if err != nil {
 		return err
 	}
-	for name, text := range map[string][]byte{
-		"agent.crt": pair.CertPEM, "agent.key": pair.KeyPEM, "ca.crt": c.ca.CertPEM(), "ledger.json": entries,
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			return err
-		}
-	}
-	return nil
+	return writeFiles(dir, map[string][]byte{
+		"agent.crt": pair.CertPEM, "agent.key": pair.KeyPEM, "ca.crt": c.CA.CertPEM(), "ledger.json": entries,
+	})
 }
 
-const pollInterval = 5 * time.Millisecond
+// WaitCheckpoint waits until a node has checkpointed every applied entry. No load may be running.
+func WaitCheckpoint(ctx context.Context, n *rig.Node) error {
+	return n.WaitFor(ctx, func() error {
+		m, err := n.Scrape(ctx)
+		if applied := m["entente_hub_raft_applied_index"]; err == nil && (applied == 0 || applied != m["entente_hub_checkpoint_index"]) {
+			return fmt.Errorf("node %s did not checkpoint", n.Name)
+		}
+		return err
+	})
+}
+
+// Profile writes a node's pprof profile to file. The kinds "profile", for the CPU, and "trace" cover d.
+// Other kinds, such as "heap", are taken at once.
+func (c *Cluster) Profile(ctx context.Context, n *rig.Node, kind string, d time.Duration, file string) error {
+	url := "http://" + c.pprof[n] + "/debug/pprof/" + kind
+	if kind == "profile" || kind == "trace" {
+		url += "?seconds=" + strconv.Itoa(max(1, int(d.Seconds())))
+	}
+	text, err := rig.Fetch(ctx, url)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(text), 0o600)
+}
 
 // Sleep waits for d. If ctx ends first, it returns the cause.
 func Sleep(ctx context.Context, d time.Duration) error {

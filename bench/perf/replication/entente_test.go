@@ -22,7 +22,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/bench/perf/nodes"
 	"github.com/entente-sync/entente/bench/perf/workload"
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
@@ -63,9 +62,8 @@ connections:
 `
 
 var (
-	hubSection     = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
-	loopback       = regexp.MustCompile(`127\.0\.0\.1:\d+`)
-	invitationCode = regexp.MustCompile(`entente-invite-\S+`)
+	hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
+	loopback   = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 	// connection matches the two lines that ss prints for a connection. The groups are the process ID,
 	// the bytes that the peer has acknowledged, and those received.
 	connection = regexp.MustCompile(`pid=(\d+),.*\n.* bytes_acked:(\d+) bytes_received:(\d+)`)
@@ -92,7 +90,7 @@ func connectEntente(r *round) map[string]*rig.Server {
 	}
 	source, target := join("source", r.source), join("target", r.target)
 	rig.WriteFile(r.T, filepath.Join(source.Dir, "pact.yaml"), fmt.Sprintf(pact, workload.HistoryDays, r.items.eachColumn(", %s: {type: text}")))
-	target.Entente("pact", "accept", invitationCode.FindString(source.Entente("pact", "invite", "target", "--pact", "pact.yaml")), "--yes")
+	target.Entente("pact", "accept", rig.InvitationCode(source.Entente("pact", "invite", "target", "--pact", "pact.yaml")), "--yes")
 	for name, s := range servers {
 		r.processes[name] = s.PID()
 	}
@@ -209,7 +207,7 @@ func memoryMB(s *rig.Server) (float64, error) {
 }
 
 func (r *round) diskUsage(s *rig.Server) int64 {
-	size, err := nodes.DiskBytes(s.Dir)
+	size, err := rig.DiskBytes(s.Dir)
 	must(r, err)
 	return size
 }
