@@ -18,9 +18,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [verify, test-browser, check-deploy]
+        target: [verify, e2e SUITE=browser, e2e SUITE=deploy]
     runs-on: ubuntu-24.04
-    timeout-minutes: 120 # check-deploy takes 80 on two cores without KVM
+    timeout-minutes: 120 # the suite deploy takes 80 on two cores without KVM
     # The tests install Debian's builds of real servers as root, and mount file systems.
     container:
       image: golang:1.26-bookworm

@@ -1,8 +1,8 @@
 // The rig of the browser tests. It runs Entente and Chromium, and operates pages with the keyboard only.
 //
 // Environment:
-//   TEST_ENTENTE_BINARY  the binary to run (required; make test-browser builds it)
-//   TEST_SYSTEMS_BINARY  the test binary of the directory systems (required by startSystems; make test-browser builds it)
+//   TEST_ENTENTE_BINARY  the binary to run (required; make e2e SUITE=browser builds it)
+//   TEST_SYSTEMS_BINARY  the test binary of the directory systems (required by startSystems; make e2e SUITE=browser builds it)
 //   CHROMIUM             the browser; by default chromium or google-chrome on the PATH
 //   SCREENSHOTS          a directory for pictures of every screen; by default none are taken
 import assert from 'node:assert/strict';
@@ -43,7 +43,7 @@ export async function until(description, check) {
 
 // startDemo runs "entente dev" with args until the test t ends. The test fails if a browser has logged an error.
 export async function startDemo(t, ...args) {
-  const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make test-browser');
+  const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make e2e SUITE=browser');
   const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'e')); // short, because it contains sockets
   const env = { ...process.env, TMPDIR: dir, XDG_RUNTIME_DIR: dir };
   const child = spawn(binary, ['dev', ...args], { env });
@@ -149,7 +149,7 @@ class Up {
 
   // run starts "entente up" in the directory, and waits for its link.
   async run(...args) {
-    const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make test-browser');
+    const binary = process.env.TEST_ENTENTE_BINARY ?? assert.fail('set TEST_ENTENTE_BINARY, or run make e2e SUITE=browser');
     const child = spawn(binary, ['up', ...args], { cwd: this.dir }), before = this.output.length;
     Object.assign(this, { child, exited: once(child, 'exit'), commands: this.commands + 1 });
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { this.output += data; });
@@ -177,7 +177,7 @@ class Up {
 
 // startSystems runs business systems, and nothing of Entente, until the test t ends. See the directory systems.
 export async function startSystems(t, ...names) {
-  const binary = process.env.TEST_SYSTEMS_BINARY ?? assert.fail('set TEST_SYSTEMS_BINARY, or run make test-browser');
+  const binary = process.env.TEST_SYSTEMS_BINARY ?? assert.fail('set TEST_SYSTEMS_BINARY, or run make e2e SUITE=browser');
   const child = spawn(binary, ['-systems', names.join(',')], { cwd: new URL('systems', import.meta.url) }), exited = once(child, 'exit');
   t.after(async () => {
     child.stdin.end();

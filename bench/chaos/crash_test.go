@@ -81,7 +81,7 @@ func TestPowerLossOfANewHub(t *testing.T) {
 	}})
 }
 
-// text formats the report for make crash.
+// text formats the report for make e2e SUITE=crash.
 func text(r *chaos.Report) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "rounds %d, seed %d, %s\n", r.Rounds, r.Seed, r.Took.Round(time.Second))

@@ -4,5 +4,5 @@
 //
 // Each round runs a workload under faults chosen by a seed, ends the faults, waits until all ops
 // are acknowledged and all subscribers have caught up, and runs the checks of package ledger. Use
-// "make crash" to run it. docs/develop/testing.md describes what it covers.
+// "make e2e SUITE=crash" to run it. docs/develop/testing.md describes what it covers.
 package chaos

@@ -20,25 +20,18 @@ var root = filepath.Join("..", "..")
 // coveredElsewhere maps commands that this package cannot run to the place that covers them.
 // Running them here would recurse or need real systems.
 var coveredElsewhere = map[string]string{
-	"make test":             "CI runs it: .ci/run",
-	"make test-integration": "CI runs it: .ci/run",
-	"make test-system":      "CI runs its short pass: .ci/run",
-	"make test-hostile":     "CI runs these tests in the first two tiers: .ci/run",
-	"make test-long":        "too slow for CI; run by hand",
-	"make check-deploy":     "CI runs it: .github/workflows/ci.yml",
-	"make verify":           "runs .ci/run",
-	"make run-real":         "bench/e2e/realpair: TestRunReal",
-	"make release":          "bench/deploy/release",
-	"make docs":             "bench/deploy/site: TestSiteBuildsStrictly runs the same build",
-	"make docs-serve":       "serves the same build until it is stopped",
-	"make lint":             "CI runs it: .ci/run",
-	"make generate":         "CI runs it: .ci/run",
-	"make crash":            "bench/chaos: TestHub",
-	"make crash-agent":      "bench/chaos/agents: TestAgents",
-	"make crash-store":      "bench/e2e/store: TestCrashStore",
-	"make crash-sql":        "bench/e2e/legacy: TestCrashSQL",
-	"make sim":              "bench/sim",
-	"make mutants":          "bench/repo/mutants: TestMutantsAreKilled runs two of them",
+	"make test":                  "CI runs it: .ci/run",
+	"make verify":                "runs .ci/run",
+	"make e2e SUITE=deploy":      "CI runs it: .github/workflows/ci.yml",
+	"make run-real":              "bench/e2e/realpair: TestRunReal",
+	"make release":               "bench/deploy/release",
+	"make docs":                  "bench/deploy/site: TestSiteBuildsStrictly runs the same build",
+	"make docs-serve":            "serves the same build until it is stopped",
+	"make e2e SUITE=crash":       "bench/chaos: TestHub",
+	"make e2e SUITE=crash-agent": "bench/chaos/agents: TestAgents",
+	"make e2e SUITE=crash-store": "bench/e2e/store: TestCrashStore",
+	"make e2e SUITE=crash-sql":   "bench/e2e/legacy: TestCrashSQL",
+	"make sim":                   "bench/sim",
 
 	"entente config schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestServerScripts/schema",
 
@@ -165,9 +158,9 @@ func TestExamplesPage(t *testing.T) {
 	}
 }
 
-// stripVariables removes make variables: "make sim SEEDS=9" becomes "make sim".
+// stripVariables removes the variables of make that only set a size or a name: "make sim SEEDS=9" becomes "make sim".
 func stripVariables(command string) string {
-	return strings.TrimSpace(regexp.MustCompile(`\s[A-Z]+=\S+`).ReplaceAllString(command, ""))
+	return strings.TrimSpace(regexp.MustCompile(`\s(ROUNDS|SEEDS?|VERSION|PLATFORMS)=\S+`).ReplaceAllString(command, ""))
 }
 
 // commands returns the lines of a page's sh code blocks, without comments.

@@ -28,7 +28,7 @@ func ToolsDir() string {
 }
 
 // Tool returns the path of a program that .ci/setup-deploy installs, or that is on the PATH. It
-// skips the test if the program is missing; with CI=true, .ci/test reports that as a failure.
+// skips the test if the program is missing; .ci/test reports that as a failure.
 func Tool(tb testing.TB, name string) string {
 	tb.Helper()
 	for _, candidate := range []string{filepath.Join(ToolsDir(), "bin", name), name} {

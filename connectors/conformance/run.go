@@ -68,7 +68,7 @@ type T interface {
 
 // Run runs each applicable case as a subtest of t, a *testing.T. It logs the
 // skipped cases and a summary. Name the test TestConformance, so that
-// "make certify" finds it.
+// "make e2e SUITE=certify" finds it.
 func Run[Test interface {
 	T
 	Run(name string, f func(Test)) bool

@@ -150,10 +150,10 @@ func BenchmarkCostlyInput(b *testing.B) {
 	}
 }
 
-// allPairs is set by the long tier.
+// allPairs is set with the tag long.
 var allPairs bool
 
-// The fast tier converts every fourth pattern to one format, and the long tier each to all.
+// Without the tag long it converts only every fourth pattern, to one format.
 func TestCostlyInputIsBounded(t *testing.T) {
 	for i, p := range costlyPatterns() {
 		formats := Formats()

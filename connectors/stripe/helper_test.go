@@ -59,7 +59,7 @@ func serve(h http.Handler, r *http.Request) *http.Response {
 	return response
 }
 
-// wrapSimulator puts a judge between the connector and a simulator. The system tier adds stripe-mock.
+// wrapSimulator puts a judge between the connector and a simulator. The tag servers adds stripe-mock.
 type wrapSimulator func(*testing.T, http.Handler) http.Handler
 
 // account is a simulator whose clock moves only when a test sets it, and a connection to it.

@@ -52,7 +52,7 @@ func TestAgents(t *testing.T) {
 	}
 }
 
-// text formats the report for make crash-agent.
+// text formats the report for make e2e SUITE=crash-agent.
 func text(r *agents.Report) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "rounds %d, seed %d, %s\n", r.Rounds, r.Seed, r.Took.Round(time.Second))

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/connectors/caldav/caldavtest"
 )
 
-var events = flag.Int("events", 50, "number of events; make bench-caldav uses 1000")
+var events = flag.Int("events", 50, "number of events; make bench NAME=caldav uses 1000")
 
 const (
 	limit = 20 * time.Minute

@@ -10,5 +10,5 @@
 // A day consists of rounds. Within a round, each field of a ticket is edited at one company only, so that
 // there is one right result. Package bench/chaos/agents tests concurrent edits.
 //
-// Run it with "make test-day".
+// Run it with "make e2e SUITE=day".
 package day

@@ -6,5 +6,5 @@
 // oracle looks for the markers in the systems, and compares that with the tables in table_test.go, which
 // docs/guides/templates.md prints. It asks the agents only whether they are idle, and whether they agree.
 //
-// Run it with "make test-promises".
+// Run it with "make e2e SUITE=promises".
 package promises

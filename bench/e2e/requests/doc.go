@@ -4,5 +4,5 @@
 // generated files, and then acts and looks as the systems' users do. The systems are lived-in simulators, and a real
 // Redmine and a real Request Tracker where the request applies to them.
 //
-// Run it with "make test-requests".
+// Run it with "make e2e SUITE=requests".
 package requests

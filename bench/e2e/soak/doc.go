@@ -6,5 +6,5 @@
 // unless it has seen each kind of expiry several times, each process's resources have leveled off, and neither
 // the day's oracle nor "entente verify" finds a difference.
 //
-// Run it with "make test-soak".
+// Run it with "make e2e SUITE=soak".
 package soak

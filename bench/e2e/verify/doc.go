@@ -5,5 +5,5 @@
 // The check must report each difference with its reason, and nothing else. "--repair" must then end the difference, or
 // name what a person must do. The oracle reads only the systems.
 //
-// Run it with "make test-verify".
+// Run it with "make e2e SUITE=verify".
 package verify

@@ -2,7 +2,7 @@
 //
 // A mutant is a deliberate bug: one text replacement in one source file, stored in testdata with
 // the test that must fail because of it. [Mutant.Run] applies it with go test -overlay, so the
-// source tree is never changed. `make mutants` runs them all; see docs/develop/testing.md.
+// source tree is never changed. `make e2e SUITE=mutants` runs them all; see docs/develop/testing.md.
 package mutants
 
 import (

@@ -3,6 +3,7 @@ package tidy_test
 import (
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -159,4 +160,33 @@ func goodModule() string {
 		b.WriteString("\t" + m + " " + v + " // indirect\n")
 	}
 	return b.String() + ")\n"
+}
+
+// The map lists the folders of Folders in their order, and there are no others.
+func TestMapIsTrue(t *testing.T) {
+	tree, err := loadRepository()
+	if err != nil {
+		t.Fatal(err)
+	}
+	page, err := os.ReadFile("../../../docs/architecture.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for root, folders := range tidy.Folders() {
+		var listed []string
+		for line := range strings.Lines(regexp.MustCompile(`\n` + root + `/\n(  .*\n)*`).FindString(string(page))) {
+			if strings.HasPrefix(line, "  ") {
+				listed = append(listed, strings.TrimSuffix(strings.Fields(line)[0], "/"))
+			}
+		}
+		if !slices.Equal(listed, folders) {
+			t.Errorf("the map of %s has %v, want %v", root, listed, folders)
+		}
+		for _, f := range tree.Files {
+			rest, ok := strings.CutPrefix(f.Dir, root+"/")
+			if folder, _, _ := strings.Cut(rest, "/"); ok && !slices.Contains(folders, folder) {
+				t.Errorf("%s is in no folder of the map", f.Path)
+			}
+		}
+	}
 }
