@@ -7,6 +7,7 @@ import (
 	"time"
 
 	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -16,6 +17,8 @@ func TestAgentBecomesReadyAndSurvivesRestart(t *testing.T) {
 	desk.Create("ana", titled("printer"), time.Time{})
 	for range 2 {
 		a := start(t, c)
+		// A restarted agent can be ready before it is connected.
+		a.waitFor("a connection to the hub", func(s *adminv1.AgentStatus) bool { return s.Hub.GetAddress() != "" })
 		s := a.waitUntilIdle(1)
 		if s.Site != "acme" || s.Agent != "main" || s.Incarnation == 0 || s.Hub.Address != "hub" || s.Pacts[0].Version != 1 ||
 			s.Systems[0].LastPoll == nil || s.Holds != 0 || h.head.Load() == 0 {
