@@ -33,6 +33,7 @@ func (s *site) wantHeldKeys(want ...string) (held []waits.Hold) {
 }
 
 func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newMovedOutWorld(t)
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 	globex.addComment(b, "written meanwhile")
@@ -51,6 +52,7 @@ func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
 }
 
 func TestPartnerSeesThatAccessWasLost(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallRead}})
 	globex.edit(b, "title", "unread")
@@ -60,6 +62,7 @@ func TestPartnerSeesThatAccessWasLost(t *testing.T) {
 }
 
 func TestPartnerSeesADeletionThatIsNotSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
@@ -70,6 +73,7 @@ func TestPartnerSeesADeletionThatIsNotSynced(t *testing.T) {
 }
 
 func TestAbsenceHoldEndsWithTheLocalRecord(t *testing.T) {
+	t.Parallel()
 	w, _, globex, _, b := newMovedOutWorld(t)
 	w.must(globex.sys.Delete(b))
 	w.runSeconds(5)
@@ -98,6 +102,7 @@ func mergedTickets(t *testing.T) (w *world, acme, globex *site) {
 }
 
 func TestMergeIsVisibleAndExportsNothingTwice(t *testing.T) {
+	t.Parallel()
 	_, acme, globex := mergedTickets(t)
 	globex.wantEntries("1", connectors.Comments, "just before the merge")
 	globex.wantEntries("2", connectors.Comments, "from acme", "from globex")
@@ -111,6 +116,7 @@ func TestMergeIsVisibleAndExportsNothingTwice(t *testing.T) {
 }
 
 func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := mergedTickets(t)
 	globex.edit("2", "title", "not the survivor's title")
 	globex.comment("2", "after the merge")
@@ -129,6 +135,7 @@ func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
 }
 
 func TestFilesOfAMergedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	addTicket(w, "duplicate")
 	acme.attach("2", "acme.txt", "a")
@@ -146,6 +153,7 @@ func TestFilesOfAMergedRecord(t *testing.T) {
 }
 
 func TestEntriesFollowAChainOfMerges(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := mergedTickets(t)
 	last := addTicket(w, "last")
 	w.must(acme.sys.Merge("1", last))
@@ -157,6 +165,7 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 }
 
 func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	outside := acme.sys.Create("jane", textFields("title", "outside", "status", "new"), time.Time{})
 	w.must(acme.sys.SetProject(outside, "other"))
@@ -176,6 +185,7 @@ func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
 
 // A read can miss a deleted row before the database's log reports the delete.
 func TestAbsenceHoldEndsWithTheAgentsDelete(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	key := acme.addCustomer("ana")
 	w.runUntilIdle()
@@ -214,6 +224,7 @@ func (c missingClient) List(ctx context.Context, cursor connectors.Cursor, limit
 }
 
 func TestHeldDeleteEndsWhenAUserDeletesTheRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	key := acme.addOrder("1", acme.addCustomer("ana"))
 	w.runUntilIdle()
@@ -230,6 +241,7 @@ func TestHeldDeleteEndsWhenAUserDeletesTheRecord(t *testing.T) {
 
 // Without the tombstone, a later read would be retried for minutes, and delay all deletes of its system.
 func TestTombstoneOfAnUnlinkedKeyOutlastsItsRead(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newShops(t, 1)
 	w.runUntilIdle()
 	w.must(acme.store.Update(func(tx store.Tx) error {

@@ -156,6 +156,7 @@ func convergeCopies(all ...*agentCopy) []*agentCopy {
 // Exactly one of two copies of an agent keeps running, regardless of their clocks and of the order
 // in which they reach the hub. The other one can take over.
 func TestExactlyOneOfTwoCopiesRuns(t *testing.T) {
+	t.Parallel()
 	opened := func(afterMillis int64) func(a, b *agentCopy) {
 		return func(a, b *agentCopy) {
 			a.w.now += afterMillis
@@ -199,6 +200,7 @@ func TestExactlyOneOfTwoCopiesRuns(t *testing.T) {
 // A nonce is the random input of a start. Copies with the same nonce cannot determine which is
 // newer, but at least one stops.
 func TestCopiesWithEqualNoncesDoNotBothRun(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(copySeeds) {
 		a := firstCopy(t, seed)
 		b := a.clone()
@@ -213,6 +215,7 @@ func TestCopiesWithEqualNoncesDoNotBothRun(t *testing.T) {
 
 // A disk snapshot may be current in one pact and stale in another. If it is the only copy, it runs.
 func TestStaleCopyRunsIfAlone(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(copySeeds) {
 		a := firstCopy(t, seed)
 		runCopiesAtRandom(a)
@@ -233,6 +236,7 @@ func TestStaleCopyRunsIfAlone(t *testing.T) {
 
 // Copies differ in every incarnation that they use, not only in the first.
 func TestCopiesNeverShareAnIncarnation(t *testing.T) {
+	t.Parallel()
 	first := firstCopy(t, 1)
 	a, b := first.clone(), first.clone()
 	first.share()

@@ -47,6 +47,7 @@ func runUntilResult[E event.Event](t *testing.T, s *site) {
 // A system's lookups may lag behind its writes by MaxStaleness. A lookup that started within that
 // time after a create does not prove that the create failed, even if its result arrives later.
 func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1},
 		memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second})
@@ -60,6 +61,7 @@ func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 // Without correlation keys and history, an unlinked record that the agent's account created is
 // assumed to be the result of the create in doubt, even if a user has edited it since.
 func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation, c.History = false, false })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	shareUnprocessed(acme, globex, "title", "second", "status", "open")
@@ -79,6 +81,7 @@ func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 
 // A normalization that the system declares is recognized without history or revisions.
 func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
@@ -95,6 +98,7 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 // A system's automation only reformats a text that the agent wrote. That is not treated as a side
 // effect to revert, although the agent wrote a comment in the same second.
 func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
 	})
@@ -110,6 +114,7 @@ func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
 // Two ops stamped by a fast clock are both reissued, even if their refusals arrive in reverse
 // order.
 func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.clockAhead, w.hub.maxClockDrift = 60_000, 5000
 	acme.edit(a, "title", "one")
@@ -138,6 +143,7 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 // A write that had no effect is retried, even if the old value differs from the new one only in
 // punctuation.
 func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormTrim})
 	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	globex.sys.SetFaults(memory.Fault{
@@ -151,6 +157,7 @@ func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
 // After a fast clock is corrected, stamps have the right time again, and work scheduled by the
 // wrong clock is not delayed for years.
 func TestSyncRecoversAfterClockCorrection(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.clockAhead, w.hub.maxClockDrift = 10*365*24*3600*1000, 5000
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}, Times: 1})

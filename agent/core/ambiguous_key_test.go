@@ -17,6 +17,7 @@ func (s *shop) countHolds(code string) int {
 }
 
 func TestAmbiguousKeyResolvesNoReference(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		w, acme, globex := newShops(t, seed)
 		bolt, other := acme.add("product", "bolt"), globex.add("product", "bolt")
@@ -54,6 +55,7 @@ func (s *shop) heldDuplicate(keys []connectors.Key) connectors.Key {
 }
 
 func TestLinkOnlyNeighborChoosesTheSameDuplicate(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		ends := map[string]string{"customer": "fields: {name: name}", "lead": "create: false\nfields: {name: name}"}
 		w, shops := newShopWorld(t, seed, memory.All(), ends, map[string]string{"customer": ends["customer"]})
@@ -77,6 +79,7 @@ func TestLinkOnlyNeighborChoosesTheSameDuplicate(t *testing.T) {
 }
 
 func TestRecordsWithACommonIdentifierAreMerged(t *testing.T) {
+	t.Parallel()
 	ends := map[string]string{"product": "fields: {name: name, skus: skus}"}
 	add := func(s *shop, name string, skus ...value.Value) {
 		s.tables["product"].Create("jane", map[string]value.Value{"name": value.Text(name), "skus": value.List(skus...)}, time.Time{})

@@ -52,6 +52,7 @@ func (w *world) countBatches(site crdt.Site) (n int) {
 }
 
 func TestBulkEditPublishesOneOpForItsCheckpoints(t *testing.T) {
+	t.Parallel()
 	w, keys := newBulkWorld(t, 2, 20)
 	acme, before := w.sites[0], w.hub.head
 	acme.editAtOnce(keys, "title", "second")
@@ -64,6 +65,7 @@ func TestBulkEditPublishesOneOpForItsCheckpoints(t *testing.T) {
 }
 
 func TestOldBatchesAreEmptied(t *testing.T) {
+	t.Parallel()
 	w, keys := newBulkWorld(t, 2, 24)
 	acme := w.sites[0]
 	for part := range slices.Chunk(keys, 6) {
@@ -91,6 +93,7 @@ func (w *world) wantRevertSurvivesLostStore(key connectors.Key) {
 }
 
 func TestReissuedBatchStaysOlder(t *testing.T) {
+	t.Parallel()
 	w, keys := newBulkWorld(t, 2, 8)
 	acme := w.sites[0]
 	acme.editAtOnce(keys, "title", "second")
@@ -107,6 +110,7 @@ func TestReissuedBatchStaysOlder(t *testing.T) {
 }
 
 func TestBatchOfRenamedAgentIsNewer(t *testing.T) {
+	t.Parallel()
 	w, keys := newBulkWorld(t, 2, 8)
 	acme := w.sites[0]
 	acme.editAtOnce(keys, "title", "second")

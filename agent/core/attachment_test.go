@@ -93,6 +93,7 @@ func (s *site) wantFiles(key connectors.Key, want ...string) {
 
 // A partner chooses the IDs of its files. One that equals a local key must not affect that record.
 func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	_, err := globex.sys.AddAttachment("jane", b, "plan.txt", []byte("the plan"), false, time.Time{})
 	w.must(err)
@@ -120,6 +121,7 @@ func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
 }
 
 func TestFileIsSyncedOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.attach(a, "plan.txt", "the plan")
 	acme.attach(a, "plan.txt", "the plan") // a deliberate duplicate
@@ -134,6 +136,7 @@ func TestFileIsSyncedOnce(t *testing.T) {
 
 // Internal files and files above the binding's limit are not sent, and block nothing.
 func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	const internal = true
 	_, err := acme.sys.AddAttachment("jane", a, "secret", []byte("for us"), internal, time.Time{})
@@ -149,6 +152,7 @@ func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
 
 // An unavailable file gets a hold with the reason. Fields and comments keep syncing.
 func TestUnavailableFileBlocksNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.transfers.offline = true
 	acme.attach(a, "plan.txt", "the plan")
@@ -169,6 +173,7 @@ func TestUnavailableFileBlocksNothing(t *testing.T) {
 
 // A lost response to a successful upload does not cause a second one.
 func TestAmbiguousUploadIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	acme.attach(a, "plan.txt", "the plan")
@@ -209,6 +214,7 @@ func (c *slowStoreClient) ReadOne(ctx context.Context, key connectors.Key) (conn
 
 // A large file is not uploaded again while the system may still be storing it.
 func TestLargeUploadGetsLongerWait(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	late := &slowStoreClient{Connector: globex.sys.Connector(), w: w}
 	globex.conn = late
@@ -223,6 +229,7 @@ func TestLargeUploadGetsLongerWait(t *testing.T) {
 
 // A file is served only to a member of the pact, and only for a live entry with the requested sum.
 func TestLocateAttachment(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	file := acme.attach(a, "plan.txt", "the plan")
 	sum := sha256.Sum256([]byte("the plan"))
@@ -251,6 +258,7 @@ func TestLocateAttachment(t *testing.T) {
 }
 
 func TestFileIsServedOnlyWhileItIsShared(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newScopedWorld(t)
 	acme.attach(a, "plan.txt", "the plan")
 	serves := func(s *site, to crdt.Site) (ok bool) {
@@ -282,6 +290,7 @@ func TestFileIsServedOnlyWhileItIsShared(t *testing.T) {
 }
 
 func TestReplacedFileIsHeldUntilItIsRestoredOrDeleted(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	file := acme.attach(a, "plan.txt", "the plan")
 	replace := func(content string, wantHolds ...string) {

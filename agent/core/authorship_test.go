@@ -33,6 +33,7 @@ func startAtVersion(acme *site, version uint32) {
 }
 
 func TestHostileOpsOfRemovedMember(t *testing.T) {
+	t.Parallel()
 	const epoch, earlierEpoch = 77, 76
 	catchUp := func(s *site) { s.step(s.w.hub.feed("ops", crdt.Position{}, 1000, s.clock())) }
 	witness := func(s *site) {
@@ -98,6 +99,7 @@ func TestHostileOpsOfRemovedMember(t *testing.T) {
 
 // The hub claims that a genuine edit of the preferred site lost, although globex had seen it.
 func TestHostileInventedConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("acme"))
 	editTitle := func(s *site, key connectors.Key, text string) (current *crdt.Register) {
 		s.edit(key, "title", text)
@@ -118,6 +120,7 @@ func TestHostileInventedConflict(t *testing.T) {
 // An op in the outbox keeps its proof when the pact gets a new version. If that version replaces the
 // agent's key, the hub refuses the op, and the agent issues it again.
 func TestOutboxAcrossPactVersions(t *testing.T) {
+	t.Parallel()
 	for _, replaced := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		acme.edit(a, "title", "waiting")

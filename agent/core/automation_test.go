@@ -11,6 +11,7 @@ import (
 // A user's edit that an automation rewrites is still synced, even if the agent's own write
 // triggered the automation.
 func TestUserEditNormalizedByAutomationIsSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 3 * time.Second,
 	})

@@ -31,6 +31,7 @@ func (s *site) status() (st core.SystemStatus) {
 }
 
 func TestConstantEditsDoNotStarveBulkLoad(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.createAndList(40)
 	w.runUntilIdle()
@@ -59,6 +60,7 @@ func (s *scanCountingTx) Scan(prefix, from []byte, fn func(key, value []byte) er
 }
 
 func TestStatusScansNoRecords(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.createAndList(40)
 	for range 2 {
@@ -94,6 +96,7 @@ func (w *world) checkAlertCounts() {
 // Each shared record that waits for a first listing asks this, so it must not scan the items of the others. Those
 // are sorted between the items of short and long keys.
 func TestUnreadUnlinkedScansNoSharedRecords(t *testing.T) {
+	t.Parallel()
 	for _, key := range []connectors.Key{"", "7", connectors.Key(strings.Repeat("7", len(crdt.RecordID{}))), "123e4567-e89b-12d3-a456-426614174000"} {
 		acme := newWorld(t, 1, memory.All()).sites[0]
 		acme.w.must(acme.store.Update(func(tx store.Tx) error {

@@ -39,6 +39,7 @@ func newMovedOutWorld(t *testing.T) (w *world, acme, globex *site, a, b connecto
 }
 
 func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
+	t.Parallel()
 	for name, notice := range map[string]func(*site, connectors.Key){
 		"retry": func(s *site, _ connectors.Key) { s.retryHold(wholeRecord) },
 		"poll":  func(s *site, _ connectors.Key) { s.list() },
@@ -60,6 +61,7 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 }
 
 func TestRetryOfARecordThatIsStillMissingReopensItsHold(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _, _ := newMovedOutWorld(t)
 	acme.retryHold(wholeRecord)
 	acme.runWithoutPolling(time.Second)
@@ -69,6 +71,7 @@ func TestRetryOfARecordThatIsStillMissingReopensItsHold(t *testing.T) {
 }
 
 func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.ReadOnly, Field: "title"})
 	globex.edit(b, "title", "refused at first")
@@ -86,6 +89,7 @@ func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
 }
 
 func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallRead}})
 	for range 60 {
 		acme.edit(a, "title", "again")
@@ -98,6 +102,7 @@ func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
 }
 
 func TestProbeRepeatsOneWriteThatBacksOff(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	other := acme.createTicket("other")
 	w.runUntilIdle()
@@ -115,6 +120,7 @@ func TestProbeRepeatsOneWriteThatBacksOff(t *testing.T) {
 }
 
 func TestAmbiguousUpdatesBackOff(t *testing.T) {
+	t.Parallel()
 	gateway := memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 30}
 	w, acme, globex, a, b := newSharedTicket(t, nil, gateway)
 	acme.edit(a, "title", "scanner")
@@ -129,6 +135,7 @@ func TestAmbiguousUpdatesBackOff(t *testing.T) {
 
 // Redmine's 404 has no body.
 func TestMissingRecordHasAMessageWithoutTheVendors(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	w.now += 1000
 	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"title": value.Text("new")}, time.Time{}))

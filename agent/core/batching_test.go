@@ -97,6 +97,7 @@ func (solo *soloSite) unsent() (n int) {
 
 // testCollection fails on the comment "?", so each such comment is held.
 func TestHeldEntriesAreBatched(t *testing.T) {
+	t.Parallel()
 	solo := newSoloSite(t)
 	solo.addManyComments("jane", solo.key, "?")
 	solo.addManyComments("jane", solo.key, "?")
@@ -106,6 +107,7 @@ func TestHeldEntriesAreBatched(t *testing.T) {
 }
 
 func TestNewFilesAreBatched(t *testing.T) {
+	t.Parallel()
 	solo := newSoloSite(t)
 	solo.addManyFiles()
 	solo.wantSmallTxRead(0, 0)
@@ -114,6 +116,7 @@ func TestNewFilesAreBatched(t *testing.T) {
 // When a record is linked to another local record, the old entry links must be dropped. Otherwise
 // the new record would seem to have lost those entries.
 func TestEntryLinksAreDroppedInBatches(t *testing.T) {
+	t.Parallel()
 	solo := newSoloSite(t)
 	solo.addManyComments("jane", solo.key, "#")
 	solo.addManyComments("jane", solo.key, "#")

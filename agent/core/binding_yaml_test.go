@@ -80,6 +80,7 @@ func (w *world) losers() (texts []string) {
 // Each side receives the other's ticket number. A site that sends only its number shares no
 // records.
 func TestTicketNumbersAreExchanged(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newYAMLWorld(t, 1, caps, "ours: {type: text, writer: acme}, theirs: {type: text, writer: globex}",
 			"title: title, ours: {field: $number, direction: send}, theirs: {field: description, direction: receive}",
@@ -99,6 +100,7 @@ func TestTicketNumbersAreExchanged(t *testing.T) {
 }
 
 func TestCommentMarkupIsConverted(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
 		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
 		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
@@ -120,6 +122,7 @@ func TestCommentMarkupIsConverted(t *testing.T) {
 
 // An author's name is not parsed as markup, so it cannot hide the byline or add a link to it.
 func TestAuthorNameInBylineIsEscaped(t *testing.T) {
+	t.Parallel()
 	_, acme, _ := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
 		"title: title, comments: {field: comments, format: plain}", "title: title")
 	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
@@ -131,6 +134,7 @@ func TestAuthorNameInBylineIsEscaped(t *testing.T) {
 
 // A comment with an ambiguous result is recognized even if the system respells its markup.
 func TestRespelledCommentIsWrittenOnce(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, comments: {field: comments, format: markdown}"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
@@ -142,6 +146,7 @@ func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 }
 
 func TestVisibilityClasses(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, comments: {field: comments, send_internal: true}"
 	for _, c := range []struct {
 		class                   string
@@ -172,6 +177,7 @@ func TestVisibilityClasses(t *testing.T) {
 }
 
 func TestEditOfAOneWayFieldIsReported(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
 	a, b := w.share()
 	acme.edit(a, "title", "scanner")

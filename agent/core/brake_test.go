@@ -112,6 +112,7 @@ func (s *site) countDeleted(keys []connectors.Key) (n int) {
 
 // The brake stops deletes beyond its limit, survives a restart, and blocks nothing else.
 func TestBrakeStopsMassDeletion(t *testing.T) {
+	t.Parallel()
 	for _, discard := range []bool{false, true} {
 		t.Run(fmt.Sprint("discard ", discard), func(t *testing.T) {
 			w, acme, globex, keys := newManyTickets(t, 30, nil)
@@ -156,6 +157,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 }
 
 func TestBrakeStopsMassCreation(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []model.BrakeKind{model.BrakeCreateOut, model.BrakeCreateIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
@@ -192,6 +194,7 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 }
 
 func TestBrakeStopsMassChange(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
@@ -250,6 +253,7 @@ func TestBrakeStopsMassChange(t *testing.T) {
 // After a system is restored from a backup, its older values are not sent and its missing records
 // are not deleted elsewhere. An operator decides.
 func TestRestoredSystemIsHeld(t *testing.T) {
+	t.Parallel()
 	for _, history := range []bool{true, false} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprintf("history %v, discard %v", history, discard), func(t *testing.T) {
@@ -320,6 +324,7 @@ func (s *site) ackAll() {
 
 // Acknowledging a brake's hold neither releases it nor undoes a discard.
 func TestAckDoesNotResolveBrake(t *testing.T) {
+	t.Parallel()
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, _ := newManyTickets(t, 1, nil)
 		acme.setBrakeLimit(model.BrakeCreateOut, 1)
@@ -346,6 +351,7 @@ func TestAckDoesNotResolveBrake(t *testing.T) {
 
 // Holds that a brake opens after the operator reviewed its contents are not released.
 func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newManyTickets(t, 1, nil)
 	acme.setBrakeLimit(model.BrakeCreateOut, 1)
 	createMany := func(n int) {
@@ -370,6 +376,7 @@ func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 }
 
 func TestHoldsOfABrakeAreRepeatedNotices(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys := newManyTickets(t, 4, nil)
 	acme.setBrakeLimit(model.BrakeChangeOut, 1)
 	for _, key := range keys {

@@ -9,6 +9,7 @@ import (
 
 // Two customers report the same outage, and a user merges their tickets.
 func TestMergeSharesNoEntryOfAnUnsharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := acme.sys.Create("jane", textFields("title", "other customer", "status", "new"), time.Time{})
 	w.must(acme.sys.SetProject(other, "other"))

@@ -36,6 +36,7 @@ func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, braked *sit
 }
 
 func TestFloodOfCommentsIsBraked(t *testing.T) {
+	t.Parallel()
 	eachChangeBrake(t, func(t *testing.T, w *world, braked *site, kind model.BrakeKind) {
 		acme, globex := w.sites[0], w.sites[1]
 		first := acme.addRobotComments("1", 5)
@@ -53,6 +54,7 @@ func TestFloodOfCommentsIsBraked(t *testing.T) {
 }
 
 func TestDiscardedCommentsAreNotSynced(t *testing.T) {
+	t.Parallel()
 	eachChangeBrake(t, func(t *testing.T, w *world, braked *site, kind model.BrakeKind) {
 		const many = 300 // more than fit in one step
 		w.sites[0].addRobotComments("1", many)
@@ -66,6 +68,7 @@ func TestDiscardedCommentsAreNotSynced(t *testing.T) {
 
 // The comments that a record has when it is first shared do not count as changes.
 func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
+	t.Parallel()
 	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ model.BrakeKind) {
 		acme := w.sites[0]
 		acme.addRobotComments(acme.sys.Create("jane", textFields("title", "old"), time.Time{}), 4)
@@ -74,6 +77,7 @@ func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 }
 
 func TestDiscardedCommentDeleteIsNotSent(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
 	one, two := acme.comment(a, "one"), acme.comment(a, "two")
@@ -85,6 +89,7 @@ func TestDiscardedCommentDeleteIsNotSent(t *testing.T) {
 }
 
 func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
+	t.Parallel()
 	for i, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
 			w, acme, globex := newKeyedWorld(t, 1, nil)

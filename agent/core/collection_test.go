@@ -63,6 +63,7 @@ func (s *site) wantEntries(key connectors.Key, collection connectors.Collection,
 const comments, worklogs = connectors.Comments, connectors.Worklogs
 
 func TestCommentEditAndDeleteAreSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes")
 	acme.comment(a, "burns")
@@ -84,6 +85,7 @@ func TestCommentEditAndDeleteAreSynced(t *testing.T) {
 // A comment that is missing from one read may only be delayed. It counts as deleted if it is still
 // missing some seconds later.
 func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes")
 	acme.comment(a, "burns")
@@ -102,6 +104,7 @@ func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
 
 // Comments that the account may no longer read do not count as deleted.
 func TestPartialCollectionDeletesNothing(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "smokes")
 	acme.comment(a, "burns")
@@ -126,6 +129,7 @@ func TestPartialCollectionDeletesNothing(t *testing.T) {
 
 // Unless the pact sets Withdraw, other sites keep a comment that was deleted or made internal.
 func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		keep := *tickets()
@@ -149,6 +153,7 @@ func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 // A comment that becomes internal is deleted at other sites, and is sent again when it becomes
 // public.
 func TestCommentMadeInternalIsDeletedElsewhere(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes")
 	acme.comment(a, "burns")
@@ -161,6 +166,7 @@ func TestCommentMadeInternalIsDeletedElsewhere(t *testing.T) {
 }
 
 func TestUnsupportedCommentDeleteIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.EditCollections(func(_ connectors.Collection, entries *connectors.CollectionCapabilities) bool {
 			entries.Update, entries.Delete = false, false
@@ -185,6 +191,7 @@ func TestUnsupportedCommentDeleteIsHeld(t *testing.T) {
 
 // Only edits of the original entry are synced.
 func TestEditOfCommentCopyIsNotSent(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "the password is x")
 	rec, _ := globex.sys.Get(b)
@@ -203,6 +210,7 @@ func TestEditOfCommentCopyIsNotSent(t *testing.T) {
 // A collection that becomes empty at once is held: an account that lost the permission to read
 // comments sees the same.
 func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one, two := acme.comment(a, "smokes"), acme.comment(a, "burns")
 	for _, key := range []string{one, acme.comment(a, "hums"), acme.comment(a, "rings")} {
@@ -223,6 +231,7 @@ func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
 }
 
 func TestWorklogIsWrittenOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry, memory.CallUpdateEntry, memory.CallDeleteEntry}, Times: 3})
 	at := time.UnixMilli(w.now).Add(-time.Hour).UTC()
@@ -254,6 +263,7 @@ func setInternal(c *connectors.Capabilities, internal bool) {
 }
 
 func TestInternalCopyThatBecomesPublicAlerts(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	follower := acme.addFollower(acme.recordOf(a), "scanner") // its copies are internal
 	w.runUntilIdle()

@@ -54,6 +54,7 @@ func addRating(t *testing.T, seed uint64, concurrently bool, atAcme, atGlobex []
 }
 
 func TestDefaultOfNewColumnYieldsToAValue(t *testing.T) {
+	t.Parallel()
 	for name, concurrently := range map[string]bool{"one after the other": false, "concurrently": true} {
 		t.Run(name, func(t *testing.T) {
 			forSeeds(t, func(t *testing.T, seed uint64) {
@@ -67,6 +68,7 @@ func TestDefaultOfNewColumnYieldsToAValue(t *testing.T) {
 }
 
 func TestDifferentValuesOfNewColumnAreNotOverwrittenSilently(t *testing.T) {
+	t.Parallel()
 	five, four := []string{"shipper id=1 rating=5"}, []string{"shipper id=1 rating=4"}
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := addRating(t, seed, false, five, four)
@@ -100,6 +102,7 @@ func (db *database) replaceRating(stars map[connectors.Key]value.Value) {
 }
 
 func TestEditOfRenamedColumnIsSent(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "shipper")
 		acme.put("shipper id=1 rating=1", "shipper id=2 rating=2", "shipper id=3 rating=3", "shipper id=4 rating=4", "shipper id=5 rating=5")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestOnlyNewNotesOfStaffAreCommands(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	wantCommands := func(what string, want int) {
 		t.Helper()

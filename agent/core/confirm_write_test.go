@@ -25,6 +25,7 @@ func (m interceptingClient) WriteOne(ctx context.Context, w connectors.Write) (c
 // If the system rejects a write without naming a field, the fields are written one by one, and only
 // the rejected one is held.
 func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	refusals := 0
 	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
@@ -46,6 +47,7 @@ func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
 
 // globex always stores "scan" instead of the written title, and has no history that shows why.
 func TestRepeatedReadBackMismatchIsAnEcho(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.WriteRevision = false, false })
 	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 		write.Fields = map[string]value.Value{"title": value.Text("scan")}

@@ -39,6 +39,7 @@ func editConcurrently(acme, globex *site, a, b connectors.Key, field, mine, thei
 }
 
 func TestPreferredSiteWins(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("acme"))
 	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 	w.runUntilIdle()
@@ -56,6 +57,7 @@ func TestPreferredSiteWins(t *testing.T) {
 }
 
 func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("globex"))
 	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 	w.runUntilIdle()
@@ -71,6 +73,7 @@ func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
 // Under the policy "ask", the losing site keeps its value and holds the field until someone chooses
 // a value.
 func TestAskHoldsTheLosingSide(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		decide func(w *world, acme, globex *site, a, b connectors.Key)
 		want   string
@@ -143,6 +146,7 @@ func (s *site) retryHold(field string) {
 const threeLines = "Printer on floor 3\nSmokes since noon\nCall Bob"
 
 func TestTextsAreMerged(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	acme.edit(a, "description", threeLines)
 	w.runUntilIdle()
@@ -161,6 +165,7 @@ func TestTextsAreMerged(t *testing.T) {
 // One site edits several times while the other is offline, so the common ancestor is not the
 // winner's direct base.
 func TestTextsAreMergedAfterSeveralUnseenEdits(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	acme.edit(a, "description", threeLines)
 	w.runUntilIdle()
@@ -184,6 +189,7 @@ func TestTextsAreMergedAfterSeveralUnseenEdits(t *testing.T) {
 }
 
 func TestOverlappingTextEditsAreHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	editConcurrently(acme, globex, a, b, "title", "printer on fire", "printer on holiday")
 	w.runUntilIdle()
@@ -199,6 +205,7 @@ func TestOverlappingTextEditsAreHeld(t *testing.T) {
 
 // If the other site keeps writing, an edit is merged three times and then held.
 func TestRepeatedTextMergesEndInAHold(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	acme.edit(a, "description", threeLines)
 	w.runUntilIdle()
@@ -233,6 +240,7 @@ func TestRepeatedTextMergesEndInAHold(t *testing.T) {
 
 // Equal concurrent edits leave no open conflict under any policy.
 func TestConflictOfEqualValuesCloses(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []pact.Policy{pact.PolicyNewest, pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme"), pact.Prefer("globex")} {
 		w, acme, globex, a, b := newPolicyWorld(t, policy)
 		editConcurrently(acme, globex, a, b, "title", "the same", "the same")
@@ -298,6 +306,7 @@ func (w *world) checkLines() {
 // A newer remote edit does not overwrite a local one before the hub has acknowledged the local one,
 // because the conflict policy may keep it.
 func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []pact.Policy{pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme")} {
 		w, acme, globex, a, b := newPolicyWorld(t, policy)
 		editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
@@ -320,6 +329,7 @@ func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 // "Urgent" loses to a concurrent edit, so globex's later versions never contained it. Using it as
 // the base of a three-way merge would treat its line as deleted.
 func TestLosingTextIsNoMergeBase(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	editAndPublish := func(s *site, key connectors.Key, text string) {
 		s.edit(key, "description", text)
@@ -348,6 +358,7 @@ func TestLosingTextIsNoMergeBase(t *testing.T) {
 }
 
 func TestKeepClosesConflict(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct {
 		policy  pact.Policy
 		keeper  int // 0 is the site whose edit lost
@@ -382,6 +393,7 @@ func TestKeepClosesConflict(t *testing.T) {
 }
 
 func TestThreeSitesMergeDifferentParagraphs(t *testing.T) {
+	t.Parallel()
 	const text = "First%s paragraph.\n\nSecond%s paragraph.\n\nThird%s paragraph."
 	for seed := range uint64(60) {
 		w := newWorld(t, seed, memory.All())

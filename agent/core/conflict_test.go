@@ -93,6 +93,7 @@ func newConflict(t *testing.T) (w *world, acme, globex *site, a, b connectors.Ke
 }
 
 func TestConflictIsListedOnBothSides(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newConflict(t)
 	for _, s := range w.sites {
 		all := s.openConflicts()
@@ -113,6 +114,7 @@ func TestConflictIsListedOnBothSides(t *testing.T) {
 
 // Either side can restore the losing value. That takes one op and closes the conflict.
 func TestRestoreOnEitherSide(t *testing.T) {
+	t.Parallel()
 	for i := range 2 {
 		w, acme, globex, a, b := newConflict(t)
 		s := w.sites[i]
@@ -155,6 +157,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 
 // An edit that is concurrent with a restore causes an ordinary conflict.
 func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newConflict(t)
 	c := acme.openConflicts()[0]
 	if result := acme.restore(&c); result.Refusal.Code != "" {
@@ -175,6 +178,7 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 }
 
 func TestRestoreIsRefused(t *testing.T) {
+	t.Parallel()
 	for code, invalidate := range map[string]func(*site, connectors.Key, *event.RestoreCommand){
 		"admin.not_found": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Op.Seq += 1000 },
 		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
@@ -214,6 +218,7 @@ func TestRestoreIsRefused(t *testing.T) {
 
 // A restore in a pact that the agent does not serve is refused like one of an unknown op.
 func TestRestoreInUnknownPactIsRefused(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _, _ := newConflict(t)
 	c := acme.openConflicts()[0]
 	if a := acme.runRestoreCommand(event.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "admin.not_found" {
@@ -223,6 +228,7 @@ func TestRestoreInUnknownPactIsRefused(t *testing.T) {
 
 // If a user enters the losing value again, the conflict closes without an operator.
 func TestConflictClosesWhenTheLostValueIsEnteredAgain(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	globex.edit(b, "title", "theirs")

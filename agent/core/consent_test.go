@@ -41,6 +41,7 @@ func (w *world) wantConsent(want value.Value) {
 }
 
 func TestUnsubscribeBeatsLaterConcurrentEdits(t *testing.T) {
+	t.Parallel()
 	for _, later := range []value.Value{subscribed, value.Null()} {
 		for first := range 2 {
 			w, acme, globex, initech := newConsentWorld(t, 1, memory.All(), pending)
@@ -66,6 +67,7 @@ func TestUnsubscribeBeatsLaterConcurrentEdits(t *testing.T) {
 
 // Users who have not seen the unsubscribe keep editing, while agents crash and calls are reordered.
 func TestUnsubscribeWinsInAnyOrder(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		for seed := range seeds(t) {
 			w, acme, _, _ := newConsentWorld(t, seed, caps, value.Null())
@@ -105,6 +107,7 @@ func TestUnsubscribeWinsInAnyOrder(t *testing.T) {
 }
 
 func TestOptInMustFollowTheWriteOfAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex, _ := newConsentWorld(t, 1, caps, pending)
 		acme.setAnn("consent", unsubscribed)
@@ -119,6 +122,7 @@ func TestOptInMustFollowTheWriteOfAnUnsubscribe(t *testing.T) {
 }
 
 func TestClearingDoesNotLiftAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex, _ := newConsentWorld(t, 1, caps, unsubscribed)
 		globex.setAnn("consent", value.Null())
@@ -130,6 +134,7 @@ func TestClearingDoesNotLiftAnUnsubscribe(t *testing.T) {
 
 // An opt-in that has seen one unsubscribe does not lift another, whether that is older or newer.
 func TestOptInMustHaveSeenEveryUnsubscribe(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newConsentWorld(t, 1, memory.All(), subscribed)
 	acme.setAnn("consent", unsubscribed)
 	acme.observe(ann) // acme cannot reach the hub
@@ -152,6 +157,7 @@ func TestOptInMustHaveSeenEveryUnsubscribe(t *testing.T) {
 }
 
 func TestUnsubscribeThatOnlyTheHistoryShows(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		start, remote value.Value // remote is a concurrent edit, unless it is null
 		local         []value.Value
@@ -179,6 +185,7 @@ func TestUnsubscribeThatOnlyTheHistoryShows(t *testing.T) {
 
 // The user opts in between the agent's write of an unsubscribe and its read-back.
 func TestOptInAfterAnUnconfirmedWrite(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex, _ := newConsentWorld(t, 1, caps, subscribed)
 		acme.setAnn("consent", unsubscribed)
@@ -197,6 +204,7 @@ func TestOptInAfterAnUnconfirmedWrite(t *testing.T) {
 }
 
 func TestUnsubscribeWinsTheInitialSync(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold} {
 		for variant := range 4 {
 			t.Run(fmt.Sprint(policy, variant), func(t *testing.T) {
@@ -221,6 +229,7 @@ func TestUnsubscribeWinsTheInitialSync(t *testing.T) {
 }
 
 func TestConsentAfterALostStore(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex, _ := newConsentWorld(t, 1, caps, pending)
 		acme.setAnn("consent", unsubscribed)
@@ -233,6 +242,7 @@ func TestConsentAfterALostStore(t *testing.T) {
 }
 
 func TestRestoreAndUndoDoNotLiftAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newConsentWorld(t, 1, memory.All(), pending)
 	acme.setAnn("consent", unsubscribed)
 	globex.setAnn("consent", subscribed)
@@ -252,6 +262,7 @@ func TestRestoreAndUndoDoNotLiftAnUnsubscribe(t *testing.T) {
 }
 
 func TestMergeOfRecordsKeepsAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	for _, keys := range [][2]connectors.Key{{"1", "2"}, {"2", "1"}} {
 		w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)
 		acme := w.sites[0]
@@ -273,6 +284,7 @@ func TestMergeOfRecordsKeepsAnUnsubscribe(t *testing.T) {
 }
 
 func TestOptOutBoolean(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w := newContactWorld(t, 1, caps, consentRule, optOutRule)
 		mailer, crm := w.sites[0], w.sites[1]
@@ -302,6 +314,7 @@ func TestOptOutBoolean(t *testing.T) {
 
 // The agent receives another consent before it reads that a user has cleared the opt-out.
 func TestClearedOptOutAfterAConcurrentEdit(t *testing.T) {
+	t.Parallel()
 	for _, edits := range [][]value.Value{{subscribed}, {subscribed, unsubscribed}} {
 		w := newContactWorld(t, 1, memory.All(), consentRule, optOutRule)
 		mailer, crm := w.sites[0], w.sites[1]
@@ -322,6 +335,7 @@ func TestClearedOptOutAfterAConcurrentEdit(t *testing.T) {
 
 // The systems of one agent sync with each other while the hub is unreachable.
 func TestConsentInTwoSystemsOfOneAgent(t *testing.T) {
+	t.Parallel()
 	for _, order := range [][]string{{"desk", "mailer"}, {"mailer", "desk"}} {
 		w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)
 		acme, mailer := w.sites[0], w.newContactSystem(memory.All())
@@ -361,6 +375,7 @@ func (c subscribingClient) WriteOne(ctx context.Context, w connectors.Write) (co
 }
 
 func TestDefaultOfASystemIsNoOptIn(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		for _, consent := range []value.Value{value.Null(), unsubscribed} {
 			w := newContactWorld(t, 1, caps, consentRule, consentRule)
@@ -377,6 +392,7 @@ func TestDefaultOfASystemIsNoOptIn(t *testing.T) {
 }
 
 func TestIgnoredUnsubscribeIsHeld(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex, _ := newConsentWorld(t, 1, caps, subscribed)
 		globex.conn = subscribingClient{Client: globex.conn, always: true}
@@ -397,6 +413,7 @@ func (s *site) engageChangeBrake(kind model.BrakeKind, editor *site) {
 }
 
 func TestBrakeHoldsAnUnsubscribeButDoesNotDiscardIt(t *testing.T) {
+	t.Parallel()
 	for i, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
 			w, acme, globex, _ := newConsentWorld(t, 1, memory.All(), subscribed)
@@ -419,6 +436,7 @@ func TestBrakeHoldsAnUnsubscribeButDoesNotDiscardIt(t *testing.T) {
 }
 
 func TestUnsubscribeThatLeavesTheScopeIsSent(t *testing.T) {
+	t.Parallel()
 	for _, braked := range []bool{false, true} {
 		w, acme, globex, _ := newConsentWorld(t, 1, memory.All(), subscribed)
 		acme.loadBinding("email: email, title: title, " + consentRule + "}\nmatch: it.consent == 'subscribed'\nbrakes: {")
@@ -443,6 +461,7 @@ func TestUnsubscribeThatLeavesTheScopeIsSent(t *testing.T) {
 }
 
 func TestHoldOfAnotherFieldDoesNotDelayAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	w := newContactWorld(t, 1, memory.All(), consentRule+", backup: backup, price: price", consentRule+", backup: backup, price: {field: amount, currency: USD}")
 	acme, globex := w.sites[0], w.sites[1]
 	acme.createAnn("consent", subscribed)
@@ -459,6 +478,7 @@ func TestHoldOfAnotherFieldDoesNotDelayAnUnsubscribe(t *testing.T) {
 
 // A brake on new records does not apply to the link between two existing ones.
 func TestBrakeOnCreatesDoesNotDelayAnUnsubscribe(t *testing.T) {
+	t.Parallel()
 	for i, kind := range []model.BrakeKind{model.BrakeCreateOut, model.BrakeCreateIn} {
 		w := newContactWorld(t, 1, memory.All(), consentRule, consentRule)
 		acme, globex := w.sites[0], w.sites[1]
@@ -476,6 +496,7 @@ func TestBrakeOnCreatesDoesNotDelayAnUnsubscribe(t *testing.T) {
 }
 
 func TestDiscardOfARestoredStateKeepsAUsersUnsubscribe(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _ := newConsentWorld(t, 1, memory.All(), subscribed)
 	backup := acme.sys.Snapshot()
 	for _, title := range []string{"Ms.", "Dr.", "Prof."} {

@@ -18,6 +18,7 @@ func (s *site) correct(key connectors.Key, comment, text string) {
 }
 
 func TestCorrectionArrivesOnceAsANewComment(t *testing.T) {
+	t.Parallel()
 	add := []memory.Call{memory.CallAddEntry}
 	for name, c := range map[string]struct {
 		update    bool
@@ -52,6 +53,7 @@ func TestCorrectionArrivesOnceAsANewComment(t *testing.T) {
 }
 
 func TestCorrectionIsNotRepeatedAfterACrash(t *testing.T) {
+	t.Parallel()
 	for steps := range 4 {
 		for name, crash := range map[string]func(*site){"restart": (*site).restart, "lost store": (*site).loseStore} {
 			t.Run(fmt.Sprint(name, " after ", steps), func(t *testing.T) {
@@ -75,6 +77,7 @@ func TestCorrectionIsNotRepeatedAfterACrash(t *testing.T) {
 }
 
 func TestCorrectionHasTheAudienceOfItsCopy(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, entryWrites(false, false))
 	key := acme.comment(a, "Restart db1")
 	rec, _ := globex.sys.Get(b)
@@ -86,6 +89,7 @@ func TestCorrectionHasTheAudienceOfItsCopy(t *testing.T) {
 }
 
 func TestWithdrawalCoversCorrections(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		remove bool
 		edit   string // "" deletes the comment
@@ -123,6 +127,7 @@ func TestWithdrawalCoversCorrections(t *testing.T) {
 
 // The old text counts as taken out, but the partner still needs the new one.
 func TestRewrittenCommentArrivesAlthoughItsCopyStays(t *testing.T) {
+	t.Parallel()
 	const old = "Please restart the database before the night shift begins"
 	_, acme, globex, a, b := newSharedTicket(t, entryWrites(false, false))
 	acme.correct(a, acme.comment(a, old), "False alarm, do nothing")
@@ -131,6 +136,7 @@ func TestRewrittenCommentArrivesAlthoughItsCopyStays(t *testing.T) {
 }
 
 func TestUsersMayDeleteACorrectedCopy(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, entryWrites(false, false))
 	key := acme.comment(a, "Restart db1")
 	acme.correct(a, key, "Restart db2")
@@ -142,6 +148,7 @@ func TestUsersMayDeleteACorrectedCopy(t *testing.T) {
 }
 
 func TestCorrectedWorklogNeverCountsTwice(t *testing.T) {
+	t.Parallel()
 	for _, remove := range []bool{true, false} {
 		w, acme, globex, a, b := newSharedTicket(t, entryWrites(false, remove))
 		key, err := acme.sys.AddWorklog("jane", a, time.Hour, "new fan", time.UnixMilli(w.now))

@@ -90,6 +90,7 @@ func withIdempotentDeltas(c *connectors.Capabilities) {
 }
 
 func TestCounterDeltasOfTwoSitesAddUp(t *testing.T) {
+	t.Parallel()
 	for name, caps := range counterCapabilities {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, caps)
@@ -121,6 +122,7 @@ func TestCounterDeltasOfTwoSitesAddUp(t *testing.T) {
 // An ambiguous write is decided by the history or by an unchanged revision. Otherwise the field is
 // held. No delta is applied twice.
 func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
+	t.Parallel()
 	for name, caps := range counterCapabilities {
 		for _, happened := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
@@ -163,6 +165,7 @@ func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
 // A sale that follows an ambiguous write makes the number inconclusive, so only a repetition can
 // settle the write. A repetition that fails does not settle it.
 func TestAmbiguousDeltaIsRepeated(t *testing.T) {
+	t.Parallel()
 	for _, happened := range []bool{false, true} {
 		for _, class := range []connectors.Class{"", connectors.ClassThrottled, connectors.ClassInvalid} {
 			w, acme, globex, a, b := newSharedTicket(t, withIdempotentDeltas)
@@ -201,6 +204,7 @@ func TestAmbiguousDeltaIsRepeated(t *testing.T) {
 // The read that starts a repetition does not capture the counter, but passes its history entries. A user's
 // delta among them counts even if it equals or cancels the agent's.
 func TestDeltaDuringRepetitionIsKept(t *testing.T) {
+	t.Parallel()
 	for _, happened := range []bool{false, true} {
 		for _, delta := range []int64{-3, -1, 3} {
 			t.Run(fmt.Sprint("happened ", happened, ", delta ", delta), func(t *testing.T) {
@@ -233,6 +237,7 @@ func TestDeltaDuringRepetitionIsKept(t *testing.T) {
 // A delta that cancels the agent's write leaves the number as the shadow has it. Only the history shows it,
 // and the read that the brake stops passes that entry.
 func TestBrakeKeepsDeltaThatCancelsWrite(t *testing.T) {
+	t.Parallel()
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["history"])
 		acme.setStock(a, 9)
@@ -260,6 +265,7 @@ func TestBrakeKeepsDeltaThatCancelsWrite(t *testing.T) {
 
 // The history of a write to an emptied counter starts at 0, and not at the number in the shadow.
 func TestWriteToEmptiedCounterIsNoDelta(t *testing.T) {
+	t.Parallel()
 	for name, caps := range counterCapabilities {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, caps)
@@ -276,6 +282,7 @@ func TestWriteToEmptiedCounterIsNoDelta(t *testing.T) {
 }
 
 func TestNegativeCounterAlertsAndKeepsSyncing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, withIdempotentDeltas)
 	for _, s := range w.sites {
 		for _, p := range s.cfg.Pacts {
@@ -313,6 +320,7 @@ func (b safetyBinding) Put(f crdt.Field, v value.Value, local map[string]value.V
 }
 
 func TestSafetyStock(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, withIdempotentDeltas)
 	sys := acme.cfg.Systems["desk"]
 	sys.Binding = safetyBinding{sys.Binding}
@@ -337,6 +345,7 @@ func TestSafetyStock(t *testing.T) {
 // After a lost store, a local number that equals the pact's total is accepted, and any other number
 // is held.
 func TestLostStoreHoldsCounterThatDiffers(t *testing.T) {
+	t.Parallel()
 	for _, n := range []int64{10, 8} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		globex.setStock(b, 10)
@@ -359,6 +368,7 @@ func TestLostStoreHoldsCounterThatDiffers(t *testing.T) {
 
 // While the store is lost, each site sells one. The local number then equals the pact's total, which lacks one sale.
 func TestLostStoreHoldsCounterThatEqualsByChance(t *testing.T) {
+	t.Parallel()
 	for name, caps := range counterCapabilities {
 		for _, soldHere := range []bool{false, true} {
 			w, acme, globex, a, b := newSharedTicket(t, caps)
@@ -399,6 +409,7 @@ func (counterBinding) Locals(f crdt.Field) []string {
 // If both systems have a number at initial sync, the policy decides. Without a policy the field is
 // held.
 func TestCounterInitialSync(t *testing.T) {
+	t.Parallel()
 	for policy, want := range map[model.InitialSyncPolicy]int64{model.InitialSyncLocal: 8, model.InitialSyncPact: 10, "": 0} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
 		other := map[model.InitialSyncPolicy]model.InitialSyncPolicy{model.InitialSyncLocal: model.InitialSyncPact, model.InitialSyncPact: model.InitialSyncLocal}[policy]
@@ -427,6 +438,7 @@ func TestCounterInitialSync(t *testing.T) {
 
 // A site's delete has seen the current baseline, although the site itself sent an earlier one.
 func TestDeleteAfterBaselineWasReplacedIsNotHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["deltas"])
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme", "globex")
 	acme.setStock(a, 8)
@@ -446,6 +458,7 @@ func TestDeleteAfterBaselineWasReplacedIsNotHeld(t *testing.T) {
 
 // A counter is not written to a system that has no history, conditional writes or deltas.
 func TestCountersAreNeverWrittenBlindly(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.Conditional, c.WriteRevision = false, false, false })
 	acme.setStock(a, 5)
 	w.runUntilIdle()

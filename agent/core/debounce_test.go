@@ -17,6 +17,7 @@ func newDebounceWorld(t *testing.T, caps connectors.Capabilities) (w *world, acm
 }
 
 func TestDebounceDelaysHalfTypedValues(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newDebounceWorld(t, caps)
 		a := acme.sys.Create("jane", textFields("title", "pri"), time.Time{})
@@ -51,6 +52,7 @@ func TestDebounceDelaysHalfTypedValues(t *testing.T) {
 
 // A debounced edit is not overwritten, and the wait does not make it newer.
 func TestDebouncedEditConflictsWithRemoteEdit(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newDebounceWorld(t, caps)
 		a, b := w.share()
@@ -82,6 +84,7 @@ func (b debouncedBinding) Debounce(f crdt.Field) time.Duration {
 }
 
 func TestRecoveryIsNotDebounced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	acme.setBinding(debouncedBinding{field: "title"})
 	a := acme.createRecord("k1", "one")
@@ -95,6 +98,7 @@ func TestRecoveryIsNotDebounced(t *testing.T) {
 }
 
 func TestDebouncedNaturalKeyIsNotMatched(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	acme.setBinding(debouncedBinding{field: "sku"})
 	b, a := globex.createRecord("k1", "theirs"), acme.createRecord("k1", "mine")

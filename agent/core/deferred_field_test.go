@@ -13,6 +13,7 @@ import (
 
 // globex's workflow accepts only "new" in a create, so the status follows in an update.
 func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
+	t.Parallel()
 	for _, shared := range []string{ticketPact, strings.Replace(ticketPact, "type: enum,", "type: enum, required: true,", 1)} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 			w, acme, globex := newYAMLWorld(t, 1, caps, shared, ticketRules, ticketRules+"}\non_create: {status: new")
@@ -28,6 +29,7 @@ func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
 }
 
 func TestUnreachableStatusHoldsOnlyItself(t *testing.T) {
+	t.Parallel()
 	w, _, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}}})
 	w.share("status", "done")
@@ -37,6 +39,7 @@ func TestUnreachableStatusHoldsOnlyItself(t *testing.T) {
 }
 
 func TestRejectedLabelOfNewRecordHoldsOnlyItself(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		withSetDeltas(&caps)
 		w := newWorld(t, 1, caps)

@@ -82,6 +82,7 @@ func (s *shop) share(table string) {
 }
 
 func TestRecordDeletedWhileItsCreateIsInDoubtStaysDeleted(t *testing.T) {
+	t.Parallel()
 	bindings := map[string]string{"part": "fields: {name: name}", "stock": "fields: {name: name, available: available}", "customer": "fields: {name: name, stage: stage}"}
 	for seed := range uint64(2) {
 		for _, table := range []string{"part", "stock", "customer"} {
@@ -105,6 +106,7 @@ func TestRecordDeletedWhileItsCreateIsInDoubtStaysDeleted(t *testing.T) {
 }
 
 func TestColumnFilledWhileTheCreateIsInDoubtIsNoConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newDatabases(t, 1, "order")
 	sys := globex.cfg.Systems["order"]
 	sys.Capabilities.Table = true
@@ -130,6 +132,7 @@ func TestColumnFilledWhileTheCreateIsInDoubtIsNoConflict(t *testing.T) {
 }
 
 func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	w.runUntilIdle()
 	key := acme.add("part", "a")
@@ -143,6 +146,7 @@ func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
 
 // The outbox is not trimmed while the feed is behind, so it still has ops that later edits have replaced.
 func TestDeleteAppliesWhileTheFeedIsBehind(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	w.runUntilIdle()
 	var feed inbox.Feed
@@ -171,6 +175,7 @@ func TestDeleteAppliesWhileTheFeedIsBehind(t *testing.T) {
 }
 
 func TestLookupIgnoresTheDeletedCopyOfARestoredRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	key := acme.add("part", "a")
 	w.runUntilIdle()
@@ -191,6 +196,7 @@ func TestLookupIgnoresTheDeletedCopyOfARestoredRecord(t *testing.T) {
 }
 
 func TestSweepDropsOldTombstonesOfUnlinkedKeys(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	acme.add("part", "a")
 	w.runUntilIdle()
@@ -220,6 +226,7 @@ func TestSweepDropsOldTombstonesOfUnlinkedKeys(t *testing.T) {
 }
 
 func TestDeleteListedDuringAnUpdateIsSentAtOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newSQLShops(t, 1, map[string]string{"part": "fields: {name: name}"})
 	key := acme.add("part", "a")
 	w.runUntilIdle()

@@ -12,6 +12,7 @@ import (
 // An agent reads its feed again after a pact has moved or a hub was restored. That must not queue
 // reads of deleted records, which are retried if the system does not find them.
 func TestRepeatedFeedDoesNotReadDeletedRecords(t *testing.T) {
+	t.Parallel()
 	for name, repeat := range map[string]func(w *world){
 		"new epoch": func(w *world) { w.restoreHub(w.hub.clone()) },
 		"same epoch": func(w *world) {

@@ -16,6 +16,7 @@ func (s *site) deliverAck(r event.OpResult) {
 // The hub refuses two consecutive edits because of a fast clock. The reissued second edit must not
 // name the refused first one as its base.
 func TestOpOnRefusedOpIsRebased(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	base := acme.register(a, "title").Op.ID()
 	w.clockAhead, w.hub.maxClockDrift = 60_000, 5000
@@ -33,6 +34,7 @@ func TestOpOnRefusedOpIsRebased(t *testing.T) {
 // Without a history, it is unknown whether the user saw the value of a write in doubt, so the edit
 // names no predecessor.
 func TestEditDuringAmbiguousWriteHasNoPred(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "theirs")
 	acme.readAndPublish(a)
@@ -47,6 +49,7 @@ func TestEditDuringAmbiguousWriteHasNoPred(t *testing.T) {
 
 // The hub reports a gap if it lacks an earlier op. The agent then sends its outbox again.
 func TestGapRewindsOutbox(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "scanner", "description", "burns")
 	acme.observe(a)
@@ -59,6 +62,7 @@ func TestGapRewindsOutbox(t *testing.T) {
 }
 
 func TestReleasedEditIsEmittedAgain(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "refused once")
 	acme.observe(a)
@@ -73,6 +77,7 @@ func TestReleasedEditIsEmittedAgain(t *testing.T) {
 
 // An op in the outbox counts as current, so changing a field back to the hub's value is an edit.
 func TestRevertOfPendingOpIsAnEdit(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme := w.sites[0]
 	a := acme.createRecord("", "printer")

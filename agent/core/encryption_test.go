@@ -41,6 +41,7 @@ func (s *site) wantNoKeyWaitsOrHolds() {
 }
 
 func TestValuesWaitForTheirKey(t *testing.T) {
+	t.Parallel()
 	for _, restart := range []bool{false, true} {
 		t.Run(fmt.Sprint("restart ", restart), func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -81,6 +82,7 @@ func TestValuesWaitForTheirKey(t *testing.T) {
 }
 
 func TestCreateWaitsForTheKeyOfAnOptionalField(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	key := acme.createTicket("second")
 	acme.readAndPublish(key)
@@ -98,6 +100,7 @@ func TestCreateWaitsForTheKeyOfAnOptionalField(t *testing.T) {
 }
 
 func TestManyValuesAreProcessedInSeveralSteps(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.receiveKeys(1)
 	labels := make([]string, 200)
@@ -116,6 +119,7 @@ func TestManyValuesAreProcessedInSeveralSteps(t *testing.T) {
 }
 
 func TestNaturalKeyMatchesAcrossARotation(t *testing.T) {
+	t.Parallel()
 	for name, renamed := range map[string]bool{"the ID is derived from the key": false, "a new store, and the key was changed": true} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex := newKeyedWorld(t, 1, nil)
@@ -147,6 +151,7 @@ func TestNaturalKeyMatchesAcrossARotation(t *testing.T) {
 }
 
 func TestRebuiltStoreWaitsForKeys(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.receiveKeys(1)
 	globex.receiveKeys(1)
@@ -172,6 +177,7 @@ func (withoutDescription) Fields() []crdt.Field                { return []crdt.F
 func (withoutDescription) Collections() []model.CollectionRule { return nil }
 
 func TestNewReaderGetsEarlierValues(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	setReaders := func(version uint32, readers ...crdt.Site) {
@@ -207,6 +213,7 @@ func TestNewReaderGetsEarlierValues(t *testing.T) {
 }
 
 func TestNothingSyncsWithoutACurrentKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	keys := testKeys(acme.cfg.Pacts["ops"], acme.name, acme.cfg.Agent, 0)
 	keys.Current = nil
@@ -232,6 +239,7 @@ func (w *world) replaceAtHub(key crdt.Key, forge func(op *crdt.Op) []byte) {
 }
 
 func TestHostileEnvelopesAreHeld(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		code  string
 		forge func(w *world, op *crdt.Op) []byte
@@ -278,6 +286,7 @@ func TestHostileEnvelopesAreHeld(t *testing.T) {
 }
 
 func TestHostileKeyIDsStallNothingElse(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for i := range 3 {
 		w.replaceAtHub(acme.register(a, "description").Op.Key, func(*crdt.Op) []byte {
@@ -303,6 +312,7 @@ func TestHostileKeyIDsStallNothingElse(t *testing.T) {
 }
 
 func TestLargestValueSyncs(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	largest := strings.Repeat("x", keyring.ValueBytesMax-4)
 	acme.edit(a, "description", largest)

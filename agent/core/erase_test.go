@@ -108,6 +108,7 @@ func (w *world) letAcmeDelete() {
 }
 
 func TestErasureLeavesOnlyTasks(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.comment(b, "call me")
 	acme.attach(a, "passport.png", "scan")
@@ -146,6 +147,7 @@ func TestErasureLeavesOnlyTasks(t *testing.T) {
 }
 
 func TestErasureDeletesNoMoreThanADelete(t *testing.T) {
+	t.Parallel()
 	for name, prepare := range map[string]func(globex *site, b connectors.Key){
 		"allowed":     nil,
 		"no grant":    func(s *site, _ connectors.Key) { s.cfg.Pacts["ops"].Deletes = nil },
@@ -173,6 +175,7 @@ func TestErasureDeletesNoMoreThanADelete(t *testing.T) {
 }
 
 func TestBrakeHoldsTheDeletesOfErasures(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys := newManyTickets(t, 5, nil)
 	w.letAcmeDelete()
 	globex.setBrakeLimit(model.BrakeDeleteIn, 2)
@@ -193,6 +196,7 @@ func TestBrakeHoldsTheDeletesOfErasures(t *testing.T) {
 }
 
 func TestTombstoneOfReadOnlySiteIsDropped(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for i := range acme.cfg.Pacts["ops"].Fields { // globex and the hub ignore that
 		acme.cfg.Pacts["ops"].Fields[i].Writers = []crdt.Site{"acme"}
@@ -206,6 +210,7 @@ func TestTombstoneOfReadOnlySiteIsDropped(t *testing.T) {
 }
 
 func TestErasedPersonComesBackAsNewRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	w.letAcmeDelete()
 	for _, title := range []string{"first visit", "second visit", "third visit"} {
@@ -224,6 +229,7 @@ func TestErasedPersonComesBackAsNewRecord(t *testing.T) {
 }
 
 func TestNaturalKeyReachesNoKeptCopy(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	a := acme.createRecord("ann", "old")
 	w.runUntilIdle()
@@ -242,6 +248,7 @@ func TestNaturalKeyReachesNoKeptCopy(t *testing.T) {
 }
 
 func TestOperatorSharesErasedRecordAgain(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	w.letAcmeDelete()
 	acme.commentAndSync(a, "hello", false)
@@ -263,6 +270,7 @@ func TestOperatorSharesErasedRecordAgain(t *testing.T) {
 // An erasure in the midst of edits, comments and crashes holds although a site then loses its store or the
 // hub is restored. The other records stay in sync, and the heads agree.
 func TestErasureAtRandom(t *testing.T) {
+	t.Parallel()
 	seeds := uint64(60)
 	if testing.Short() {
 		seeds = 12
@@ -303,6 +311,7 @@ func TestErasureAtRandom(t *testing.T) {
 }
 
 func TestDeletedRecordExpiresWithTheHistory(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	w.letAcmeDelete()
 	acme.cfg.Pacts["ops"].Limits.HistoryDays = 30
@@ -341,6 +350,7 @@ func TestDeletedRecordExpiresWithTheHistory(t *testing.T) {
 
 // The built-in pact for tickets does not sync deletions.
 func TestRecordThatNoSystemHasExpires(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = nil
@@ -378,6 +388,7 @@ func TestRecordThatNoSystemHasExpires(t *testing.T) {
 
 // A purge stops the agent and rewrites its store.
 func TestOrdinaryDeletesShareOnePurgeADay(t *testing.T) {
+	t.Parallel()
 	for _, synced := range []bool{true, false} {
 		w, acme, globex, keys := newManyTickets(t, 7, nil)
 		for _, s := range w.sites {
@@ -419,6 +430,7 @@ func TestOrdinaryDeletesShareOnePurgeADay(t *testing.T) {
 }
 
 func TestErasureOfRowThatForeignKeysMayName(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newDatabases(t, 1, "order line")
 	acme.put("order id=1 name=a", "order id=2 name=b", "line order=1 id=1 name=x")
 	w.settle()

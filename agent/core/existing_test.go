@@ -31,6 +31,7 @@ func heldCopies(t *testing.T, seed uint64, settings ...string) (w *world, first,
 }
 
 func TestCopiesWithoutKeyWaitForAChoice(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		settings string
 		choose   func(*database)
@@ -54,6 +55,7 @@ func TestCopiesWithoutKeyWaitForAChoice(t *testing.T) {
 }
 
 func TestChoiceInOneBindingSuffices(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "note", "", "on_existing: link\nlink_by: [name]")
 		acme.put("note name=a", "note name=b", "note name=c")
@@ -65,6 +67,7 @@ func TestChoiceInOneBindingSuffices(t *testing.T) {
 }
 
 func TestLinkingHoldsWhatItCannotMatch(t *testing.T) {
+	t.Parallel()
 	w, first, later := heldCopies(t, 1)
 	later.choose(model.ChooseLink)
 	w.settle()
@@ -82,6 +85,7 @@ func TestLinkingHoldsWhatItCannotMatch(t *testing.T) {
 }
 
 func TestEmptySideAndLostStoreAskNothing(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "note")
 		acme.put(existingNotes...)
@@ -95,6 +99,7 @@ func TestEmptySideAndLostStoreAskNothing(t *testing.T) {
 }
 
 func TestNewTicketsSyncButBackfillOfAnImportWaits(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w := newWorld(t, seed, memory.All())
 		acme, globex := w.sites[0], w.sites[1]
@@ -126,6 +131,7 @@ func TestNewTicketsSyncButBackfillOfAnImportWaits(t *testing.T) {
 }
 
 func TestValueThatLosesTheInitialSyncCanBeRestored(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		policy     model.InitialSyncPolicy
 		concurrent bool
@@ -164,6 +170,7 @@ func TestValueThatLosesTheInitialSyncCanBeRestored(t *testing.T) {
 }
 
 func TestPairingWhilePausedChoosesToCopyTheRest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	earlier := time.UnixMilli(w.now).Add(-time.Hour)

@@ -25,6 +25,7 @@ func (s *site) addFollower(id crdt.RecordID, title string) connectors.Key {
 }
 
 func TestFollowersGetTheStatusAndTheDevelopersComments(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "first customer")
 	reproduced := globex.comment(b, "reproduced")
@@ -72,6 +73,7 @@ func TestFollowersGetTheStatusAndTheDevelopersComments(t *testing.T) {
 }
 
 func TestFollowersSurviveCrashesAndALostStore(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(12) {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.Correlation = seed%2 == 0, seed%3 != 0 },
 			memory.Fault{Kind: memory.FailAfter, Share: 0.3, Calls: []memory.Call{memory.CallUpdate, memory.CallAddEntry}})
@@ -100,6 +102,7 @@ func TestFollowersSurviveCrashesAndALostStore(t *testing.T) {
 }
 
 func TestFollowingEnds(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(acme *site, first, follower connectors.Key){
 		"unlink":  func(acme *site, _, follower connectors.Key) { acme.unlink(acme.recordOf(follower), follower) },
 		"erasure": func(acme *site, first, _ connectors.Key) { acme.erase(first, false) },
@@ -120,6 +123,7 @@ func TestFollowingEnds(t *testing.T) {
 }
 
 func TestFollowerGetsNoCommentsOfAHelpDesk(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.configure(func(sys *model.System) {
 		sys.Capabilities.Audience = connectors.AudienceCustomer
@@ -132,6 +136,7 @@ func TestFollowerGetsNoCommentsOfAHelpDesk(t *testing.T) {
 }
 
 func TestLinkThatKeepsTheTextsOfBothSides(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	acme.configure(func(sys *model.System) { sys.LinkOnly, sys.Manual = true, true })

@@ -23,6 +23,7 @@ func (c footerClient) WriteOne(ctx context.Context, w connectors.Write) (connect
 }
 
 func TestAmbiguousCommentWithFooterIsAddedOnce(t *testing.T) {
+	t.Parallel()
 	for _, fault := range []memory.Fault{{Kind: memory.FailAfter}, {Kind: memory.FailBefore, Class: connectors.ClassAmbiguous}} {
 		t.Run(fmt.Sprint(fault.Kind), func(t *testing.T) {
 			_, acme, globex, a, b := newSharedTicket(t, nil)
@@ -38,6 +39,7 @@ func TestAmbiguousCommentWithFooterIsAddedOnce(t *testing.T) {
 }
 
 func TestCommentsWithFooterSurviveStoreLoss(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.conn = footerClient{globex.conn}
 	for _, body := range []string{"no", "no way", "no"} {
@@ -50,6 +52,7 @@ func TestCommentsWithFooterSurviveStoreLoss(t *testing.T) {
 }
 
 func TestLaterCommentIsNotMatchedToDeletedOne(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.deleteEntry(a, comments, acme.comment(a, "ok"))
 	w.now += time.Hour.Milliseconds()

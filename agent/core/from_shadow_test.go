@@ -38,6 +38,7 @@ func (s *site) callsAfterEdit(editor *site, key connectors.Key, pairs ...string)
 }
 
 func TestUpdateFromShadowNeedsNoRead(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, uniqueRevisions)
 	if calls := globex.callsAfterEdit(acme, a, "title", "new"); !slices.Equal(calls, []string{"write"}) || globex.status().Reads != 0 {
 		t.Errorf("calls = %v with %d queued items, want one write and none", calls, globex.status().Reads)
@@ -48,6 +49,7 @@ func TestUpdateFromShadowNeedsNoRead(t *testing.T) {
 }
 
 func TestQueuedUpdateFromShadowNeedsNoRead(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, uniqueRevisions)
 	globex.pause(untilResumed)
 	globex.callsAfterEdit(acme, a, "title", "new")
@@ -60,6 +62,7 @@ func TestQueuedUpdateFromShadowNeedsNoRead(t *testing.T) {
 }
 
 func TestUpdateFromOutdatedShadowKeepsTheEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, uniqueRevisions)
 	globex.edit(b, "title", "local", "description", "kept")
 	w.now += 5000
@@ -75,6 +78,7 @@ func TestUpdateFromOutdatedShadowKeepsTheEdit(t *testing.T) {
 }
 
 func TestUpdateInDoubtIsReadFirst(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare      func(acme, globex *site, a, b connectors.Key)
 		field, value string
@@ -107,6 +111,7 @@ func TestUpdateInDoubtIsReadFirst(t *testing.T) {
 // The revision in the shadow covers an edit that the read did not return, such as a JSON value that
 // cannot be converted.
 func TestUpdateFromShadowKeepsUnreadableEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, uniqueRevisions)
 	globex.conn = renamedFieldClient{globex.sys.Connector(), "title"}
 	globex.edit(b, "title", "unreadable")
@@ -136,6 +141,7 @@ func newPlainTextTicket(t *testing.T) (w *world, acme, globex *site, a, b connec
 // If the step of a read is too large for the store, the record is held. If that of the feed is, the
 // agent stops.
 func TestLargeUpdateIsReadFirst(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newPlainTextTicket(t)
 	acme.edit(a, "description", strings.Repeat("a", 40<<10))
 	w.runUntilIdle()
@@ -148,6 +154,7 @@ func TestLargeUpdateIsReadFirst(t *testing.T) {
 }
 
 func TestBrakeCountsUpdateFromShadowOnce(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ edited, reverted string }{{"title", "description"}, {"description", "title"}} {
 		w, acme, globex, a, b := newPlainTextTicket(t)
 		globex.setBrakeLimit(model.BrakeChangeIn, 2)
@@ -167,6 +174,7 @@ func TestBrakeCountsUpdateFromShadowOnce(t *testing.T) {
 // Few edits of the other random worlds qualify, because most of their records have work pending. Here
 // users also edit titles often. Without a history, only the revision protects those edits.
 func TestRandomUpdatesFromShadow(t *testing.T) {
+	t.Parallel()
 	rejected := 0
 	for seed := uint64(1); seed <= seeds(t); seed++ {
 		caps := memory.All()

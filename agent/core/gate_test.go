@@ -29,6 +29,7 @@ func (failingMatch) InScope(local map[string]value.Value) (bool, *model.Problem)
 }
 
 func TestFailingMatchPausesTheRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBinding(failingMatch{})
 	acme.edit(a, "status", "done", "title", "secret")
@@ -46,6 +47,7 @@ func TestFailingMatchPausesTheRecord(t *testing.T) {
 }
 
 func TestOldRecordIsLinkedByKeyOnlyOnRequest(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	b := globex.createRecord("k", "secret")
 	globex.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1) })
@@ -64,6 +66,7 @@ func TestOldRecordIsLinkedByKeyOnlyOnRequest(t *testing.T) {
 }
 
 func TestRebuildKeepsTheExemptionOfACopy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	globex.setScope(matchNothing)
@@ -75,6 +78,7 @@ func TestRebuildKeepsTheExemptionOfACopy(t *testing.T) {
 }
 
 func TestRebuildGrantsNoExemption(t *testing.T) {
+	t.Parallel()
 	t.Run("to a record linked by key", func(t *testing.T) {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
 		globex.setScope(matchUnlessDone)
@@ -104,6 +108,7 @@ func TestRebuildGrantsNoExemption(t *testing.T) {
 }
 
 func TestPartnersUnmergeDoesNotUndoAnUnlink(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, merge := newMergeableRecords(t)
 	acme.unlink(acme.recordOf(keys[1]), keys[1])
 	acme.edit(keys[1], "title", "secret")
@@ -116,6 +121,7 @@ func TestPartnersUnmergeDoesNotUndoAnUnlink(t *testing.T) {
 }
 
 func TestConfirmingAWriteSendsNothingFromAnUnsharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.setScope(matchUnlessDone)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallUpdate}, Times: 1})
@@ -134,6 +140,7 @@ func TestConfirmingAWriteSendsNothingFromAnUnsharedRecord(t *testing.T) {
 
 // The agent's account also creates the records of other pacts, and with a personal token its owner's.
 func TestKeylessCreateDoesNotClaimAnotherRecord(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.Correlation = false
 	w := newWorld(t, 1, caps)
@@ -161,6 +168,7 @@ func TestKeylessCreateDoesNotClaimAnotherRecord(t *testing.T) {
 
 // A partner knows the values of the copy that the agent made for a pact which has since been erased.
 func TestKeylessCreateDoesNotClaimARecentRecordWithEqualValues(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.Correlation = false
 	w := newWorld(t, 1, caps)
@@ -201,6 +209,7 @@ func (c upserter) WriteOne(ctx context.Context, w connectors.Write) (connectors.
 }
 
 func TestCreateThatReturnsAnOlderRecordSharesNothing(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(12) { // some read-backs fail
 		w := newWorld(t, seed, memory.All())
 		acme, globex := w.sites[0], w.sites[1]
@@ -226,6 +235,7 @@ func TestCreateThatReturnsAnOlderRecordSharesNothing(t *testing.T) {
 }
 
 func TestCreateRestoresNoUnsharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, func(c *connectors.Capabilities) { c.Archives = true })
 	b := globex.createRecord("k", "old")
 	_, err := globex.sys.AddComment("jane", b, "secret", false, time.Time{})
@@ -246,6 +256,7 @@ func TestCreateRestoresNoUnsharedRecord(t *testing.T) {
 }
 
 func TestPartnerAddsNoReferenceToAnUnsharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.setScope(matchUnlessDone)
 	acme.setBlocks(keys[0], keys[2])
@@ -277,6 +288,7 @@ func TestPartnerAddsNoReferenceToAnUnsharedRecord(t *testing.T) {
 }
 
 func TestOrderIsCreatedWithoutACustomerWhoIsNoLongerShared(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	ana := globex.addCustomer("ana")
 	w.runUntilIdle()
@@ -289,6 +301,7 @@ func TestOrderIsCreatedWithoutACustomerWhoIsNoLongerShared(t *testing.T) {
 
 // A rebuilt store does not know the local key of a record that was out of scope.
 func TestMergeDoesNotRenewTheExemptionOfAnUnsharedCopy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	for _, s := range w.sites {
@@ -315,6 +328,7 @@ func TestMergeDoesNotRenewTheExemptionOfAnUnsharedCopy(t *testing.T) {
 
 // The write would also make an old record count as changed, and so share it.
 func TestUnsubscribeReachesNoRecordThatTheSiblingDoesNotShare(t *testing.T) {
+	t.Parallel()
 	const fields = "fields: {name: name, stage: stage, consent: consent}"
 	bindings := map[string]string{"customer": "match: it.stage == 'customer'\n" + fields, "lead": "match: it.stage == 'lead'\n" + fields}
 	for _, reason := range []string{"old", "excluded"} {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestUnmappedValueHoldsOneField(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated", "title", "second")
 	w.runUntilIdle()
@@ -38,6 +39,7 @@ func TestUnmappedValueHoldsOneField(t *testing.T) {
 // The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only once
 // it is encoded.
 func TestOversizeValueHoldsOneField(t *testing.T) {
+	t.Parallel()
 	for code, size := range map[string]int{"pact.value": crdt.ValueBytesMax + 1, "op.oversize": crdt.ValueBytesMax} {
 		t.Run(code, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -69,6 +71,7 @@ func TestOversizeValueHoldsOneField(t *testing.T) {
 var sizeAndLimitPattern = regexp.MustCompile(`has 655\d\d bytes, limit 65(536|024)`)
 
 func TestCommentWithFailingFilterIsHeldAlone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{"?", "still smokes"} {
 		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
@@ -87,6 +90,7 @@ func TestCommentWithFailingFilterIsHeldAlone(t *testing.T) {
 }
 
 func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "second", "description", "burns", "status", "open")
 	acme.observe(a)
@@ -118,6 +122,7 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 }
 
 func TestRejectedFieldIsHeldAlone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second", "description", "burns")
@@ -137,6 +142,7 @@ func TestRejectedFieldIsHeldAlone(t *testing.T) {
 }
 
 func TestReleasedHoldIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
@@ -149,6 +155,7 @@ func TestReleasedHoldIsTriedAgain(t *testing.T) {
 }
 
 func TestOneCreateAfterALostResponse(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	acme.sys.Create("jane", textFields("title", "second ticket"), time.Time{})
@@ -160,6 +167,7 @@ func TestOneCreateAfterALostResponse(t *testing.T) {
 }
 
 func TestOneCommentAfterALostResponse(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAddEntry}, Times: 1})
 	_, err := acme.sys.AddComment("jane", a, "still smokes", false, time.Time{})
@@ -177,6 +185,7 @@ func TestOneCommentAfterALostResponse(t *testing.T) {
 // With more incarnations than a handshake lists, the agent still does not reissue ops that a
 // restored hub has.
 func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for i := range event.MaxHandshakeAuthors + 2 {
 		acme.restart()
@@ -198,6 +207,7 @@ func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
 }
 
 func TestAbsenceIsNotDeletion(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Key: a})
 	acme.observe(a)
@@ -215,8 +225,10 @@ func TestAbsenceIsNotDeletion(t *testing.T) {
 }
 
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
+	t.Parallel()
 	run := func() []string {
 		w := newWorld(t, 5, memory.All(), flakyFaults...)
+		w.tracing = true
 		w.runRandomSteps(300, withCrashes)
 		return w.trace
 	}
@@ -228,6 +240,7 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 // Redmine gives a new issue its initial status regardless of the create, and accepts another only
 // in an update. That must not be mistaken for normalization.
 func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "status"})
 	acme.sys.Create("jane", textFields("title", "second", "status", "open"), time.Time{})
@@ -263,6 +276,7 @@ func (tx meteredTx) Set(key, value []byte) error {
 
 // A huge text must not stop the agent: it is held and never enters a transaction.
 func TestHugeTextIsNeverStored(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	metered := &meteredStore{Store: acme.store}
 	acme.store = metered
@@ -284,6 +298,7 @@ func TestHugeTextIsNeverStored(t *testing.T) {
 // If lookups may be stale for 30 seconds, a create is not retried within that time, however often
 // the lookup finds nothing.
 func TestCreateIsNotRetriedWithinMaxStaleness(t *testing.T) {
+	t.Parallel()
 	late := memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second}
 	lost := func(call memory.Call) memory.Fault {
 		return memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{call}, Times: 1}

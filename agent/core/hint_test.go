@@ -13,6 +13,7 @@ import (
 // wrong, so a hint causes only one read. A key that the system listed, or that an operator asked to
 // sync, should exist, so its read is retried.
 func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
+	t.Parallel()
 	const key = connectors.Key("999") // not in the system
 	const withRetries = 11            // the first read and waits.MaxUnlinkedReads retries
 	hint := func(s *site) {
@@ -60,6 +61,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 
 // A webhook may arrive before its record is readable. The next poll must still find the record.
 func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	key := acme.sys.Create("jane", textFields("title", "scanner", "status", "new"), time.Time{})
@@ -72,6 +74,7 @@ func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
 }
 
 func TestUnlistedNewEntryIsFoundByRereading(t *testing.T) {
+	t.Parallel()
 	for _, unlisted := range []bool{false, true} {
 		w, _, globex, _, _ := newSharedTicket(t, nil)
 		system := globex.cfg.Systems["desk"]

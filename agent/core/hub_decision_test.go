@@ -24,6 +24,7 @@ func newLosingEdit(t *testing.T) (w *world, acme *site, a connectors.Key) {
 }
 
 func TestLosingEditSurvivesStoreLoss(t *testing.T) {
+	t.Parallel()
 	w, acme, a := newLosingEdit(t)
 	acme.store = newStore()
 	acme.restart()
@@ -37,6 +38,7 @@ func TestLosingEditSurvivesStoreLoss(t *testing.T) {
 // The winning value is written as soon as the hub acknowledges the losing op, even if the feed
 // delivered the conflict earlier and sends nothing more.
 func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
+	t.Parallel()
 	w, acme, a := newLosingEdit(t)
 	result := w.hub.publish(acme.pending()[0], w.now)
 	for acme.feed() || acme.work() {
@@ -50,6 +52,7 @@ func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
 }
 
 func TestVersionBasedOnLocalEditNeedsNoAck(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	acme.observe(a)

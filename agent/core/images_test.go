@@ -49,6 +49,7 @@ func wantImage(w *world, format markup.Format, rec *connectors.Record, text stri
 }
 
 func TestDescriptionIsRewrittenOnceWhenItsImageArrives(t *testing.T) {
+	t.Parallel()
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share("description", imageText)
 		before := globex.writes
@@ -73,6 +74,7 @@ func TestDescriptionIsRewrittenOnceWhenItsImageArrives(t *testing.T) {
 }
 
 func TestImageURLsSurviveALostStore(t *testing.T) {
+	t.Parallel()
 	eachImageFormat(t, func(w *world, acme, globex *site, _ markup.Format) {
 		a, _ := w.share("description", imageText)
 		acme.comment(a, imageText)
@@ -90,6 +92,7 @@ func TestImageURLsSurviveALostStore(t *testing.T) {
 }
 
 func TestRejectedImageURLIsNotRetriedForever(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []memory.Kind{memory.ReadOnly, memory.Ignore} {
 		eachImageFormat(t, func(w *world, acme, globex *site, _ markup.Format) {
 			a, _ := w.share("description", imageText)
@@ -104,6 +107,7 @@ func TestRejectedImageURLIsNotRetriedForever(t *testing.T) {
 }
 
 func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
+	t.Parallel()
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})
 		_, err := acme.sys.AddComment("jane", a, imageText, false, time.Time{})
@@ -119,6 +123,7 @@ func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
 }
 
 func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
+	t.Parallel()
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share()
 		w.transfers.offline = true
@@ -145,6 +150,7 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 }
 
 func TestLocalImageURLIsSentAsAName(t *testing.T) {
+	t.Parallel()
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share()
 		file := globex.attach(b, "shot.png", "pixels")

@@ -30,6 +30,7 @@ func runInitialSync(t *testing.T, policy model.InitialSyncPolicy, older bool) (w
 }
 
 func TestInitialSyncDecidesWithoutConflict(t *testing.T) {
+	t.Parallel()
 	for _, tc := range []struct {
 		policy model.InitialSyncPolicy
 		older  bool
@@ -45,6 +46,7 @@ func TestInitialSyncDecidesWithoutConflict(t *testing.T) {
 }
 
 func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
+	t.Parallel()
 	for _, way := range []string{"edit here", "skip", "edit there"} {
 		w, acme, globex, a, b := runInitialSync(t, model.InitialSyncHold, false)
 		globex.wantField(b, "title", "globex")
@@ -97,6 +99,7 @@ func (s *site) conflictFields() (out []crdt.Field) {
 }
 
 func TestInitialSyncPolicyDecidesConcurrentCreate(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(20) {
 		for policy, want := range map[model.InitialSyncPolicy]string{model.InitialSyncLocal: "acme", model.InitialSyncPact: "globex"} {
 			_, acme, globex, a, b := runConcurrentCreate(t, seed, policy)
@@ -110,6 +113,7 @@ func TestInitialSyncPolicyDecidesConcurrentCreate(t *testing.T) {
 }
 
 func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(40) {
 		w, acme, globex, a, b := runConcurrentCreate(t, seed, model.InitialSyncHold)
 		acme.wantField(a, "title", "acme")
@@ -139,6 +143,7 @@ func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
 
 // An edit that a rebuilt store emits without a base must not be mistaken for a concurrent create.
 func TestInitialSyncPolicyDoesNotRevertLaterEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	acme.configure(func(sys *model.System) { sys.OnInitialSync = model.InitialSyncLocal })
 	a := acme.createRecord("k", "acme")
@@ -151,6 +156,7 @@ func TestInitialSyncPolicyDoesNotRevertLaterEdit(t *testing.T) {
 }
 
 func TestRestoredHubIsReseeded(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := w.hub.clone()
 	acme.edit(a, "title", "after the backup")
@@ -165,6 +171,7 @@ func TestRestoredHubIsReseeded(t *testing.T) {
 }
 
 func TestFieldClearedDuringStoreLossIsSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"description": value.Null()}, time.Time{}))
 	acme.store = store.NewMemory()
@@ -175,6 +182,7 @@ func TestFieldClearedDuringStoreLossIsSynced(t *testing.T) {
 }
 
 func TestInitialSyncPolicyIgnoresLaterElements(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold} {
 		for name, had := range map[string][]string{"with an existing label": {"one"}, "without labels": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {

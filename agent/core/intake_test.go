@@ -88,6 +88,7 @@ func (s *site) openTicket(title, priority string, labels ...string) connectors.K
 }
 
 func TestRecordIsCreatedOnceItIsAcceptedAndThenStays(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newIntakeWorld(t, 1, `accept: "'dev' in it.labels && it['$site'] == 'acme'"`)
 	a := acme.openTicket("printer", "low")
 	acme.comment(a, "it smokes")
@@ -110,6 +111,7 @@ func TestRecordIsCreatedOnceItIsAcceptedAndThenStays(t *testing.T) {
 }
 
 func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, all := newIntakeWorld(t, 1, `accept: "it.priority == 'high'"`)
 	acme.openTicket("a", "low")
 	acme.openTicket("b", "normal")
@@ -128,6 +130,7 @@ func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
 }
 
 func TestFailingAcceptHoldsTheRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newIntakeWorld(t, 1, `accept: "int(it.title) > 5"`)
 	a := acme.openTicket("printer", "low")
 	w.runUntilIdle()
@@ -140,6 +143,7 @@ func TestFailingAcceptHoldsTheRecord(t *testing.T) {
 
 // A field that was edited after the record was shared follows the lifecycle register in the feed.
 func TestRouteWaitsForTheWholeRecord(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		w, acme, globex, all := newIntakeWorld(t, seed, toSupport)
 		w.runUntilIdle()
@@ -160,6 +164,7 @@ func TestRouteWaitsForTheWholeRecord(t *testing.T) {
 }
 
 func TestRoutedRecordStaysInItsProject(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, all := newIntakeWorld(t, 1, toSupport)
 	a, b := acme.openTicket("a", "low"), acme.openTicket("b", "high")
 	all["desk--sup"].Create("joe", textFields("title", "c", "priority", "low"), time.Time{})
@@ -182,6 +187,7 @@ func TestRoutedRecordStaysInItsProject(t *testing.T) {
 }
 
 func TestRoutesCreateEachRecordOnceDespiteCrashesAndEdits(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(30) {
 		w, acme, globex, all := newIntakeWorld(t, seed, toSupport)
 		a := acme.openTicket("printer", "low")
@@ -203,6 +209,7 @@ func TestRoutesCreateEachRecordOnceDespiteCrashesAndEdits(t *testing.T) {
 }
 
 func TestProjectsOfOneAccountCopyEachOtherOnlyIfAsked(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, desk, dev string
 		ops, other      []string
@@ -228,6 +235,7 @@ func TestProjectsOfOneAccountCopyEachOtherOnlyIfAsked(t *testing.T) {
 }
 
 func TestOneWayFieldNeedsNoWriterInThePact(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newYAMLWorld(t, 1, caps, "priority: {type: text}, description: {type: text}",
 			"title: title, priority: {field: priority, direction: send}, description: {field: description, direction: receive}",
@@ -253,6 +261,7 @@ func TestOneWayFieldNeedsNoWriterInThePact(t *testing.T) {
 }
 
 func TestHelpDeskReceivesCommentsAsNotes(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.Audience = connectors.AudienceCustomer
 	w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: collection<comment>}",
@@ -276,6 +285,7 @@ func TestHelpDeskReceivesCommentsAsNotes(t *testing.T) {
 }
 
 func TestTicketThatMovesBetweenProjectsStaysLinked(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		w, acme, globex, _ := newIntakeWorld(t, seed, toSupport+"\nmatch: \"it.title != 'theirs'\"")
 		globex.related["desk--sup"] = globex.sys.Connector().In("SUP")

@@ -16,6 +16,7 @@ func (s *site) failRead(key connectors.Key, fault model.Fault) {
 }
 
 func TestMalformedRecordIsHeldUntilCorrected(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"new", "linked"} {
 		t.Run(how, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -33,6 +34,7 @@ func TestMalformedRecordIsHeldUntilCorrected(t *testing.T) {
 }
 
 func TestRejectedReadHoldsNothing(t *testing.T) {
+	t.Parallel()
 	_, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.failRead(a, model.Fault{Class: connectors.ClassInvalid, Message: "the redirect was not followed"})
 	acme.wantHoldCodes()

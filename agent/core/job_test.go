@@ -77,6 +77,7 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 }
 
 func TestBackfillSharesPreviouslyExcludedRecords(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 12)
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
@@ -94,6 +95,7 @@ func TestBackfillSharesPreviouslyExcludedRecords(t *testing.T) {
 
 // A dry run has the same counts as a real run, and writes nothing.
 func TestDryRunWritesNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 7)
 	before, notices := acme.sys.Counts(), len(acme.notices)
 	head := w.hub.head
@@ -112,6 +114,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 }
 
 func TestSinceAndFilterExcludeRecords(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 4)
 	w.now += 3_600_000
 	late := acme.sys.Keys()[1]
@@ -134,6 +137,7 @@ func TestSinceAndFilterExcludeRecords(t *testing.T) {
 
 // A backfill continues after a crash at any point.
 func TestBackfillSurvivesCrashes(t *testing.T) {
+	t.Parallel()
 	for steps := 1; steps < 40; steps += 3 {
 		for _, dry := range []bool{false, true} {
 			w, acme, globex := newBackfillWorld(t, 9)
@@ -155,6 +159,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 
 // An edit is synced at once while a job waits for its rate limit.
 func TestLiveEditsOvertakeAJob(t *testing.T) {
+	t.Parallel()
 	_, acme, globex := newBackfillWorld(t, 30)
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 	for acme.work() {
@@ -174,6 +179,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 }
 
 func TestJobWaitsForItsSystem(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newBackfillWorld(t, 3)
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead},
@@ -190,6 +196,7 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 }
 
 func TestJobIsPausedResumedAndCanceled(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 6)
 	setState := func(state model.JobState) effect.CommandResult {
 		return acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
@@ -232,6 +239,7 @@ func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 
 // A resync reads the linked records and emits only differences.
 func TestResyncEmitsOnlyDifferences(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	ops := w.hub.head
 	acme.startJob(model.JobResync, nil)
@@ -264,6 +272,7 @@ func (s *site) configure(change func(*model.System)) {
 // After a tenth of the records, the estimate is within 25%, even if the job was interrupted for an
 // hour.
 func TestETAIgnoresInterruptions(t *testing.T) {
+	t.Parallel()
 	hour := func(s *site) { s.w.now += time.Hour.Milliseconds() }
 	for name, stop := range map[string]func(*site){
 		"nothing": func(*site) {},
@@ -291,6 +300,7 @@ func TestETAIgnoresInterruptions(t *testing.T) {
 }
 
 func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newBackfillWorld(t, 9)
 	acme.step(event.RereadFeed{NowMillis: w.now, Pact: "ops"})
 	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
@@ -304,6 +314,7 @@ func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 }
 
 func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
+	t.Parallel()
 	_, acme, _ := newBackfillWorld(t, 5)
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
@@ -319,6 +330,7 @@ func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
 }
 
 func TestRebindRunsAfterCurrentJob(t *testing.T) {
+	t.Parallel()
 	for _, cancel := range []bool{false, true} {
 		w, acme, globex := newBackfillWorld(t, 3)
 		acme.startJob(model.JobResync, nil)
@@ -340,6 +352,7 @@ func TestRebindRunsAfterCurrentJob(t *testing.T) {
 // Listings, sweeps, rebinds and dry runs do not share records from before BackfillBefore. An edit
 // does, and so does a backfill, even if a brake holds a record until after the job has ended.
 func TestOldRecordsWaitForBackfill(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	wantShared := func(after string, want int) {
@@ -389,6 +402,7 @@ func (w *world) runRandomJobCommand() {
 
 // A job that is canceled while its system is paused does not block the next job.
 func TestCanceledJobInPausedSystemDoesNotBlockNext(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newBackfillWorld(t, 5)
 	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()

@@ -27,6 +27,7 @@ func (s *site) journal(key connectors.Key, f crdt.Field) (out []string) {
 }
 
 func TestJournalRecordsEachStageOfAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	before, there := len(acme.journal(a, "title")), len(globex.journal(b, "title"))
 	acme.edit(a, "title", "new")
@@ -47,6 +48,7 @@ func TestJournalRecordsEachStageOfAnEdit(t *testing.T) {
 }
 
 func TestJournalRecordsConflict(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newConflict(t)
 	for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 		lines := s.journal(key, "title")

@@ -26,6 +26,7 @@ import (
 
 // All references that wait for a record are resolved when it is merged, however many there are.
 func TestAllPendingRefsFollowAMerge(t *testing.T) {
+	t.Parallel()
 	const children = 1010 // more than one step may enqueue
 	w, acme, globex, a, b := newRefWorld(t)
 	for _, s := range w.sites {
@@ -69,6 +70,7 @@ func TestAllPendingRefsFollowAMerge(t *testing.T) {
 }
 
 func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
+	t.Parallel()
 	for _, change := range []string{"moved", "recreated", "released", "discarded"} {
 		t.Run(change, func(t *testing.T) {
 			w, acme, _ := newKeyedWorld(t, 1, nil)
@@ -107,6 +109,7 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 // acme's system already has copies of globex's comments that the store has no links for. They are
 // matched instead of added again.
 func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.comment(b, "#")
 	rec, _ := acme.sys.Get(a)
@@ -126,6 +129,7 @@ func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
 // Only the newest checkpoint distinguishes a value that the partner has replaced from one that a user has
 // set back. An older one would cause a conflict in the first case, and lose the edit in the second.
 func TestRebuiltStoreFindsAmendedCheckpoints(t *testing.T) {
+	t.Parallel()
 	for seed := range 2 * seeds(t) {
 		w, keys := newBulkWorld(t, seed, 16)
 		acme, globex := w.sites[0], w.sites[1]
@@ -195,6 +199,7 @@ func TestRebuiltStoreFindsAmendedCheckpoints(t *testing.T) {
 
 // A record that leads every bulk change would collect the amendments of all others until its batch is full.
 func TestFullBatchDoesNotEndBatching(t *testing.T) {
+	t.Parallel()
 	const leading, perStep = 3, 100
 	w, keys := newBulkWorld(t, 2, leading)
 	w.sites = w.sites[:1]
@@ -215,6 +220,7 @@ func TestFullBatchDoesNotEndBatching(t *testing.T) {
 }
 
 func TestUnwritableEntriesAreBatched(t *testing.T) {
+	t.Parallel()
 	solo := newSoloSite(t)
 	globex := solo.w.sites[1]
 	globex.addManyComments("jane", globex.sys.Keys()[0], "#")
@@ -230,6 +236,7 @@ func TestUnwritableEntriesAreBatched(t *testing.T) {
 }
 
 func TestDeletedEntriesAreBatched(t *testing.T) {
+	t.Parallel()
 	// Deleting all comments looks like a restored system, and holds every delete. If one is kept,
 	// the delete brake applies instead, and lets one delete pass. Each is two ops.
 	for kept, kind := range []model.BrakeKind{model.BrakeRestored, model.BrakeDeleteOut} {
@@ -245,6 +252,7 @@ func TestDeletedEntriesAreBatched(t *testing.T) {
 }
 
 func TestMovedFilesAreBatched(t *testing.T) {
+	t.Parallel()
 	solo := newSoloSite(t)
 	for _, file := range append(solo.addManyFiles(), solo.addManyFiles()...) {
 		solo.step(event.AttachmentRead{NowMillis: solo.clock(), System: "desk", Key: solo.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
@@ -256,6 +264,7 @@ func TestMovedFilesAreBatched(t *testing.T) {
 
 // Many long comments are split over several transactions, because a real store limits their size.
 func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	metered := &meteredStore{Store: acme.store}
 	acme.store = metered
@@ -274,6 +283,7 @@ func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
 
 // A new record does not wait behind a bulk load, even where creates run one at a time.
 func TestNewRecordOvertakesBulkLoad(t *testing.T) {
+	t.Parallel()
 	const n = 150
 	for _, correlation := range []bool{true, false} {
 		caps := memory.All()
@@ -319,6 +329,7 @@ func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 
 // An edit waits neither for a bulk load to be read nor for the partner to create its records.
 func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
+	t.Parallel()
 	const n = 150
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.createAndList(n)
@@ -348,6 +359,7 @@ func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
 }
 
 func TestDisclosureTakesSeveralSteps(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	w.sites = w.sites[:1]
 	const n = 400 // more than one step scans or publishes

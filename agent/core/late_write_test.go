@@ -86,6 +86,7 @@ var correlationModes = map[string]func(*connectors.Capabilities){
 }
 
 func TestCreateThatLandsDuringTheWaitIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, _ := newLateWriteWorld(t, change, memory.CallCreate, 30*time.Second)
@@ -102,6 +103,7 @@ func TestCreateThatLandsDuringTheWaitIsNotRepeated(t *testing.T) {
 }
 
 func TestOnlyTheAmbiguousRecordWaitsAndARestartKeepsItsWait(t *testing.T) {
+	t.Parallel()
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newLateWriteWorld(t, change, memory.CallCreate, 1000*time.Hour)
@@ -128,6 +130,7 @@ func TestOnlyTheAmbiguousRecordWaitsAndARestartKeepsItsWait(t *testing.T) {
 }
 
 func TestIdempotentCreateIsRetriedWithoutTheWait(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newLateWriteWorld(t, func(c *connectors.Capabilities) { c.IdempotentCreate = true }, memory.CallCreate, 1000*time.Hour)
 	acme.createTicket("fan")
 	w.runFor(20 * time.Second)
@@ -135,6 +138,7 @@ func TestIdempotentCreateIsRetriedWithoutTheWait(t *testing.T) {
 }
 
 func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
+	t.Parallel()
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, _ := newLateWriteWorld(t, change, memory.CallCreate, 4*time.Minute)
@@ -154,6 +158,7 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 }
 
 func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
+	t.Parallel()
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
 		t.Run(string(call), func(t *testing.T) {
 			w, acme, globex, a, b := newLateWriteWorld(t, nil, call, 0)
@@ -176,6 +181,7 @@ func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
 }
 
 func TestDuplicateRecordThatCannotBeDeletedIsHeld(t *testing.T) {
+	t.Parallel()
 	cases := map[string]struct {
 		change func(*connectors.Capabilities)
 		faults []memory.Fault
@@ -228,6 +234,7 @@ var addEntry = map[connectors.Collection]func(*site, connectors.Key) (string, er
 }
 
 func TestLateEntryIsNeverExported(t *testing.T) {
+	t.Parallel()
 	noDeletes := func(c *connectors.Capabilities) {
 		c.EditCollections(func(_ connectors.Collection, entries *connectors.CollectionCapabilities) bool {
 			entries.Delete = false
@@ -268,6 +275,7 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 }
 
 func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAddEntry, 1000*time.Hour)
 	acme.comment(a, "smokes")
 	_, err := globex.conn.WriteOne(t.Context(), connectors.Write{
@@ -283,6 +291,7 @@ func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T)
 }
 
 func TestLateUpdateOfAnEntryIsUndone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallUpdateEntry, 3*time.Minute)
 	entry := acme.comment(a, "smokes")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"})
@@ -303,6 +312,7 @@ func unconditionalWithoutHistory(c *connectors.Capabilities) {
 }
 
 func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*connectors.Capabilities){"history": unconditional, "no history": unconditionalWithoutHistory} {
 		for editor := range 2 {
 			t.Run(name+" "+[]string{"remote", "local"}[editor], func(t *testing.T) {
@@ -325,6 +335,7 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 }
 
 func TestEditThatALateUpdateOverwroteUnreadIsRecovered(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newLateWriteWorld(t, unconditional, memory.CallUpdate, time.Minute)
 	acme.edit(a, "title", "v1")
 	w.runFor(10 * time.Second)
@@ -337,6 +348,7 @@ func TestEditThatALateUpdateOverwroteUnreadIsRecovered(t *testing.T) {
 }
 
 func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
+	t.Parallel()
 	for _, want := range []string{"done", "open"} {
 		t.Run(want, func(t *testing.T) {
 			w, acme, globex, a, b := newLateWriteWorld(t, unconditionalWithoutHistory, memory.CallUpdate, time.Minute)
@@ -360,6 +372,7 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 }
 
 func TestLateCounterDeltaIsNotExported(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*connectors.Capabilities){"history": unconditional, "no history": unconditionalWithoutHistory} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newLateWriteWorld(t, change, memory.CallUpdate, time.Minute)

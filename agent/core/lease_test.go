@@ -34,6 +34,7 @@ func (s *site) incarnation() (n uint64) {
 // A running copy stops permanently when it learns of a newer one from the feed, a handshake or a
 // refusal. It drops the effects of that step.
 func TestNewerCopySupersedesRunningOne(t *testing.T) {
+	t.Parallel()
 	for name, newerCopyEvent := range map[string]func(w *world, acme *site, newer crdt.Author) event.Event{
 		"feed": func(w *world, acme *site, newer crdt.Author) event.Event {
 			lease := *w.hub.registers[crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.LeaseRecord(), Field: crdt.LinkField("acme", "main")}]
@@ -79,6 +80,7 @@ func TestNewerCopySupersedesRunningOne(t *testing.T) {
 // If a store is lost together with its recovery key, no record is duplicated. A record that may be
 // shared already is held until an operator confirms that it is new.
 func TestLostRecoveryKeyDuplicatesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	a := acme.createRecord("", "printer")

@@ -16,6 +16,7 @@ import (
 // affect its lifecycle state. An undefined transition would fail a step, and with it the test. The
 // runs together must reach every state.
 func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
+	t.Parallel()
 	policies := []model.DeletePolicy{{}, {Ignore: true}, {Delete: true}, {Comment: "deleted", Set: textFields("status", "done")}}
 	reached := map[shadow.State]bool{}
 	for seed := range uint64(100) {
@@ -81,6 +82,7 @@ func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
 }
 
 func TestDeleteByHandClosesHoldOfRemoteDelete(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newScopedWorld(t)
 	allowDeletes(w, model.DeletePolicy{}, "acme", "globex")
 	w.must(globex.sys.Delete(b))

@@ -34,6 +34,7 @@ func (w *world) wantNoCreatesOrDeletes() {
 // While unlinked, both records stay and nothing syncs between them. No record is created, even
 // after the store is lost.
 func TestUnlinkAndLinkAgain(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := acme.recordOf(a)
 	if got := acme.unlink(id, a); got != (effect.CommandResult{}) {
@@ -68,6 +69,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 
 // A refused or redundant command changes nothing.
 func TestInvalidLinkCommandsAreRefused(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	other := acme.createRecord("", "another")
 	w.runUntilIdle()
@@ -96,6 +98,7 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 // source. Afterward, the target has the source's newer values, and the source's local records are
 // unlinked and held. After the unmerge, both records sync separately again.
 func TestMergeAndItsUndo(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
@@ -147,6 +150,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 
 // An edit of the merge source by a site that has not received the merge is not lost.
 func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, func(c *connectors.Capabilities) { *c = memory.All() })
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
@@ -166,6 +170,7 @@ func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 }
 
 func TestMergeDuringACreate(t *testing.T) {
+	t.Parallel()
 	for name, isTarget := range map[string]bool{"of the target": true, "of the source": false} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, b := newSharedTicket(t, nil)
@@ -198,6 +203,7 @@ func TestMergeDuringACreate(t *testing.T) {
 }
 
 func TestRereadUnmergeDoesNotUndoUnlink(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, merge := newMergeableRecords(t)
 	for _, undo := range []bool{false, true} {
 		merge(undo)
@@ -212,6 +218,7 @@ func TestRereadUnmergeDoesNotUndoUnlink(t *testing.T) {
 }
 
 func TestLostStoreKeepsManualLink(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id, other := acme.recordOf(a), acme.createRecord("", "the right one")
 	acme.unlink(id, a)
@@ -225,6 +232,7 @@ func TestLostStoreKeepsManualLink(t *testing.T) {
 }
 
 func TestStaleStoreRecoversAnUnlink(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := acme.store.(*store.Memory).Clone()
 	acme.unlink(acme.recordOf(a), a)
@@ -240,6 +248,7 @@ func TestStaleStoreRecoversAnUnlink(t *testing.T) {
 // A merge or unmerge relinks a local record. If that record has left the scope, it must not sync
 // again.
 func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
+	t.Parallel()
 	for _, leaves := range []string{"before the merge", "unnoticed", "before the undo"} {
 		t.Run(leaves, func(t *testing.T) {
 			w, acme, globex, a, _ := newScopedWorld(t)
@@ -275,6 +284,7 @@ func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 }
 
 func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
+	t.Parallel()
 	for name, same := range map[string]bool{"linked again": true, "unless it is another record": false} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -299,6 +309,7 @@ func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
 
 // In an initial sync, the agent's own write does not count as a local edit, however recent it is.
 func TestOwnLateWriteLosesInitialSync(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := globex.recordOf(b)
 	acme.edit(a, "title", "older")

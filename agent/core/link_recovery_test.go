@@ -46,6 +46,7 @@ func (s *site) wantLinkedTo(key connectors.Key, want crdt.RecordID) {
 }
 
 func TestManualLinkSurvivesStoreLoss(t *testing.T) {
+	t.Parallel()
 	forEachStoreLoss(t, func(_ *world, s *site, keys []connectors.Key, loseStore func()) {
 		id, tried := s.recordOf(keys[0]), keys[:1:1]
 		for range 2 {
@@ -61,6 +62,7 @@ func TestManualLinkSurvivesStoreLoss(t *testing.T) {
 }
 
 func TestSwappedLinksSurviveStoreLoss(t *testing.T) {
+	t.Parallel()
 	forEachStoreLoss(t, func(_ *world, s *site, keys []connectors.Key, loseStore func()) {
 		one, two := s.recordOf(keys[0]), s.recordOf(keys[1])
 		s.unlink(one, "")
@@ -74,6 +76,7 @@ func TestSwappedLinksSurviveStoreLoss(t *testing.T) {
 }
 
 func TestOldLinkOpInFeedDoesNotUndoUnlink(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	key := acme.createRecord("", "second")
 	acme.observe(key)

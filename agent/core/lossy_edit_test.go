@@ -35,6 +35,7 @@ func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map
 
 // Markup that a system cannot represent survives edits made in that system.
 func TestEditInLossySystemKeepsMarkup(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	sys := globex.cfg.Systems["desk"]
 	sys.Binding = plainTextBinding{}

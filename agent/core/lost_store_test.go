@@ -24,6 +24,7 @@ func (s *site) loseStore() {
 }
 
 func TestLostStoreUnknownToHubDuplicatesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	globex.observe(globex.createRecord("", "printer"))
@@ -37,6 +38,7 @@ func TestLostStoreUnknownToHubDuplicatesNothing(t *testing.T) {
 }
 
 func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	a := acme.createRecord("", "half")
 	acme.observe(a)
@@ -58,6 +60,7 @@ func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 }
 
 func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "for all")
 	w.must(acme.sys.UpdateEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
@@ -68,6 +71,7 @@ func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
 }
 
 func TestLostStoreDoesNotRecreateDeletedCopy(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	acme.applyFeedOnly()
@@ -84,6 +88,7 @@ func TestLostStoreDoesNotRecreateDeletedCopy(t *testing.T) {
 
 // Rebuilding a link is not an initial sync, so the initial sync policy must not revert any edit.
 func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
+	t.Parallel()
 	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -107,6 +112,7 @@ func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
 // A record that left the scope has a null link at the hub. That must not be mistaken for a link
 // that cannot be decrypted, which would hold new records.
 func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
+	t.Parallel()
 	for _, correlation := range []bool{true, false} {
 		w, acme, globex, a, b := newScopedWorld(t)
 		acme.configure(func(sys *model.System) { sys.Capabilities.Correlation = correlation })
@@ -126,6 +132,7 @@ func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
 // Without correlation keys, only the link shows that a local record is a copy. The copy must not be
 // shared as a new record if the store is lost while it is out of scope.
 func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = false })
 	globex.rebind(testBinding{inScope: notLowPriority})
 	acme.edit(a, "title", "second")
@@ -140,6 +147,7 @@ func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
 }
 
 func TestLostStoreDoesNotRepeatDeleteComment(t *testing.T) {
+	t.Parallel()
 	for _, internal := range []bool{true, false} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
 		allowDeletes(w, model.DeletePolicy{Comment: "gone", Set: textFields("status", "done")}, "acme")
@@ -155,6 +163,7 @@ func TestLostStoreDoesNotRepeatDeleteComment(t *testing.T) {
 }
 
 func TestLostStoreWithRestoredHubCreatesOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	acme.applyFeedOnly()
@@ -166,6 +175,7 @@ func TestLostStoreWithRestoredHubCreatesOnce(t *testing.T) {
 }
 
 func TestLostStoreWithEmptyHubCreatesOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	globex.applyFeedOnly()
@@ -181,6 +191,7 @@ func TestLostStoreWithEmptyHubCreatesOnce(t *testing.T) {
 }
 
 func TestLostStoreDetectsRecordThatLeftScope(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newScopedWorld(t)
 	acme.setInScope(a, false)
 	acme.edit(a, "title", "not for them")
@@ -194,6 +205,7 @@ func TestLostStoreDetectsRecordThatLeftScope(t *testing.T) {
 }
 
 func TestLostStoreWithoutItsKeyDuplicatesNoComment(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "from acme")
 	globex.comment(b, "from globex")

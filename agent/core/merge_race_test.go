@@ -118,6 +118,7 @@ func (w *mergeRace) wantEverywhere(want ...string) {
 
 // A user edits a value that lacks the other site's edit, because the merge is not written yet.
 func TestEditBeforeMergeIsWritten(t *testing.T) {
+	t.Parallel()
 	for _, published := range []bool{false, true} {
 		t.Run(fmt.Sprint("published ", published), func(t *testing.T) {
 			eachMergedField(t, memory.All(), func(w *mergeRace) {
@@ -136,6 +137,7 @@ func TestEditBeforeMergeIsWritten(t *testing.T) {
 }
 
 func TestEditBeforeLosingMergeIsWritten(t *testing.T) {
+	t.Parallel()
 	eachMergedField(t, memory.All(), func(w *mergeRace) {
 		w.startMerge()
 		w.add(w.initech, "d")
@@ -153,6 +155,7 @@ func TestEditBeforeLosingMergeIsWritten(t *testing.T) {
 }
 
 func TestWriteOfMergeOverwritesEdit(t *testing.T) {
+	t.Parallel()
 	unconditional := memory.All()
 	unconditional.Conditional = false
 	eachMergedField(t, unconditional, func(w *mergeRace) {
@@ -163,6 +166,7 @@ func TestWriteOfMergeOverwritesEdit(t *testing.T) {
 }
 
 func TestRefusedEditOnMergeIsHeld(t *testing.T) {
+	t.Parallel()
 	eachMergedField(t, memory.All(), func(w *mergeRace) {
 		w.startMerge()
 		w.exchange(w.acme)
@@ -178,6 +182,7 @@ func TestRefusedEditOnMergeIsHeld(t *testing.T) {
 // The hub acknowledges a repeated op with its current offset. The feed may have delivered all
 // changes of the record by then, so that no further one triggers the write.
 func TestMergeIsWrittenAfterLateAcknowledgment(t *testing.T) {
+	t.Parallel()
 	eachMergedField(t, memory.All(), func(w *mergeRace) {
 		w.add(w.acme, "b")
 		w.add(w.globex, "c")
@@ -209,6 +214,7 @@ func TestMergeIsWrittenAfterLateAcknowledgment(t *testing.T) {
 // Both sites edit twice, starting from the same version. The conflict of their first edits does not
 // make that version an uncertain base.
 func TestRepeatedEditsOfOneVersionAreMerged(t *testing.T) {
+	t.Parallel()
 	eachMergedField(t, memory.All(), func(w *mergeRace) {
 		for i, name := range []string{"b", "c", "d", "e"} {
 			w.add(w.sites[i%2], name)

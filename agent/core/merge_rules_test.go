@@ -162,6 +162,7 @@ func (s *site) hasOpenIntent() bool {
 }
 
 func TestOpBaseIsTheObservedVersion(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	first := acme.register(a, "title")
 	acme.edit(a, "title", "second")
@@ -185,6 +186,7 @@ func TestOpBaseIsTheObservedVersion(t *testing.T) {
 }
 
 func TestOwnOpInFeedWritesNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
@@ -194,6 +196,7 @@ func TestOwnOpInFeedWritesNothing(t *testing.T) {
 }
 
 func TestOpWithRefusedStampIsReissued(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.hub.maxClockDrift, w.clockAhead = 5000, 600_000
 	acme.edit(a, "title", "from the future")
@@ -209,6 +212,7 @@ func TestOpWithRefusedStampIsReissued(t *testing.T) {
 }
 
 func TestRefusedOpIsHeldUntilTheNextEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "refused")
 	acme.observe(a)
@@ -236,6 +240,7 @@ func TestRefusedOpIsHeldUntilTheNextEdit(t *testing.T) {
 }
 
 func TestCrashAroundAWrite(t *testing.T) {
+	t.Parallel()
 	noHistory := func(c *connectors.Capabilities) { c.History = false }
 	for _, tc := range []struct {
 		name          string
@@ -281,6 +286,7 @@ func TestCrashAroundAWrite(t *testing.T) {
 }
 
 func TestOverwrittenEditIsRecoveredFromHistory(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
 	acme.edit(a, "title", "second")
 	acme.observe(a)
@@ -298,6 +304,7 @@ func TestOverwrittenEditIsRecoveredFromHistory(t *testing.T) {
 }
 
 func TestCompareAndSetProtectsConcurrentEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "second")
 	acme.observe(a)
@@ -312,6 +319,7 @@ func TestCompareAndSetProtectsConcurrentEdit(t *testing.T) {
 }
 
 func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormLower, Duration: 2 * time.Second,
 	})
@@ -329,6 +337,7 @@ func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
 }
 
 func TestUndeclaredNormalizationConverges(t *testing.T) {
+	t.Parallel()
 	minimal := func(c *connectors.Capabilities) {
 		c.History, c.Conditional, c.WriteRevision, c.Revisions = false, false, false, false
 	}
@@ -347,6 +356,7 @@ func TestUndeclaredNormalizationConverges(t *testing.T) {
 }
 
 func TestDeleteWithoutGrantIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
@@ -361,6 +371,7 @@ func TestDeleteWithoutGrantIsHeld(t *testing.T) {
 }
 
 func TestGrantedDeleteListsObservedVersions(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		p := tickets()
@@ -380,6 +391,7 @@ func TestGrantedDeleteListsObservedVersions(t *testing.T) {
 }
 
 func TestEqualValuesDoNotConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "open")
 	acme.observe(a)

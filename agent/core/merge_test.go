@@ -5,6 +5,7 @@ import "testing"
 // The newest value of both records wins, whether an older edit of the merge target arrives before
 // the merge or after it.
 func TestMergeWinsOverDelayedOlderEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	remoteKeys := globex.counterparts(acme, keys)
 	acme.edit(keys[0], "title", "same")

@@ -94,6 +94,7 @@ func (c *twoCompanies) want(atAcme, atGlobex string) {
 }
 
 func TestEachCompanyKeepsItsOwnAssignee(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, "", func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		c.want(ana, "")
@@ -111,6 +112,7 @@ func TestEachCompanyKeepsItsOwnAssignee(t *testing.T) {
 }
 
 func TestPersonKnownToBothCompaniesSyncs(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, "", func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		c.assign(c.globex, kim, ana, kim)
@@ -125,6 +127,7 @@ func TestPersonKnownToBothCompaniesSyncs(t *testing.T) {
 }
 
 func TestConcurrentAssignmentsOfOwnPeopleDoNotConflict(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, "", func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share()
 		c.acme.edit(c.a, "assignee", ana)
@@ -142,6 +145,7 @@ func TestConcurrentAssignmentsOfOwnPeopleDoNotConflict(t *testing.T) {
 
 // The feed skips the versions that were replaced while an agent was offline.
 func TestUnassignmentAfterASkippedVersion(t *testing.T) {
+	t.Parallel()
 	for _, s := range []struct{ atGlobex, next, want string }{{kim, ana, kim}, {sam, pat, ""}} {
 		eachTwoCompanies(t, "", func(_ *testing.T, c *twoCompanies) {
 			c.a, c.b = c.share()
@@ -159,6 +163,7 @@ func TestUnassignmentAfterASkippedVersion(t *testing.T) {
 }
 
 func TestUnknownPersonIsNotLookedUpAgain(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, "", func(t *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		c.assign(c.globex, kim, ana, kim)
@@ -179,6 +184,7 @@ func TestUnknownPersonIsNotLookedUpAgain(t *testing.T) {
 }
 
 func TestFallbackUser(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, ", fallback: "+fallback, func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		c.want(ana, fallback)
@@ -193,6 +199,7 @@ func TestFallbackUser(t *testing.T) {
 }
 
 func TestRejectedFallbackUserOpensAHold(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, ", fallback: "+al, func(t *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		if h := c.globex.holds()["assignee"]; h.Code != "system.invalid" {
@@ -202,6 +209,7 @@ func TestRejectedFallbackUserOpensAHold(t *testing.T) {
 }
 
 func TestUnmappedAppliesToAReceivedPerson(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, ", unmapped: clear", func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", sam)
 		c.assign(c.acme, ana, ana, "")
@@ -216,6 +224,7 @@ func TestUnmappedAppliesToAReceivedPerson(t *testing.T) {
 }
 
 func TestNewRowInThePeopleTableAssignsThePerson(t *testing.T) {
+	t.Parallel()
 	eachTwoCompanies(t, "", func(_ *testing.T, c *twoCompanies) {
 		c.a, c.b = c.share("assignee", ana)
 		c.globex.reload(assigneeRule(", people: {" + ana + ": guest-ana}"))
@@ -228,6 +237,7 @@ func TestNewRowInThePeopleTableAssignsThePerson(t *testing.T) {
 }
 
 func TestUnidentifiedPersonIsJournaled(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, assignee: {field: assignee, match_by: email, unmapped: keep}"
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, _ := newYAMLWorld(t, 1, caps, "assignee: {type: person, share: [email]}", rules, rules)

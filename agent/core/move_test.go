@@ -35,6 +35,7 @@ func (s *site) failReads(key connectors.Key) {
 // A move looks like a delete and a new record with the same natural key. The delete is therefore
 // sent only after the agent has listed and read the new records.
 func TestMoveIsNotADelete(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, old := newDeleteSyncWorld(t)
 	b := globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(old))
@@ -59,6 +60,7 @@ func TestMoveIsNotADelete(t *testing.T) {
 }
 
 func TestUnreadableRecordDelaysDeleteAtMostAnHour(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a := newDeleteSyncWorld(t)
 	acme.failReads(acme.createRecord("k2", "broken"))
 	w.must(acme.sys.Delete(a))
@@ -70,6 +72,7 @@ func TestUnreadableRecordDelaysDeleteAtMostAnHour(t *testing.T) {
 }
 
 func TestDeferredDeleteIsBraked(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a := newDeleteSyncWorld(t)
 	other := acme.createRecord("k2", "two")
 	w.runUntilIdle()
@@ -84,6 +87,7 @@ func TestDeferredDeleteIsBraked(t *testing.T) {
 }
 
 func TestMovedRecordCountsOnce(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a := newDeleteSyncWorld(t)
 	_, err := acme.sys.Move(a)
 	w.must(err)

@@ -122,6 +122,7 @@ func (w *world) wantAgentCreates(t *testing.T, want int) {
 // At initial sync, records with the same key are linked by the policy and without a conflict. Only
 // the missing records are created.
 func TestInitialSyncLinksByNaturalKey(t *testing.T) {
+	t.Parallel()
 	for _, sequential := range []bool{true, false} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
 		for i := range 5 {
@@ -154,6 +155,7 @@ func TestInitialSyncLinksByNaturalKey(t *testing.T) {
 // A record keeps its ID when its key changes, and is found by its current key. The old key can be
 // used for another record.
 func TestRecordKeepsIDWhenKeyChanges(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	a := acme.createRecord("old", "one")
 	w.runUntilIdle()
@@ -186,6 +188,7 @@ func TestRecordKeepsIDWhenKeyChanges(t *testing.T) {
 
 // Records that were shared before the pact got a natural key are found by that key.
 func TestPactGetsANaturalKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		p := keyedTickets()
@@ -209,6 +212,7 @@ func TestPactGetsANaturalKey(t *testing.T) {
 // If an out-of-scope record has the key of an incoming one, it is neither duplicated nor shared. An
 // operator decides.
 func TestNaturalKeyOfOutOfScopeRecordIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	acme.setBinding(keyedBinding{testBinding{inScope: func(local map[string]value.Value) bool { return local["status"].AsText() != "new" }}})
 	a := acme.createRecord("k1", "private")
@@ -229,6 +233,7 @@ func TestNaturalKeyOfOutOfScopeRecordIsHeld(t *testing.T) {
 
 // A receive-only system links its existing records by natural key.
 func TestReceiverAdoptsByNaturalKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	globex.setBinding(keyedBinding{testBinding{receiveOnly: []crdt.Field{"description", "sku", "status", "title"}}})
 	b := globex.createRecord("k1", "theirs")
@@ -244,6 +249,7 @@ func TestReceiverAdoptsByNaturalKey(t *testing.T) {
 // Of two local records with the same key, one is shared. When that is deleted, the other replaces
 // it. Nothing is deleted or created elsewhere.
 func TestTwoLocalRecordsWithOneKey(t *testing.T) {
+	t.Parallel()
 	for _, evidence := range []bool{true, false} {
 		w, acme, globex := newKeyedWorld(t, 1, func(c *connectors.Capabilities) { c.DeleteEvidence = evidence })
 		for _, s := range w.sites {
@@ -271,6 +277,7 @@ func TestTwoLocalRecordsWithOneKey(t *testing.T) {
 // A record that is created with the key of a deleted one revives it. It emits every field,
 // including empty ones, so that no old value remains.
 func TestRecreatedRecordRevivesDeletedOne(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
@@ -299,6 +306,7 @@ func TestRecreatedRecordRevivesDeletedOne(t *testing.T) {
 // An empty field is emitted even if it was empty in the deleted record too, and the pact has had a
 // value since.
 func TestRecreatedRecordClearsUnseenValue(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
@@ -318,6 +326,7 @@ func TestRecreatedRecordClearsUnseenValue(t *testing.T) {
 
 // A recreated record has only its current labels.
 func TestRecreatedRecordReplacesLabels(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
@@ -349,6 +358,7 @@ func (labeledBinding) Fields() []crdt.Field {
 // A record that is older than the delete of its key is not a recreation, and does not revive the
 // deleted record.
 func TestNoResurrectionByNaturalKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
@@ -378,6 +388,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 // TestRandomNaturalKeys lets users at two sites create, edit, delete and recreate records with a
 // few keys, with crashes and lost responses. In the end each key is one record at all sites.
 func TestRandomNaturalKeys(t *testing.T) {
+	t.Parallel()
 	for seed := uint64(1); seed <= seeds(t); seed++ {
 		w, acme, globex := newKeyedWorld(t, seed, nil, flakyFaults[:3]...)
 		for _, s := range w.sites {
@@ -462,6 +473,7 @@ func newStore() store.Store { return store.NewMemory() }
 
 // An operator lets the second of two local records with one key sync instead of the first.
 func TestDuplicateReplacesItsRival(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	one := acme.createRecord("k1", "one")
 	w.runUntilIdle()

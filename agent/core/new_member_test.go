@@ -82,6 +82,7 @@ func (s *site) wantNoSecret(earlier ...*modelHub) {
 }
 
 func TestNewMemberGetsOnlyCurrentValues(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "description", "secret draft")
 	acme.setLabels(a, "kept", "secret")
@@ -130,6 +131,7 @@ func TestNewMemberGetsOnlyCurrentValues(t *testing.T) {
 }
 
 func TestNewMemberGetsARecordOnlyWhenItIsSharedAgain(t *testing.T) {
+	t.Parallel()
 	for name, setShared := range sharingSwitches {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, _ := newScopedWorld(t)
@@ -156,6 +158,7 @@ func TestNewMemberGetsARecordOnlyWhenItIsSharedAgain(t *testing.T) {
 }
 
 func TestNewMemberGetsNoRecordWhoseLossWasNotListed(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	key := acme.createTicket("secret plan")
 	w.runUntilIdle()
@@ -168,6 +171,7 @@ func TestNewMemberGetsNoRecordWhoseLossWasNotListed(t *testing.T) {
 }
 
 func TestHostileNewMemberGainsNothingByUndeleting(t *testing.T) {
+	t.Parallel()
 	for name, setShared := range sharingSwitches {
 		t.Run(name, func(t *testing.T) {
 			w, acme, _, _, _ := newScopedWorld(t)
@@ -189,6 +193,7 @@ func TestHostileNewMemberGainsNothingByUndeleting(t *testing.T) {
 }
 
 func TestNewMemberGetsOnlyFieldsThatItMayRead(t *testing.T) {
+	t.Parallel()
 	limit := func(readers ...crdt.Site) func(*pact.Pact) {
 		return func(p *pact.Pact) {
 			pactField(p, "description").Readers, pactField(p, "comments").Readers = readers, readers
@@ -221,6 +226,7 @@ func TestNewMemberGetsOnlyFieldsThatItMayRead(t *testing.T) {
 }
 
 func TestNewMemberGetsOpsThatArriveLateWithAnOldKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.sites = w.sites[:1]
 	initech := w.admit("initech")
@@ -239,6 +245,7 @@ func TestNewMemberGetsOpsThatArriveLateWithAnOldKey(t *testing.T) {
 }
 
 func TestLaterMemberPassesValuesOnAfterTheirAuthorsHaveLeft(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.comment(a, "hello")
 	w.admit("initech")
@@ -251,6 +258,7 @@ func TestLaterMemberPassesValuesOnAfterTheirAuthorsHaveLeft(t *testing.T) {
 }
 
 func TestNewMemberMatchesNaturalKeysOnceTheyAreDisclosed(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newKeyedWorld(t, 1, nil)
 	a := acme.createRecord("AB-1", "printer")
 	w.runUntilIdle()
@@ -272,6 +280,7 @@ func TestNewMemberMatchesNaturalKeysOnceTheyAreDisclosed(t *testing.T) {
 
 // A sweep reads one record a second.
 func TestNewMemberDoesNotWaitForUnsharedRecords(t *testing.T) {
+	t.Parallel()
 	for _, sweeping := range []bool{false, true} {
 		w, acme, _, a, _ := newScopedWorld(t)
 		acme.configure(func(sys *model.System) { sys.Capabilities.ReadBatch = 1 })

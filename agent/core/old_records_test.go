@@ -36,6 +36,7 @@ func keysRead(effects []effect.Effect) (keys []connectors.Key) {
 }
 
 func TestListingDecidesWhichRecordsAreRead(t *testing.T) {
+	t.Parallel()
 	own := func(item connectors.Item) connectors.Item {
 		item.Summary.Foreign = false
 		return item
@@ -72,6 +73,7 @@ func TestListingDecidesWhichRecordsAreRead(t *testing.T) {
 }
 
 func TestSweepsAndJobsReadOnlyRecordsThatMayMatch(t *testing.T) {
+	t.Parallel()
 	for name, kind := range map[string]model.JobKind{"sweep": 0, "backfill": model.JobBackfill, "rebind": model.JobRebind} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 3, memory.All())
@@ -104,6 +106,7 @@ func TestSweepsAndJobsReadOnlyRecordsThatMayMatch(t *testing.T) {
 }
 
 func TestBacklogTakesRecentRecordsFirst(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 3, memory.All())
 	acme := w.sites[0]
 	w.runUntilIdle()

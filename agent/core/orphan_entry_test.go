@@ -10,6 +10,7 @@ import (
 )
 
 func TestLostStoreRecognizesEntriesFromBeforeMove(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	b := globex.createRecord("k1", "old")
 	w.runUntilIdle()
@@ -36,6 +37,7 @@ func TestLostStoreRecognizesEntriesFromBeforeMove(t *testing.T) {
 
 // A file is identified by its content, not by its name and size.
 func TestFilesGetNewKeysInAMove(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	b := globex.createRecord("k1", "old")
 	w.runUntilIdle()
@@ -59,6 +61,7 @@ func TestFilesGetNewKeysInAMove(t *testing.T) {
 // A long collection is processed in several steps. After a store loss, the entries that a step has
 // not reached yet must not count as missing and be written again.
 func TestLostStoreDoesNotCopyOwnEntries(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	for i := range 20 {
 		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10))
@@ -73,6 +76,7 @@ func TestLostStoreDoesNotCopyOwnEntries(t *testing.T) {
 // A step processes a limited number of bytes, and a held entry does not count toward them.
 // Otherwise every step would stop at it and request another read.
 func TestOversizeCommentDoesNotBlockLaterOnes(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{strings.Repeat("x", 2<<20), "next"} {
 		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})

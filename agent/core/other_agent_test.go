@@ -61,6 +61,7 @@ func (s *site) wantOnlyHolds(n int, code, text string) {
 // An agent whose system has the name of another agent's system syncs nothing, and leaves that
 // agent's links alone.
 func TestSystemNameOfAnotherAgent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	id, lab := acme.recordOf(a), w.addLabAgent()
 	own := lab.createRecord("", "scanner")
@@ -88,6 +89,7 @@ func TestSystemNameOfAnotherAgent(t *testing.T) {
 
 // The links of an agent that is no longer in the pact count as lost, and may be replaced.
 func TestSystemNameOfFormerAgent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	id, lab := acme.recordOf(a), w.addLabAgent()
 	w.runUntilIdle()

@@ -44,6 +44,7 @@ func (s *shop) wantPerson(key connectors.Key, stage, consent string) {
 }
 
 func TestUnsubscribeReachesRecordOfSiblingBinding(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(12) {
 		w, acme, globex, lead, customer := newLeadAndCustomer(t, seed, true)
 		globex.wantAlerts(1, "key.out_of_scope", "is a customer here")
@@ -64,6 +65,7 @@ func TestUnsubscribeReachesRecordOfSiblingBinding(t *testing.T) {
 }
 
 func TestWriteOfSiblingBindingIsNotReverted(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, lead, customer := newLeadAndCustomer(t, 1, true)
 	globex.set("customer", customer, "stage", "lead") // both bindings sync her now
 	w.runUntilIdle()
@@ -74,6 +76,7 @@ func TestWriteOfSiblingBindingIsNotReverted(t *testing.T) {
 }
 
 func TestUnsubscribeDoesNotReachUnsharedRecord(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, lead, customer := newLeadAndCustomer(t, 1, false)
 	acme.set("customer", lead, "consent", "unsubscribed")
 	w.runUntilIdle()
@@ -87,6 +90,7 @@ func TestUnsubscribeDoesNotReachUnsharedRecord(t *testing.T) {
 
 // The message must not send an operator looking for a duplicate that the system does not show.
 func TestDuplicateOfHeldKeyIsExplained(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	ana := acme.addCustomer("ana")
 	w.runUntilIdle()

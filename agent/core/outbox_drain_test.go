@@ -15,6 +15,7 @@ import (
 
 // An outbox that grew while the feed was behind drains without waiting for heartbeats.
 func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	w.runUntilIdle()
 	acme := w.sites[0]
@@ -41,6 +42,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 
 // The outbox stays short although the feed never reaches its head.
 func TestOpLeavesTheOutboxOnceTheInboxHasIt(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	cursor := crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head}
 	for _, field := range []string{"title", "description"} {
@@ -58,6 +60,7 @@ func TestOpLeavesTheOutboxOnceTheInboxHasIt(t *testing.T) {
 
 // The echo of an edit does not store its origin in the shadow, but a later edit is still based on it.
 func TestBaseHasTheOriginOfAReplacedOwnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "first")
 	w.runUntilIdle()
@@ -83,6 +86,7 @@ func TestBaseHasTheOriginOfAReplacedOwnEdit(t *testing.T) {
 
 // The echo of an op is the only event that queues its record in a system that was added after the op.
 func TestAddedSystemGetsARecordFromTheOutbox(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	w.runUntilIdle()
 	acme := w.sites[0]

@@ -19,6 +19,7 @@ import (
 // The fields of one record are never split over transactions. If its changes exceed one, only that
 // record is held.
 func TestOversizeRecordIsHeld(t *testing.T) {
+	t.Parallel()
 	for _, how := range []string{"new", "linked", "read back"} {
 		t.Run(how, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -43,6 +44,7 @@ func TestOversizeRecordIsHeld(t *testing.T) {
 }
 
 func TestOversizeHoldClosesWhenUnsharedRecordIsDeleted(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	key := acme.createRecord("", "second")
 	acme.makeOversize(key)
@@ -61,6 +63,7 @@ type extraFieldsBinding struct {
 func (b extraFieldsBinding) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.more...) }
 
 func TestOversizeMergeIsRefused(t *testing.T) {
+	t.Parallel()
 	w, acme, merge := newLargeMerge(t)
 	pending := len(acme.pending())
 	effects, err := acme.sizeLimitedEngine().StepWithEffects(func(int64) event.Event { return merge })
@@ -73,6 +76,7 @@ func TestOversizeMergeIsRefused(t *testing.T) {
 // A rebuilt store reads a merge in the feed before the fields that it copied, which may not have
 // been published at all.
 func TestLostStoreResumesLargeMerge(t *testing.T) {
+	t.Parallel()
 	for name, unpublished := range map[string]int{"all ops published": 0, "only the merge published": 10} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, merge := newLargeMerge(t)

@@ -46,6 +46,7 @@ func (s *site) restoreOverwritten(key connectors.Key, field string, why shadow.U
 }
 
 func TestOrdinarySyncingOverwritesNothingUnshared(t *testing.T) {
+	t.Parallel()
 	for _, caps := range []connectors.Capabilities{memory.All(), withoutHistory()} {
 		w, acme, globex := newTicketWorld(t, caps, "")
 		a, b := w.share("status", "open")
@@ -61,6 +62,7 @@ func TestOrdinarySyncingOverwritesNothingUnshared(t *testing.T) {
 }
 
 func TestOverwrittenEditOfAOneWayFieldIsRestoredLocally(t *testing.T) {
+	t.Parallel()
 	for _, race := range []bool{false, true} {
 		caps := memory.All()
 		caps.Conditional = false
@@ -92,6 +94,7 @@ func TestOverwrittenEditOfAOneWayFieldIsRestoredLocally(t *testing.T) {
 }
 
 func TestEditOfADiscardedBrakeCanBeRestored(t *testing.T) {
+	t.Parallel()
 	for _, field := range []string{"title", "labels"} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		acme.setLabels(a, "vip")
@@ -120,6 +123,7 @@ func TestEditOfADiscardedBrakeCanBeRestored(t *testing.T) {
 }
 
 func TestDiscardedStateOfARestoredSystemCanBeRestored(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, b := newSharedTicket(t, nil)
 	backup := acme.sys.Snapshot()
 	acme.edit(a, "title", "lost")
@@ -134,6 +138,7 @@ func TestDiscardedStateOfARestoredSystemCanBeRestored(t *testing.T) {
 }
 
 func TestEditOfASkippedHoldIsRestoredLocally(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "status: {type: enum, values: [new, open, done]}",
 		"title: title, status: status", "title: title, status: {field: status, map: {new: new, open: open, done: done}}")
 	a, b := w.share("status", "open")
@@ -151,6 +156,7 @@ func TestEditOfASkippedHoldIsRestoredLocally(t *testing.T) {
 }
 
 func TestValueThatLostTheInitialSyncCanBeRestored(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	globex.configure(func(s *model.System) { s.OnInitialSync = model.InitialSyncPact })
 	a := acme.createRecord("A-1", "theirs")
@@ -165,6 +171,7 @@ func TestValueThatLostTheInitialSyncCanBeRestored(t *testing.T) {
 }
 
 func TestLocalChangeOfARuleIsKeptWhenItIsOverwritten(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newTicketWorld(t, memory.All(), model.AutomationLocal)
 	a, b := w.share()
 	for i := range 7 {
@@ -185,6 +192,7 @@ func TestLocalChangeOfARuleIsKeptWhenItIsOverwritten(t *testing.T) {
 }
 
 func TestErasureRemovesOverwrittenValues(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.onAutomation(model.AutomationRevert)
 	w.must(globex.sys.Edit("automation", b, textFields("title", "private"), time.Time{}))
@@ -198,6 +206,7 @@ func TestErasureRemovesOverwrittenValues(t *testing.T) {
 }
 
 func TestEditBackToTheSyncedValueIsAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newTicketWorld(t, memory.All(), "")
 	a, b := w.share("status", "new")
 	globex.edit(b, "status", "done")
@@ -215,6 +224,7 @@ func TestEditBackToTheSyncedValueIsAnEdit(t *testing.T) {
 }
 
 func TestEditAfterASystemsClockWentBackIsNoRestore(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, b := newSharedTicket(t, nil)
 	acme.systemSkew = 5 * time.Minute
 	acme.edit(a, "title", "v1")
@@ -227,6 +237,7 @@ func TestEditAfterASystemsClockWentBackIsNoRestore(t *testing.T) {
 }
 
 func TestRoutineOverwritesCanBeRestored(t *testing.T) {
+	t.Parallel()
 	t.Run("a reaction to the comment of a resolution", func(t *testing.T) {
 		w, acme, globex := newTicketWorld(t, memory.All(), "", trigger(memory.CallAddEntry, "status", "open"))
 		a, b := w.share("status", "waiting")
@@ -274,6 +285,7 @@ func (s *site) observeAs(key connectors.Key, change func(*connectors.Record)) {
 }
 
 func TestStaleValueIsKeptAsAConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newTicketWorld(t, withoutHistory(), "")
 	a, b := w.share("status", "open")
 	acme.edit(a, "title", "scanner")
@@ -288,6 +300,7 @@ func TestStaleValueIsKeptAsAConflict(t *testing.T) {
 }
 
 func TestStaleNumberIsNoDelta(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["compare-and-set"])
 	acme.setStock(a, 10)
 	w.runUntilIdle()

@@ -18,6 +18,7 @@ func (s *site) editAsAgent(key connectors.Key, pairs ...string) {
 }
 
 func TestEditUnderTheAgentsAccountIsSynced(t *testing.T) {
+	t.Parallel()
 	for name, prepare := range map[string]func(w *world, a, b connectors.Key){
 		"long after the create": func(w *world, _, _ connectors.Key) { w.now += 200_000 },
 		"after a restart":       func(w *world, _, _ connectors.Key) { w.sites[1].restart() },
@@ -47,6 +48,7 @@ func TestEditUnderTheAgentsAccountIsSynced(t *testing.T) {
 }
 
 func TestWorkUnderTheAgentsAccountIsSyncedAndReported(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	a := acme.sys.Create("sync", textFields("title", "v0", "status", "new"), time.Time{})
 	w.runUntilIdle()
@@ -69,6 +71,7 @@ func TestWorkUnderTheAgentsAccountIsSyncedAndReported(t *testing.T) {
 }
 
 func TestHeldEditUnderTheAgentsAccountIsSentWhenReleased(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.setBrakeLimit(model.BrakeChangeOut, 1)
 	globex.edit(b, "description", "first")
@@ -83,6 +86,7 @@ func TestHeldEditUnderTheAgentsAccountIsSentWhenReleased(t *testing.T) {
 }
 
 func TestEditUnderTheAgentsAccountThatAWriteOverwritesIsAConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.edit(a, "title", "theirs")
 	acme.readAndPublish(a)
@@ -98,6 +102,7 @@ func TestEditUnderTheAgentsAccountThatAWriteOverwritesIsAConflict(t *testing.T) 
 
 // A store that is a restored copy would see the same history.
 func TestConcurrentEditUnderTheAgentsAccountWhileStoppedCanBeRestored(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "theirs")
 	acme.readAndPublish(a)

@@ -25,6 +25,7 @@ func (s *site) listRecord(key connectors.Key, current bool) (read bool) {
 }
 
 func TestCurrentListedRecordIsSyncedAtOnce(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		prepare         func(*site, connectors.Key)
 		current, synced bool
@@ -47,6 +48,7 @@ func TestCurrentListedRecordIsSyncedAtOnce(t *testing.T) {
 }
 
 func TestCreateEmitsOneLinkWithoutHistory(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.History = false
 	w := newWorld(t, 1, caps)
@@ -102,6 +104,7 @@ func (tx countingTx) Get(key []byte) ([]byte, bool, error) {
 }
 
 func TestPollIgnoresIdleSystems(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _, _ := newSharedTicket(t, nil)
 	readsOfPoll := func() int {
 		counting := &countingStore{Store: acme.store}

@@ -64,6 +64,7 @@ func (s *site) wantCommentCount(key connectors.Key, want int) {
 }
 
 func TestPairedRecordsCopyOnlyNewComments(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	globex.addComment(b, "right after linking")
@@ -84,6 +85,7 @@ func TestPairedRecordsCopyOnlyNewComments(t *testing.T) {
 }
 
 func TestPairedRecordsCopyCommentsSinceTheOtherToolStopped(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.pair(b, w.now-30*time.Minute.Milliseconds())
 	globex.resume()
@@ -94,6 +96,7 @@ func TestPairedRecordsCopyCommentsSinceTheOtherToolStopped(t *testing.T) {
 }
 
 func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	other := globex.sys.Create("old tool", textFields("title", "partner unknown"), time.Time{})
@@ -109,6 +112,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 }
 
 func TestExcludedPairIsCreatedOnNeitherSide(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.runCommand(event.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
 	globex.resume()

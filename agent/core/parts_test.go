@@ -126,6 +126,7 @@ const (
 )
 
 func TestEmailAddressesAreOneKeyInAnyCase(t *testing.T) {
+	t.Parallel()
 	w := newContactWorld(t, 1, memory.All(), "backup: backup", "backup: backup")
 	acme, globex := w.sites[0], w.sites[1]
 	acme.sys.Create("jane", textFields("email", " Ann@Example.com"), time.Time{})
@@ -148,6 +149,7 @@ func TestEmailAddressesAreOneKeyInAnyCase(t *testing.T) {
 }
 
 func TestOtherCurrencyIsHeld(t *testing.T) {
+	t.Parallel()
 	w := newContactWorld(t, 1, memory.All(), "price: price", "price: {field: amount, currency: USD}")
 	acme, globex := w.sites[0], w.sites[1]
 	dollars, _ := connectors.Money("12.00", "USD")
@@ -164,6 +166,7 @@ func TestOtherCurrencyIsHeld(t *testing.T) {
 }
 
 func TestUnmappedPartsOfAnAddressSurvive(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w := newContactWorld(t, 1, caps, "address: address", "address: {parts: {city: city}}")
 		acme, globex := w.sites[0], w.sites[1]
@@ -182,6 +185,7 @@ func TestUnmappedPartsOfAnAddressSurvive(t *testing.T) {
 }
 
 func TestUnmappedPartsSurviveTheInitialSync(t *testing.T) {
+	t.Parallel()
 	for reply, writes := range map[string]int{"no": 0, "yes": 1} {
 		w := newContactWorld(t, 1, memory.All(), allGuestParts, someGuestParts)
 		acme, globex := w.sites[0], w.sites[1]
@@ -197,6 +201,7 @@ func TestUnmappedPartsSurviveTheInitialSync(t *testing.T) {
 
 // Acme maps all parts. Globex does not map role, and its items have an ID that the pact lacks.
 func TestConcurrentEditsOfItemsAreMerged(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ acme, globex, wantAcme, wantGlobex []string }{
 		"both add": {
 			[]string{"name=a role=chair", "name=b role=guest", "name=c role=guest"},
@@ -250,6 +255,7 @@ func TestConcurrentEditsOfItemsAreMerged(t *testing.T) {
 }
 
 func TestFirstItemsOfBothSitesAreKept(t *testing.T) {
+	t.Parallel()
 	w := newContactWorld(t, 1, memory.All(), allGuestParts, allGuestParts)
 	acme, globex := w.sites[0], w.sites[1]
 	acme.createAnn("", value.Null())
@@ -262,6 +268,7 @@ func TestFirstItemsOfBothSitesAreKept(t *testing.T) {
 }
 
 func TestClashOfItemsIsHeld(t *testing.T) {
+	t.Parallel()
 	for want, theirs := range map[string]value.Value{
 		"both sides changed reply of the same item":            guests("name=a reply=no"),
 		"one side removed an item that the other side changed": value.Null(),

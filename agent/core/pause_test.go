@@ -67,6 +67,7 @@ func (w *world) opsAtHub(name crdt.Site) map[crdt.OpID]bool {
 // A paused system is neither read nor written, even across restarts. The other site continues, and
 // all changes sync after the pause.
 func TestPauseStopsAndLosesNothing(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.MaxStaleness = 4 * time.Second
 	for seed := range uint64(10) {
@@ -113,6 +114,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 
 // A pause with an end time expires with exactly one notice.
 func TestPauseEndsAtItsTime(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme := w.sites[0]
 	acme.pause(acme.clock() + 60_000)
@@ -131,6 +133,7 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 }
 
 func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	wantAnnounced := func(atMillis int64, want string) {
 		t.Helper()

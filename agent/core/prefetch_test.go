@@ -41,6 +41,7 @@ func (tx spiedTx) Get(key []byte) ([]byte, bool, error) {
 
 // With a cold page cache, each row that is read without a Prefetch waits for the disk.
 func TestBulkEditPrefetchesTheRowsOfItsRecords(t *testing.T) {
+	t.Parallel()
 	w, keys := newBulkWorld(t, 2, 60)
 	spyOn := func(s *site) *prefetchSpy {
 		spy := &prefetchSpy{s.store, map[string]bool{}, map[string]bool{}}

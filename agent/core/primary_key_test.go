@@ -26,6 +26,7 @@ var sampleRows = []string{
 }
 
 func TestRowsKeepTheirKeysInAnEmptyDatabase(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, allTables)
 		acme.put(sampleRows...)
@@ -47,6 +48,7 @@ func TestRowsKeepTheirKeysInAnEmptyDatabase(t *testing.T) {
 }
 
 func TestNewRowTakesOverUniqueValueAndReferrers(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "account login")
 		acme.put("account email=ines id=1", "login account=1 id=1")
@@ -59,6 +61,7 @@ func TestNewRowTakesOverUniqueValueAndReferrers(t *testing.T) {
 }
 
 func TestDeletedRowKeepsUniqueValueUnlessNeeded(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "account login")
 		acme.put("account email=ines id=1", "login account=1 id=1")
@@ -80,6 +83,7 @@ func TestDeletedRowKeepsUniqueValueUnlessNeeded(t *testing.T) {
 }
 
 func TestDeletedCycleIsBroken(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "order employee")
 		acme.put("employee boss=2 id=1", "employee boss=3 id=2", "employee boss=1 id=3")
@@ -91,6 +95,7 @@ func TestDeletedCycleIsBroken(t *testing.T) {
 }
 
 func TestEqualCopiesLinkWithoutWrites(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, allTables)
 		acme.put(sampleRows...)
@@ -118,6 +123,7 @@ func (w *world) wantRowRecords(want int) {
 }
 
 func TestOrphansAreCopied(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, allTables)
 		globex.unchecked = true
@@ -130,6 +136,7 @@ func TestOrphansAreCopied(t *testing.T) {
 }
 
 func TestPrimaryKeysAreComparedExactly(t *testing.T) {
+	t.Parallel()
 	w, acme, _ := newDatabases(t, 1, "order")
 	seen := map[crdt.RecordID]bool{}
 	acme.view(func(tx store.Tx) error {
@@ -177,6 +184,7 @@ func (db *database) listNew(table string) bool {
 }
 
 func TestDifferentRowsWithOneKeyAreNotMerged(t *testing.T) {
+	t.Parallel()
 	same := []string{"line id=1 name=tea order=2", "line id=2 name=cup order=2", "line id=3 name=pot order=2"}
 	for name, concurrently := range map[string]bool{"one after the other": false, "concurrently": true} {
 		t.Run(name+"/new key at the held site", func(t *testing.T) {
@@ -232,6 +240,7 @@ func (db *database) restoreReplaced(table string) {
 }
 
 func TestStaleCopyIsHeldOrFollowsTheChosenSite(t *testing.T) {
+	t.Parallel()
 	current := []string{"order id=1 name=new", "order id=2", "order id=3 name=set", "line id=1 order=1"}
 	stale := []string{"order id=1 name=old", "order id=2 name=cleared", "order id=3", "line id=1 order=1"}
 	for name, settings := range map[string][]string{"default": nil, "at acme": {"on_initial_sync: prefer acme"}, "at globex": {"", "on_initial_sync: prefer acme"}} {
@@ -257,6 +266,7 @@ func TestStaleCopyIsHeldOrFollowsTheChosenSite(t *testing.T) {
 }
 
 func TestKeyOfDeletedRowCanBeUsedAgain(t *testing.T) {
+	t.Parallel()
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		w, acme, globex := newDatabases(t, seed, "order tag")
 		acme.put("order id=1 name=first", "tag name=k1")
@@ -278,6 +288,7 @@ func TestKeyOfDeletedRowCanBeUsedAgain(t *testing.T) {
 }
 
 func TestLostStoreKeepsRowsLinked(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := collide(t, 1, true)
 	globex.choose(model.ChooseTheirs)
 	w.settle()
@@ -288,6 +299,7 @@ func TestLostStoreKeepsRowsLinked(t *testing.T) {
 }
 
 func TestTableWaitsForALoadWhileItMakesProgress(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newDatabases(t, 1, "order")
 	exchange := func(s *site) {
 		for s.feed() || s.publish() {

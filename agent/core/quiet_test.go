@@ -49,6 +49,7 @@ func (s *site) connectLater() {
 }
 
 func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.now += 60_000
@@ -66,6 +67,7 @@ func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
 }
 
 func TestFirstLoadOfALaterMemberIsQuiet(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.sites = w.sites[:1]
@@ -78,6 +80,7 @@ func TestFirstLoadOfALaterMemberIsQuiet(t *testing.T) {
 }
 
 func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 	acme.oldTicket(time.Second)
@@ -92,6 +95,7 @@ func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
 }
 
 func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.Quiet, caps.QuietAdvice = false, "Turn them off."
 	caps.EditCollections(func(name connectors.Collection, c *connectors.CollectionCapabilities) bool {
@@ -133,6 +137,7 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 
 // An agent that first ran with a fast clock must not take the records of the next hour for old ones.
 func TestNewRecordNotifiesAfterTheClockIsSetBack(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.now += time.Hour.Milliseconds()

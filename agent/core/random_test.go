@@ -108,6 +108,7 @@ func worldConfigs() []worldConfig {
 // registers, no record or comment is duplicated, and every edit is current, was seen by a later
 // edit, or is kept in a conflict record.
 func TestRandomWorlds(t *testing.T) {
+	t.Parallel()
 	first := uint64(1)
 	if n, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
 		first = n

@@ -67,6 +67,7 @@ func (w *world) wantEverywhere(a, b connectors.Key, field, want string) {
 }
 
 func TestResolvingWithACommentEndsResolved(t *testing.T) {
+	t.Parallel()
 	for name, act := range map[string]func(w *world) (a, b connectors.Key){
 		"status and comment in one edit": func(w *world) (a, b connectors.Key) {
 			a, b = w.share("status", "waiting")
@@ -108,6 +109,7 @@ func TestResolvingWithACommentEndsResolved(t *testing.T) {
 }
 
 func TestReopeningByALaterCommentIsShared(t *testing.T) {
+	t.Parallel()
 	eachTrigger(t, trigger(memory.CallAddEntry, "status", "open"), func(t *testing.T, rule memory.Fault) {
 		for resolver := range 2 {
 			w, acme, _ := newTicketWorld(t, memory.All(), "", rule)
@@ -122,6 +124,7 @@ func TestReopeningByALaterCommentIsShared(t *testing.T) {
 
 // The rule's own value is the same under each policy; only where it ends up differs.
 func TestPolicyDecidesAboutARulesChange(t *testing.T) {
+	t.Parallel()
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAddEntry} {
 		for _, f := range []struct{ name, was, to string }{{"assignee", ana, kim}, {"status", "open", "waiting"}} {
 			for policy, want := range map[model.AutomationPolicy][2]string{
@@ -174,6 +177,7 @@ func (c storeInstead) WriteOne(ctx context.Context, w connectors.Write) (connect
 }
 
 func TestStatusThatARuleStoresInsteadStaysLocal(t *testing.T) {
+	t.Parallel()
 	for _, caps := range []connectors.Capabilities{memory.All(), withoutHistory()} {
 		w, acme, globex := newTicketWorld(t, caps, "")
 		globex.conn = storeInstead{globex.conn, "new", "open"}
@@ -207,6 +211,7 @@ func (w *world) wantRefused(a, b connectors.Key, field, edited, stored string) {
 }
 
 func TestRuleAfterTheFirstLoadIsShared(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newTicketWorld(t, memory.All(), "")
 	a := acme.sys.Create("jane", textFields("title", "printer", "status", "open"), time.UnixMilli(w.now).Add(-time.Hour))
 	w.runFor(80 * time.Second)
@@ -216,6 +221,7 @@ func TestRuleAfterTheFirstLoadIsShared(t *testing.T) {
 }
 
 func TestBackfillChangesNothingAtItsSource(t *testing.T) {
+	t.Parallel()
 	load := func(t *testing.T, caps connectors.Capabilities, status string, rules ...memory.Fault) (w *world, a connectors.Key) {
 		w, acme, globex := newTicketWorld(t, caps, "", rules...)
 		globex.conn = storeInstead{globex.conn, "new", "open"}
@@ -254,6 +260,7 @@ func TestBackfillChangesNothingAtItsSource(t *testing.T) {
 }
 
 func TestRuleThatReactsToAFileIsReverted(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
 	globex.onAutomation(model.AutomationRevert)
 	acme.attach(a, "plan.txt", "the plan")
@@ -261,6 +268,7 @@ func TestRuleThatReactsToAFileIsReverted(t *testing.T) {
 }
 
 func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
 	acme.edit(a, "status", "done")
 	acme.addComment(a, "Fixed.")
@@ -274,6 +282,7 @@ func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
 }
 
 func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
+	t.Parallel()
 	for _, class := range []connectors.Class{connectors.ClassUnavailable, connectors.ClassAmbiguous} {
 		w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Class: class, Calls: []memory.Call{memory.CallAddEntry}})
 		acme.edit(a, "status", "done")
@@ -288,6 +297,7 @@ func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 
 // Of several local values that map to one, the user's choice is restored.
 func TestRevertKeepsTheLocalValue(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "new"))
 	globex.onAutomation(model.AutomationRevert)
 	globex.edit(b, "status", "waiting")
@@ -299,6 +309,7 @@ func TestRevertKeepsTheLocalValue(t *testing.T) {
 
 // Both local values stand for the pact's "open", so no conflict can bring the user's back.
 func TestWriteDoesNotUndoAnEquivalentStatus(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.edit(a, "status", "open")
 	acme.readAndPublish(a)
@@ -311,6 +322,7 @@ func TestWriteDoesNotUndoAnEquivalentStatus(t *testing.T) {
 }
 
 func TestReactionToAnOlderCommentDoesNotUndoAnUnreadEdit(t *testing.T) {
+	t.Parallel()
 	for _, to := range []string{"new", "open"} { // "new" makes the field look unchanged
 		w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", to))
 		acme.addComment(a, "hello")
@@ -327,6 +339,7 @@ func TestReactionToAnOlderCommentDoesNotUndoAnUnreadEdit(t *testing.T) {
 }
 
 func TestRuleIsRevertedAfterALostStore(t *testing.T) {
+	t.Parallel()
 	rule := trigger(memory.CallAddEntry, "status", "open")
 	rule.Duration = time.Minute
 	w, acme, globex, a, b := newSharedTicket(t, nil, rule)
@@ -341,6 +354,7 @@ func TestRuleIsRevertedAfterALostStore(t *testing.T) {
 }
 
 func TestRuleIsRevertedAlongAWorkflow(t *testing.T) {
+	t.Parallel()
 	eachTrigger(t, trigger(memory.CallAddEntry, "status", "new"), func(t *testing.T, rule memory.Fault) {
 		w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules,
 			"title: title, status: {field: status, via: transition}, comments: comments")
@@ -357,6 +371,7 @@ func TestRuleIsRevertedAlongAWorkflow(t *testing.T) {
 }
 
 func TestPersistentRuleUndoesNoEdit(t *testing.T) {
+	t.Parallel()
 	eachTrigger(t, trigger(memory.CallUpdate, "status", "open"), func(t *testing.T, rule memory.Fault) {
 		w, acme, _ := newTicketWorld(t, memory.All(), "", rule)
 		a, b := w.share("status", "waiting")
@@ -367,6 +382,7 @@ func TestPersistentRuleUndoesNoEdit(t *testing.T) {
 }
 
 func TestRevertOfAPersistentRuleOpensAHold(t *testing.T) {
+	t.Parallel()
 	eachTrigger(t, trigger(memory.CallUpdate, "status", "open"), func(t *testing.T, rule memory.Fault) {
 		for _, byHand := range []bool{false, true} {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -393,6 +409,7 @@ func TestRevertOfAPersistentRuleOpensAHold(t *testing.T) {
 }
 
 func TestIgnoredWriteOpensAHold(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.Ignore, Field: "status"})
 	acme.edit(a, "status", "done")
 	w.runUntilIdle()
@@ -401,6 +418,7 @@ func TestIgnoredWriteOpensAHold(t *testing.T) {
 }
 
 func TestIgnoredTextOpensAHold(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Ignore, Field: "title"})
 	acme.edit(a, "title", "Printer!") // a system may normalize that much
 	w.runUntilIdle()
@@ -418,6 +436,7 @@ func TestIgnoredTextOpensAHold(t *testing.T) {
 }
 
 func TestTextDroppedByCreateIsWrittenAsUpdate(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "description"})
 	acme.sys.Create("jane", textFields("title", "second", "description", "smokes too"), time.Time{})
@@ -428,6 +447,7 @@ func TestTextDroppedByCreateIsWrittenAsUpdate(t *testing.T) {
 }
 
 func TestReactionOnAnUnsetFieldIsShared(t *testing.T) {
+	t.Parallel()
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
 		eachTrigger(t, trigger(call, "assignee", kim), func(t *testing.T, rule memory.Fault) {
 			w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
@@ -440,6 +460,7 @@ func TestReactionOnAnUnsetFieldIsShared(t *testing.T) {
 }
 
 func TestReactionLosesToAnEarlierConcurrentEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetFaults(trigger(memory.CallAddEntry, "assignee", kim))
 	a, b := w.share()
@@ -456,6 +477,7 @@ func TestReactionLosesToAnEarlierConcurrentEdit(t *testing.T) {
 }
 
 func TestAutomationWithAnotherCauseIsAnEdit(t *testing.T) {
+	t.Parallel()
 	for name, cause := range map[string]func(globex *site, b connectors.Key){
 		"a user's comment": func(globex *site, b connectors.Key) { globex.addComment(b, "not fixed") },
 		"a comment under the agent's account": func(globex *site, b connectors.Key) {

@@ -13,6 +13,7 @@ import (
 
 // A listed record whose first read fails as hidden or denied is read again.
 func TestUnreadableNewRecordIsRetried(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []memory.Kind{memory.Hidden, memory.Denied} {
 		w := newWorld(t, 1, memory.All())
 		acme, globex := w.sites[0], w.sites[1]
@@ -27,6 +28,7 @@ func TestUnreadableNewRecordIsRetried(t *testing.T) {
 
 // A coarse timestamp used as a revision must not hide a second edit with the same timestamp.
 func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All(), memory.Fault{Kind: memory.ClockCoarse, Duration: time.Second})
 	acme, globex := w.sites[0], w.sites[1]
 	key := acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
@@ -42,6 +44,7 @@ func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
 
 // A record that is deleted between a write and its read-back leaves no open intent.
 func TestDeleteBeforeReadBackClosesIntent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "plotter")
 	for range 1000 {

@@ -26,6 +26,7 @@ func (d appendingClient) WriteOne(ctx context.Context, w connectors.Write) (conn
 // Two systems that keep rewriting a field stop within loopRounds. That field is held and the
 // others keep syncing. After a release it syncs again.
 func TestReadBackLoopHoldsOneField(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})

@@ -42,6 +42,7 @@ func (s *site) reload(rules string) {
 
 // acme's system has no status for work in progress, like Zendesk.
 func TestWaitingStatusAndWorkInProgressBothStay(t *testing.T) {
+	t.Parallel()
 	const (
 		shared = "status: {type: enum, values: [open, in_progress, done]}, description: {type: text}"
 		desk   = "title: title, status: {field: status, unmapped: hold, map: {open: [open, %swaiting], in_progress: {write: open}, done: done}}"
@@ -71,6 +72,7 @@ func TestWaitingStatusAndWorkInProgressBothStay(t *testing.T) {
 
 // globex's help desk moves a ticket between its waiting statuses with each reply.
 func TestStatusThatStandsForSeveralValues(t *testing.T) {
+	t.Parallel()
 	const (
 		dev  = "title: title, status: {field: status, map: {open: new, in_progress: open, done: done}}"
 		desk = "title: title, status: {field: status, map: {open: [new, waiting], in_progress: [open, new, waiting], done: done}}"
@@ -113,6 +115,7 @@ func TestStatusThatStandsForSeveralValues(t *testing.T) {
 
 // A local value may differ from the shared one without being an edit, here as the system's default.
 func TestRebindSendsNothingForAnUnchangedRule(t *testing.T) {
+	t.Parallel()
 	caps := memory.All()
 	caps.History = false
 	const rules = "title: title, description: description"
@@ -129,6 +132,7 @@ func TestRebindSendsNothingForAnUnchangedRule(t *testing.T) {
 }
 
 func TestRebindEmitsOnlyChangedValues(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "waiting")
 	w.runUntilIdle()
@@ -158,6 +162,7 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 }
 
 func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := maps.Clone(defaultStatuses)
 	delete(other, "new")
@@ -176,6 +181,7 @@ func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
 }
 
 func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
+	t.Parallel()
 	_, acme, globex := newBackfillWorld(t, 5)
 	acme.rebind(testBinding{revision: 2})
 	if got := len(globex.sys.Keys()); got != 6 {
@@ -198,6 +204,7 @@ func (statusOnly) Collections() []model.CollectionRule { return nil }
 
 // Rebinding many records to an equivalent binding causes no op and no write.
 func TestRebindOfManyRecords(t *testing.T) {
+	t.Parallel()
 	n := 100_000
 	if testing.Short() {
 		n = 2_000
@@ -262,6 +269,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 // A default that the system set in a record created by the agent is not an edit under a new binding
 // either.
 func TestRebindDoesNotEmitSystemDefaults(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.conn = defaultDescriptionClient{globex.conn}
 	a := acme.sys.Create("jane", textFields("title", "no more than a title"), time.Time{})

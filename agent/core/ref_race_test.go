@@ -55,6 +55,7 @@ func (w *world) wantParentKept(acmeKey, want connectors.Key) {
 }
 
 func TestRefClearedBeforeItsWriteIsConfirmed(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name          string
 		create, crash bool
@@ -95,6 +96,7 @@ func TestRefClearedBeforeItsWriteIsConfirmed(t *testing.T) {
 }
 
 func TestClearingARefThatHasNotArrivedChangesNothing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newRefRace(t)
 	parent := acme.sys.Create("jane", textFields("title", "parent", "priority", "low"), time.Time{})
 	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(parent)), time.Time{})
@@ -106,6 +108,7 @@ func TestClearingARefThatHasNotArrivedChangesNothing(t *testing.T) {
 }
 
 func TestHeldRefOfANewRecordConflictsWithAnEditOfItsCopy(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, other := newRefRace(t)
 	parent := acme.sys.Create("jane", textFields("title", "parent", "priority", "low"), time.Time{})
 	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(parent)), time.Time{})
@@ -119,6 +122,7 @@ func TestHeldRefOfANewRecordConflictsWithAnEditOfItsCopy(t *testing.T) {
 }
 
 func TestHeldRefOfAnUnconfirmedCopyConflictsWithALateRef(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, other, _ := newRefRace(t)
 	parent := globex.sys.Create("bob", textFields("title", "parent", "priority", "low"), time.Time{})
 	w.runUntilIdle()

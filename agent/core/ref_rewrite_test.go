@@ -16,6 +16,7 @@ import (
 
 // References to a record are rewritten over several steps and across a restart, and none is missed.
 func TestRefsAreRewrittenInBatches(t *testing.T) {
+	t.Parallel()
 	const children = 30
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	w.allowMerges()
@@ -67,6 +68,7 @@ func (s *site) wantBlocks(key connectors.Key, want ...connectors.Key) {
 }
 
 func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct{ both, inFlight bool }{
 		"alone": {}, "with the merge target": {both: true}, "while it is written": {inFlight: true},
 	} {
@@ -108,6 +110,7 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 }
 
 func TestTwoSetsCanContainTheSameText(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.setBlocks(keys[0], keys[1])
 	acme.setLabels(keys[0], string(keys[1]))
@@ -118,6 +121,7 @@ func TestTwoSetsCanContainTheSameText(t *testing.T) {
 
 // The merge target took over the source's local record, and gets its own after the unmerge.
 func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	w.allowMerges()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Calls: []memory.Call{memory.CallCreate}, Field: "title", Value: value.Text("late")})

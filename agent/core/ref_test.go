@@ -101,6 +101,7 @@ func newThreeRecords(t *testing.T) (w *world, acme, globex *site, keys, copies [
 }
 
 func TestRefsPointToCounterparts(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.edit(keys[2], "parent", string(keys[1]))
 	acme.setBlocks(keys[0], keys[1], keys[2])
@@ -128,6 +129,7 @@ func TestRefsPointToCounterparts(t *testing.T) {
 
 // Records that refer to each other are created without the references and then updated.
 func TestCircularRefsSync(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	egg := acme.sys.Create("jane", textFields("title", "egg"), time.Time{})
 	hen := acme.sys.Create("jane", textFields("title", "hen", "parent", string(egg)), time.Time{})
@@ -150,6 +152,7 @@ func TestCircularRefsSync(t *testing.T) {
 // A user sets a reference to an unshared record while the agent writes the same field. The
 // overwritten reference cannot be sent, so a hold alerts the operator.
 func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
@@ -182,6 +185,7 @@ func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 
 // A reference to an unshared record is held, and is sent once that record is shared.
 func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
@@ -208,6 +212,7 @@ func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 // The quiet hold of an unresolved reference starts to alert when it blocks a remote version,
 // because neither would proceed without an operator.
 func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", textFields("title", "secret", "priority", "low"), time.Time{})
@@ -239,6 +244,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 // A reference that a user sets in a record whose create is in doubt is an edit, even if it cannot
 // be resolved yet.
 func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newRefWorld(t, func(c *connectors.Capabilities) { c.History, c.Correlation = false, false })
 	globex.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := globex.sys.Create("bob", textFields("title", "secret", "priority", "low"), time.Time{})
@@ -266,6 +272,7 @@ func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 
 // A hold opened when the record was shared closes when a user empties the field.
 func TestEmptiedFieldIsNotHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newRefWorld(t)
 	a := acme.sys.Create("jane", textFields("title", "new", "status", "odd"), time.Time{})
 	w.runUntilIdle()
@@ -281,6 +288,7 @@ func TestEmptiedFieldIsNotHeld(t *testing.T) {
 
 // An incoming reference waits for a target whose create the system rejects. Other fields sync.
 func TestIncomingRefWaitsForItsTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	late := acme.sys.Create("jane", textFields("title", "late"), time.Time{})
@@ -305,6 +313,7 @@ func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 
 // A reference that an operator skipped is not written when its target appears.
 func TestSkippedRefIsNotWrittenLater(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	late := acme.sys.Create("jane", textFields("title", "late"), time.Time{})
@@ -321,6 +330,7 @@ func TestSkippedRefIsNotWrittenLater(t *testing.T) {
 
 // A reference to a locally deleted record is written only after that record is undeleted.
 func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	w.must(globex.sys.Delete(copies[1]))
 	w.runUntilIdle()
@@ -338,6 +348,7 @@ func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 
 // A reference to a merge source is written as a reference to the merge target.
 func TestRefFollowsAMerge(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]

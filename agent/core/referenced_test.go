@@ -35,6 +35,7 @@ func (s *shop) verifyCustomers() (st scan.SweepStatus) {
 }
 
 func TestVerifyCountsABlockedDeleteAsDiffering(t *testing.T) {
+	t.Parallel()
 	_, _, globex, _ := newBlockedDelete(t)
 	if got := globex.verifyCustomers().Counts; got != (verified.Counts{Differing: 1}) {
 		t.Errorf("got %+v, want one differing record", got)
@@ -42,6 +43,7 @@ func TestVerifyCountsABlockedDeleteAsDiffering(t *testing.T) {
 }
 
 func TestVerifyDoesNotCountADeletedRecord(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _ := newBlockedDelete(t)
 	acme.add("customer", "ben", "stage", "lead")
 	if st := acme.verifyCustomers(); st.Unshared != 1 || st.Counts.Checked() != 0 {
@@ -50,6 +52,7 @@ func TestVerifyDoesNotCountADeletedRecord(t *testing.T) {
 }
 
 func TestRestoreEndsTheWaitOfABlockedDelete(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, customer := newBlockedDelete(t)
 	w.must(acme.tables["customer"].Undelete(customer))
 	acme.set("customer", customer, "name", "anna")

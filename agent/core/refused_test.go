@@ -61,6 +61,7 @@ var (
 )
 
 func TestRefusedWritesHealWithoutAlert(t *testing.T) {
+	t.Parallel()
 	for name, refusal := range map[string]connectors.Error{
 		"denied": errDenied, "invalid": errInvalid, "firewall": {Class: connectors.ClassUnavailable, Status: 403},
 	} {
@@ -92,6 +93,7 @@ func TestRefusedWritesHealWithoutAlert(t *testing.T) {
 
 // However many records are held, one probe finds out whether the cause is gone.
 func TestRefusedWritesAreProbed(t *testing.T) {
+	t.Parallel()
 	const n = 60
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	var keys []connectors.Key
@@ -120,6 +122,7 @@ func TestRefusedWritesAreProbed(t *testing.T) {
 }
 
 func TestRefusedWriteIsRetriedWhenItsCauseMayBeGone(t *testing.T) {
+	t.Parallel()
 	for name, trigger := range map[string]func(acme, globex *site, a, b, other connectors.Key){
 		"a user changes the record": func(_, globex *site, _, b, _ connectors.Key) { globex.edit(b, "description", "fixed") },
 		"another write to it works": func(acme, _ *site, a, _, _ connectors.Key) { acme.addComment(a, "hello") },
@@ -158,6 +161,7 @@ func TestRefusedWriteIsRetriedWhenItsCauseMayBeGone(t *testing.T) {
 }
 
 func TestSkippedWriteIsNotRetried(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	globex.refuseAll(errDenied)
 	acme.edit(a, "title", "scanner")
@@ -176,6 +180,7 @@ func TestSkippedWriteIsNotRetried(t *testing.T) {
 
 // The system refuses one field, and names none, another one, or one that was not sent.
 func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
+	t.Parallel()
 	for _, culprit := range []string{"description", "status"} {
 		for _, blamed := range []string{"", "title", "status", "description", "unknown"} {
 			t.Run(culprit+" as "+blamed, func(t *testing.T) {
@@ -206,6 +211,7 @@ func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
 
 // A setting that refuses every create must not cost a search for each record.
 func TestHopelessCreatesAreSearchedOnce(t *testing.T) {
+	t.Parallel()
 	const n = 10
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.refuseAll(errInvalid)
@@ -221,6 +227,7 @@ func TestHopelessCreatesAreSearchedOnce(t *testing.T) {
 }
 
 func TestSubtaskIsCreatedOnceItsParentExists(t *testing.T) {
+	t.Parallel()
 	for _, blamed := range []string{"parent", "status", ""} {
 		w, acme, globex, _, _ := newRefWorld(t)
 		parentRefused := true
@@ -249,6 +256,7 @@ func TestSubtaskIsCreatedOnceItsParentExists(t *testing.T) {
 }
 
 func TestParentIsRetriedWhenItsChildChanges(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newRefWorld(t)
 	child := acme.sys.Create("jane", textFields("title", "child", "parent", string(a)), time.Time{})
 	w.runUntilIdle()
@@ -262,6 +270,7 @@ func TestParentIsRetriedWhenItsChildChanges(t *testing.T) {
 }
 
 func TestRefusedCommentKeepsItsPlace(t *testing.T) {
+	t.Parallel()
 	for name, refusal := range map[string]connectors.Error{"denied": errDenied, "invalid": errInvalid, "crashed": errCrashed} {
 		for _, outage := range []time.Duration{15 * time.Second, 10 * time.Minute} {
 			for _, during := range []int{1, 3} {
@@ -287,6 +296,7 @@ func TestRefusedCommentKeepsItsPlace(t *testing.T) {
 }
 
 func TestSkippedCommentBlocksNoOther(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.refuseAll(errInvalid)
 	acme.addComment(a, "first")
@@ -302,6 +312,7 @@ func TestSkippedCommentBlocksNoOther(t *testing.T) {
 }
 
 func TestFailingCommentBlocksTheNextOnlyUntilItAlerts(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	var attempts []int64
 	globex.refuse(func(write *connectors.Write) *connectors.Error {
@@ -337,6 +348,7 @@ func TestFailingCommentBlocksTheNextOnlyUntilItAlerts(t *testing.T) {
 
 // The system answers with 500, but adds the comment half a minute later.
 func TestFailedCommentThatArrivesLateIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	var late connectors.Write
 	globex.refuse(func(write *connectors.Write) *connectors.Error { late = *write; return &errCrashed })
@@ -352,6 +364,7 @@ func TestFailedCommentThatArrivesLateIsNotRepeated(t *testing.T) {
 }
 
 func TestFailingFieldDoesNotBlockTheOthers(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.refuse(func(write *connectors.Write) *connectors.Error {
 		if write.Fields["description"].Equal(value.Text("emoji")) {
@@ -371,6 +384,7 @@ func TestFailingFieldDoesNotBlockTheOthers(t *testing.T) {
 }
 
 func TestRefusedWithdrawalIsRetried(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "stays")
 	secret := acme.comment(a, "secret")
@@ -386,6 +400,7 @@ func TestRefusedWithdrawalIsRetried(t *testing.T) {
 
 // The copy that was active sent a create and a comment, which the system performs 35 seconds later.
 func TestTakeoverHonorsAmbiguousWait(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.cfg.Failover = true
 	globex.acceptAll()
@@ -401,6 +416,7 @@ func TestTakeoverHonorsAmbiguousWait(t *testing.T) {
 }
 
 func TestFailingCreateIsHeldAndRetriedSlowly(t *testing.T) {
+	t.Parallel()
 	for _, correlation := range []bool{true, false} {
 		w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = correlation })
 		var attempts []int64
@@ -431,6 +447,7 @@ func TestFailingCreateIsHeldAndRetriedSlowly(t *testing.T) {
 }
 
 func TestFailingFieldDoesNotStopTheCreate(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.refuse(func(write *connectors.Write) *connectors.Error {
 		if write.Fields["description"].Equal(value.Text("emoji")) {
@@ -449,6 +466,7 @@ func TestFailingFieldDoesNotStopTheCreate(t *testing.T) {
 
 // The system answers each create with 500, but performs the last one after the record was held.
 func TestHeldCreateThatArrivesLateIsNotRepeated(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	var late connectors.Write
 	globex.refuse(func(write *connectors.Write) *connectors.Error { late = *write; return &errCrashed })

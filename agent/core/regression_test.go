@@ -27,6 +27,7 @@ func (s *site) readAndPublish(key connectors.Key) {
 func notLowPriority(local map[string]value.Value) bool { return local["priority"].AsText() != "low" }
 
 func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["compare-and-set"])
 	globex.setBinding(testBinding{inScope: notLowPriority})
 	acme.setStock(a, 10)
@@ -47,6 +48,7 @@ func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
 }
 
 func TestCoarseRevisionDoesNotRepeatADelta(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["deltas"], memory.Fault{Kind: memory.ClockCoarse, Duration: time.Minute})
 	acme.setStock(a, 10)
 	acme.readAndPublish(a)
@@ -62,6 +64,7 @@ func TestCoarseRevisionDoesNotRepeatADelta(t *testing.T) {
 }
 
 func TestReissuedStampStaysAboveItsBase(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	base := acme.register(a, "title").Op
 	w.hub.maxClockDrift, w.clockAhead = 5000, 600_000
@@ -81,6 +84,7 @@ func TestReissuedStampStaysAboveItsBase(t *testing.T) {
 }
 
 func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
+	t.Parallel()
 	for _, acked := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
@@ -100,6 +104,7 @@ func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 }
 
 func TestOwnDeleteOpensNoHold(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	w.must(acme.sys.Delete(a))
@@ -112,6 +117,7 @@ func TestOwnDeleteOpensNoHold(t *testing.T) {
 }
 
 func TestReenteringScopeSurvivesAFailedRead(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBinding(testBinding{inScope: notLowPriority})
 	acme.edit(a, "priority", "low")
@@ -127,6 +133,7 @@ func TestReenteringScopeSurvivesAFailedRead(t *testing.T) {
 }
 
 func TestMoveSyncsWhenOldKeyIsReadFirst(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	allowDeletes(w, model.DeletePolicy{}, "acme")
 	old := acme.createRecord("b-1", "bolt")
@@ -142,6 +149,7 @@ func TestMoveSyncsWhenOldKeyIsReadFirst(t *testing.T) {
 }
 
 func TestLabelChangeDoesNotHideUserEdit(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All(), memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
 	})
@@ -157,6 +165,7 @@ func TestLabelChangeDoesNotHideUserEdit(t *testing.T) {
 }
 
 func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	backup := acme.sys.Snapshot()
 	acme.edit(a, "title", "newer")
@@ -172,6 +181,7 @@ func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
 }
 
 func TestLabelRemovedDuringStoreLossIsSynced(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBinding(trimmingBinding{})
 	acme.setLabels(a, " hot")
@@ -196,6 +206,7 @@ func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.
 }
 
 func TestNormalizedLabelRemovedDuringItsWrite(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower})
 	acme.setLabels(a, "Hot")
@@ -221,6 +232,7 @@ func (c fixedStatusClient) WriteOne(ctx context.Context, w connectors.Write) (co
 }
 
 func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	globex.conn = fixedStatusClient{globex.conn}
 	a := acme.sys.Create("jane", textFields("title", "old", "status", "done"), time.Time{})
@@ -229,6 +241,7 @@ func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
 }
 
 func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["history"], memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
 	})
@@ -246,6 +259,7 @@ func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
 }
 
 func TestLostStoreDistinguishesTwoEqualDeltas(t *testing.T) {
+	t.Parallel()
 	for _, arrived := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		globex.setStock(b, 10)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
+	t.Parallel()
 	for _, class := range []connectors.Class{connectors.ClassInvalid, connectors.ClassDenied} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
@@ -29,6 +30,7 @@ func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
 
 // The hold of a field that was left out of a create names the record, so that commands can select it by key.
 func TestFieldHeldAtCreateGetsKey(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 		if _, set := write.Fields["description"]; set {

@@ -46,6 +46,7 @@ type trade struct {
 // TestRandomTrade checks related records in random runs with crashes, lost responses and a lost
 // store, in systems that enforce foreign keys.
 func TestRandomTrade(t *testing.T) {
+	t.Parallel()
 	first, n := uint64(0), uint64(200)
 	if testing.Short() || os.Getenv("SEEDS") != "" {
 		n = seeds(t)
@@ -316,6 +317,7 @@ func (w *trade) check() {
 
 // A first load reads each record a few times, however many records refer to one another.
 func TestFirstLoadReadsEachRecordFewTimes(t *testing.T) {
+	t.Parallel()
 	orders, lines := 400, 8
 	if testing.Short() {
 		orders = 40

@@ -300,6 +300,7 @@ func (w *world) shuffle(n int) {
 }
 
 func TestOrdersAreCreatedWithTheirCustomerAndProducts(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		w, acme, globex := newShops(t, seed)
 		globex.add("product", "unrelated") // so that the keys differ
@@ -321,6 +322,7 @@ func TestOrdersAreCreatedWithTheirCustomerAndProducts(t *testing.T) {
 }
 
 func TestSharingAnOrderReadsItsUnlistedTargets(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	globex.add("product", "bolt")
 	w.runUntilIdle()
@@ -338,6 +340,7 @@ func TestSharingAnOrderReadsItsUnlistedTargets(t *testing.T) {
 }
 
 func TestCreateWaitsForLinkOnlyTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	ana, bolt := acme.addCustomer("ana"), acme.add("product", "bolt")
 	acme.addOrder("1", ana, bolt)
@@ -359,6 +362,7 @@ func TestCreateWaitsForLinkOnlyTarget(t *testing.T) {
 }
 
 func TestTargetThatIsNotShared(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	lead := acme.add("customer", "ana", "stage", "private")
 	acme.addOrder("1", lead)
@@ -376,6 +380,7 @@ func TestTargetThatIsNotShared(t *testing.T) {
 }
 
 func TestCycleOfRequiredReferencesIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	a := acme.add("part", "a")
 	acme.set("part", a, "parent", string(acme.add("part", "b", "parent", string(a))))
@@ -386,6 +391,7 @@ func TestCycleOfRequiredReferencesIsHeld(t *testing.T) {
 }
 
 func TestRequiredReferenceWithoutValueAlerts(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	acme.add("part", "a", "parent", "missing")
 	w.runUntilIdle()
@@ -396,6 +402,7 @@ func TestRequiredReferenceWithoutValueAlerts(t *testing.T) {
 }
 
 func TestDeleteWaitsForReferringRecords(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	globex.cascades = true
 	ana := acme.addCustomer("ana")
@@ -418,6 +425,7 @@ func TestDeleteWaitsForReferringRecords(t *testing.T) {
 }
 
 func TestDeleteThatWaitedCountsForTheBrake(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	customers := globex.cfg.Systems["customer"]
 	customers.Brakes = map[model.BrakeKind]int{model.BrakeDeleteIn: 1}
@@ -434,6 +442,7 @@ func TestDeleteThatWaitedCountsForTheBrake(t *testing.T) {
 }
 
 func TestRejectedDeleteIsRetried(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	ana := acme.addCustomer("ana")
 	w.runUntilIdle()
@@ -453,6 +462,7 @@ func TestRejectedDeleteIsRetried(t *testing.T) {
 }
 
 func TestMissingRecordIsNotHeldOnceItIsDeletedElsewhere(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	order := acme.addOrder("1", acme.addCustomer("ana"))
 	w.runUntilIdle()
@@ -474,6 +484,7 @@ func TestMissingRecordIsNotHeldOnceItIsDeletedElsewhere(t *testing.T) {
 
 // A partner can fill items with references to records that do not exist, or that have another type.
 func TestUnknownTargetsOfItemsAreNotAllStored(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	order := acme.addOrder("1", acme.addCustomer("ana"))
 	w.runUntilIdle()
@@ -495,6 +506,7 @@ func TestUnknownTargetsOfItemsAreNotAllStored(t *testing.T) {
 }
 
 func TestUnmappedReferenceInItemsDelaysNothing(t *testing.T) {
+	t.Parallel()
 	all, some := maps.Clone(shopBindings), maps.Clone(shopBindings)
 	all["order"] = "fields: {name: name, lines: lines}"
 	some["order"] = "fields: {name: name, gift: product, lines: {field: lines, items: {sku: sku}}}"
@@ -508,6 +520,7 @@ func TestUnmappedReferenceInItemsDelaysNothing(t *testing.T) {
 }
 
 func TestLostStoreKeepsEditThatRefersToNewRecord(t *testing.T) {
+	t.Parallel()
 	for _, concurrent := range []bool{false, true} {
 		w, shops := newShopWorld(t, 1, memory.All(), tradeBindings, tradeBindings)
 		acme, globex := shops[0], shops[1]
@@ -538,6 +551,7 @@ func TestLostStoreKeepsEditThatRefersToNewRecord(t *testing.T) {
 }
 
 func TestConvertedLeadIsLinkedByItsNaturalKey(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(8) {
 		w, acme, globex := newShops(t, seed)
 		ana := acme.add("customer", "ana", "stage", "lead")
@@ -554,6 +568,7 @@ func TestConvertedLeadIsLinkedByItsNaturalKey(t *testing.T) {
 }
 
 func TestSiteNeedNotBindEveryType(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1, "customer")
 	ana := acme.addCustomer("ana")
 	acme.addOrder("1", ana, acme.add("product", "bolt"))
@@ -566,6 +581,7 @@ func TestSiteNeedNotBindEveryType(t *testing.T) {
 }
 
 func TestEditedItemsWaitForTheirTarget(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newShops(t, 1)
 	order := acme.addOrder("1", acme.addCustomer("ana"))
 	w.runUntilIdle()

@@ -47,6 +47,7 @@ func (s *site) countNotices(kind effect.NoticeKind) (n int) {
 
 // An acknowledged hold stays open through later reads, and does not alert.
 func TestAckedHoldStays(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
@@ -81,6 +82,7 @@ func TestAckedHoldStays(t *testing.T) {
 
 // A skipped local edit is not sent, and no longer blocks the field.
 func TestSkippedEditIsNotSent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
@@ -103,6 +105,7 @@ func TestSkippedEditIsNotSent(t *testing.T) {
 
 // An edit that became valid before the agent read it again is sent despite the skip.
 func TestSkipKeepsEditThatBecameValid(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
@@ -117,6 +120,7 @@ func TestSkipKeepsEditThatBecameValid(t *testing.T) {
 
 // A skipped incoming version is not written, but the next one is tried.
 func TestSkippedVersionIsNotWritten(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
@@ -151,6 +155,7 @@ func TestSkippedVersionIsNotWritten(t *testing.T) {
 }
 
 func TestInvalidResolutionIsRefused(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	if got := acme.ackHold("title"); got.Refusal.Code != "hold.unknown" {
 		t.Errorf("%+v", got)
@@ -167,6 +172,7 @@ func TestInvalidResolutionIsRefused(t *testing.T) {
 
 // Holds with the same cause form one group, across records.
 func TestHoldsAreGroupedByCause(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	keys := []connectors.Key{a}
 	for range 3 {
@@ -184,6 +190,7 @@ func TestHoldsAreGroupedByCause(t *testing.T) {
 }
 
 func TestRetriedHoldKeepsItsAge(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()

@@ -30,6 +30,7 @@ func (s *site) applyFeedOnly() {
 // A store that was restored from a backup is not detected as stale if the agent published nothing
 // after that backup.
 func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
+	t.Parallel()
 	for name, lag := range map[string]time.Duration{"found at once": 0, "found late": 15 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = lag })
@@ -56,6 +57,7 @@ func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 // and that its copy was created. For a record from before the start, the agent therefore looks for
 // a copy before it creates one.
 func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	before := acme.createRecord("", "before the start")
 	w.now += 1000
@@ -80,6 +82,7 @@ func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
 }
 
 func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := acme.store.(*store.Memory).Clone()
 	_, err := globex.sys.AddComment("jane", b, "once", false, time.Time{})
@@ -99,6 +102,7 @@ func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
 // a record that was shared earlier. That lookup causes no delay, no second count for the brake, and
 // no notice.
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
+	t.Parallel()
 	for correlation, want := range map[bool]int{true: 1, false: 0} {
 		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = correlation })
 		acme.setBrakeLimit(model.BrakeCreateIn, 2)
@@ -122,6 +126,7 @@ func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 }
 
 func TestLookUpAfterARestartFailsAsItsCreateWould(t *testing.T) {
+	t.Parallel()
 	for class, want := range map[connectors.Class]struct{ creates, holds int }{
 		connectors.ClassUnavailable: {1, 0}, connectors.ClassDenied: {0, 1}, connectors.ClassInvalid: {0, 1},
 	} {
@@ -143,6 +148,7 @@ func TestLookUpAfterARestartFailsAsItsCreateWould(t *testing.T) {
 }
 
 func TestRecordSharedAfterARestartIsCreatedAtOnce(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 5 * time.Minute })
 	globex.createAndPublish("before the start")
 	acme.restart()
@@ -153,6 +159,7 @@ func TestRecordSharedAfterARestartIsCreatedAtOnce(t *testing.T) {
 }
 
 func TestReloadDoesNotDelayCreates(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 5 * time.Minute })
 	globex.createAndPublish("before the reload")
 	acme.step(event.Opened{NowMillis: acme.clock(), Reload: true})

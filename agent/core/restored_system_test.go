@@ -11,6 +11,7 @@ import (
 // Comments that a restore lost were not deleted by a user, and a new comment may reuse the key of
 // one.
 func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
+	t.Parallel()
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		backup := acme.sys.Snapshot()
@@ -29,6 +30,7 @@ func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
 }
 
 func TestReleasedRestoredValueIsSentEvenIfAgentWroteIt(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.edit(b, "title", "old")
 	w.runUntilIdle()
@@ -43,6 +45,7 @@ func TestReleasedRestoredValueIsSentEvenIfAgentWroteIt(t *testing.T) {
 }
 
 func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "too much said")
 	backup := acme.sys.Snapshot()
@@ -56,6 +59,7 @@ func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
 
 // A label that the pact never had may be the system's spelling of one that was removed.
 func TestDiscardRemovesLabelsThatPactLacks(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower})
 	globex.sys.SetFaults()
 	globex.setLabels(b, "Urgent")

@@ -45,6 +45,7 @@ func (w *world) wantNoSecretAtHub() {
 }
 
 func TestRestrictedRecordIsNotShared(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	a := acme.sys.Create("jane", textFields("title", "secret"), time.Time{})
@@ -69,6 +70,7 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 }
 
 func TestRestrictionPausesALinkedRecord(t *testing.T) {
+	t.Parallel()
 	for name, during := range map[string]func(acme *site){
 		"default": func(*site) {},
 		"on_out_of_scope keep": func(acme *site) {
@@ -112,6 +114,7 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 // A user edits and restricts a record while the agent writes to it. The read-back of that write
 // must not emit the edit.
 func TestRestrictionDuringAWrite(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.edit(a, "title", "scanner")
 	acme.observe(a)
@@ -131,6 +134,7 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 }
 
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	acme.setRestricted(a, true)
@@ -144,6 +148,7 @@ func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 }
 
 func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.attach(a, "plan.txt", "the plan")
 	var entry crdt.Key
@@ -166,6 +171,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 }
 
 func TestRefsToRestrictedRecordsWait(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.setBlocks(keys[0], keys[1])
 	w.runUntilIdle()
@@ -198,6 +204,7 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 }
 
 func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
+	t.Parallel()
 	for settings, want := range map[string][]string{
 		"":                       {"public"},
 		`match: "true"`:          {"public"},
@@ -222,6 +229,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 }
 
 func TestInactiveRecordSyncsOnlyIfItIsLinked(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	observeInactive := func(key connectors.Key) {
 		rec, _ := acme.sys.Get(key)

@@ -11,6 +11,7 @@ import (
 // A system that has lost a record gives its key to the copy of another one. The copy syncs, and the
 // lost record is held.
 func TestCreateReceivesLinkedKey(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"confirmed", "found by search", "write in flight", "store lost afterwards"} {
 		for _, origin := range []string{"acme", "globex"} {
 			t.Run(name+"/from "+origin, func(t *testing.T) {

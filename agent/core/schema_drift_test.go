@@ -32,6 +32,7 @@ func (r renamedFieldClient) WriteOne(ctx context.Context, w connectors.Write) (c
 // A missing field does not count as cleared, so other sites keep their values. Incoming changes to
 // it wait, other fields keep syncing, and it recovers when it is back.
 func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.conn = renamedFieldClient{acme.sys.Connector(), "description"}
 	acme.edit(a, "title", "second")
@@ -56,6 +57,7 @@ func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
 
 // A status that the system no longer has is held, until a valid one replaces it.
 func TestRemovedStatusHoldsOneField(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status"})
 	globex.edit(b, "status", "done", "title", "second")
@@ -74,6 +76,7 @@ func TestRemovedStatusHoldsOneField(t *testing.T) {
 // With another tenant's credentials, the same keys belong to other records. Those are neither
 // written nor shared.
 func TestAnotherTenantIsLeftAlone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.now += 3_600_000
 	caps := acme.sys.Capabilities()
@@ -96,6 +99,7 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 }
 
 func TestPermanentKeyOutlastsANewCreationTime(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.ReplacedAdvice = "set it" })
 	acme.edit(a, "title", "published")
 	observe := func() {

@@ -61,6 +61,7 @@ func (s *site) countJournalLines(key connectors.Key, kind journal.Kind) (n int) 
 }
 
 func TestOutOfScopeRecordStopsAndResumesSyncing(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newScopedWorld(t)
 	acme.setInScope(a, false)
 	acme.edit(a, "title", "private now")
@@ -94,6 +95,7 @@ func TestOutOfScopeRecordStopsAndResumesSyncing(t *testing.T) {
 
 // If both sides change a field while the record is out of scope, that is an ordinary conflict.
 func TestEditsWhileOutOfScopeConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newScopedWorld(t)
 	acme.setInScope(a, false)
 	w.runUntilIdle()
@@ -109,6 +111,7 @@ func TestEditsWhileOutOfScopeConflict(t *testing.T) {
 
 // The deletion of an out-of-scope record is not synced, and a lost store does not share it again.
 func TestDeleteOfOutOfScopeRecordIsNotSynced(t *testing.T) {
+	t.Parallel()
 	for _, lost := range []bool{false, true} {
 		w, acme, globex, a, _ := newScopedWorld(t)
 		allowDeletes(w, model.DeletePolicy{Delete: true}, "acme", "globex")
@@ -148,6 +151,7 @@ func allowDeletes(w *world, policy model.DeletePolicy, sites ...crdt.Site) {
 }
 
 func TestOnDelete(t *testing.T) {
+	t.Parallel()
 	closes := model.DeletePolicy{Comment: "deleted by the partner", Set: textFields("status", "done")}
 	for name, tc := range map[string]struct {
 		policy   model.DeletePolicy
@@ -220,6 +224,7 @@ func (s *site) hasLiveRecord(key connectors.Key) bool {
 
 // A delete never destroys a change that its author had not seen.
 func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
+	t.Parallel()
 	for name, edit := range map[string]func(w *world, s *site, key connectors.Key){
 		"a field":      func(_ *world, s *site, key connectors.Key) { s.edit(key, "title", "still burning") },
 		"a held field": func(_ *world, s *site, key connectors.Key) { s.edit(key, "status", "escalated") },
@@ -258,6 +263,7 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 // The edit is older than the delete, so only the versions that the delete lists reveal that its
 // author had not seen the edit.
 func TestDeleteAfterUnseenEditIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	globex.edit(b, "title", "still burning")
@@ -273,6 +279,7 @@ func TestDeleteAfterUnseenEditIsHeld(t *testing.T) {
 // The estimate of a system's clock is off by up to half a round trip. That must not make the agent's
 // own write look like a user's later edit.
 func TestDeleteAppliesAfterOwnWriteDespiteClockError(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	globex.skewError = -7 * time.Millisecond
@@ -293,6 +300,7 @@ func TestDeleteAppliesAfterOwnWriteDespiteClockError(t *testing.T) {
 
 // Restoring a deleted record brings it back at every site, exactly once.
 func TestUndeleteIsSynced(t *testing.T) {
+	t.Parallel()
 	for name, policy := range map[string]model.DeletePolicy{
 		"held": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: textFields("status", "done")},
 	} {
@@ -317,6 +325,7 @@ func TestUndeleteIsSynced(t *testing.T) {
 }
 
 func TestBrakeOnDeletesIn(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	for range 20 {

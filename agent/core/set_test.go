@@ -90,6 +90,7 @@ func (s *site) wantLabels(key connectors.Key, want ...string) {
 func withSetDeltas(c *connectors.Capabilities) { c.Deltas = []string{"labels"} }
 
 func TestConcurrentLabelsAreBothKept(t *testing.T) {
+	t.Parallel()
 	for name, caps := range map[string]func(*connectors.Capabilities){"replaced": nil, "deltas": withSetDeltas} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, caps)
@@ -114,6 +115,7 @@ func TestConcurrentLabelsAreBothKept(t *testing.T) {
 
 // A user adds a label between the agent's read and its write.
 func TestLabelAddedDuringWriteIsKept(t *testing.T) {
+	t.Parallel()
 	for name, caps := range map[string]func(*connectors.Capabilities){"replaced": nil, "deltas": withSetDeltas} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, caps)
@@ -132,6 +134,7 @@ func TestLabelAddedDuringWriteIsKept(t *testing.T) {
 
 // A set is not written to a system that has neither deltas nor conditional writes.
 func TestSetsAreNeverWrittenBlindly(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.setLabels(a, "red")
 	w.runUntilIdle()
@@ -145,6 +148,7 @@ func TestSetsAreNeverWrittenBlindly(t *testing.T) {
 
 // In a case-folding system, two elements share one label. It is removed with the last of them.
 func TestCaseFoldedLabelRepresentsTwoElements(t *testing.T) {
+	t.Parallel()
 	for _, undeclared := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
 		globex.sys.SetFaults(lowercasesLabels)
@@ -181,6 +185,7 @@ func TestCaseFoldedLabelRepresentsTwoElements(t *testing.T) {
 
 // A label that the system respelled during a create is removed with the element that it represents.
 func TestLabelRespelledByCreateCanBeRemoved(t *testing.T) {
+	t.Parallel()
 	for _, undeclared := range []bool{false, true} {
 		w, acme, globex, _, _ := newSharedTicket(t, nil)
 		globex.sys.SetFaults(lowercasesLabels)
@@ -200,6 +205,7 @@ func TestLabelRespelledByCreateCanBeRemoved(t *testing.T) {
 }
 
 func TestOversizeSetIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setLabels(a, "red")
 	w.runUntilIdle()
@@ -223,6 +229,7 @@ func TestOversizeSetIsHeld(t *testing.T) {
 
 // A label that violates the pact is held alone, and removing it closes the hold.
 func TestOneElementIsHeldAlone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		p := tickets()
@@ -244,6 +251,7 @@ func TestOneElementIsHeldAlone(t *testing.T) {
 
 // An operator relinks two records whose labels both changed while they were unlinked.
 func TestSetInitialSync(t *testing.T) {
+	t.Parallel()
 	for policy, want := range map[model.InitialSyncPolicy][]string{
 		"": {"both", "here", "there"}, model.InitialSyncLocal: {"both", "here"}, model.InitialSyncPact: {"both", "there"},
 	} {
@@ -272,6 +280,7 @@ func TestSetInitialSync(t *testing.T) {
 
 // The agent's own write empties the local set. That does not decide the element that is held.
 func TestSetMismatchStaysHeldWhenSetBecomesEmpty(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := acme.recordOf(a)
 	acme.unlink(id, a)
@@ -294,6 +303,7 @@ func TestSetMismatchStaysHeldWhenSetBecomesEmpty(t *testing.T) {
 }
 
 func TestAdaptedLabelDoesNotFlowBack(t *testing.T) {
+	t.Parallel()
 	for _, deltas := range [][]string{nil, {"labels"}} {
 		caps := memory.All()
 		caps.Deltas = deltas

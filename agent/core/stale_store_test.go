@@ -17,6 +17,7 @@ import (
 // An agent emits a counter delta and is then restored from an earlier backup. The delta counts
 // once, in any order of the read, the handshake and the arrival of the lost ops.
 func TestStaleStoreCountsNothingTwice(t *testing.T) {
+	t.Parallel()
 	for name, order := range map[string][]string{
 		"in order":                      {"ops", "handshake", "feed", "system"},
 		"the read comes first":          {"ops", "system", "handshake"},
@@ -60,6 +61,7 @@ func TestStaleStoreCountsNothingTwice(t *testing.T) {
 
 // The hub has lost the delta too, and a partner reseeds it after the handshake.
 func TestStaleStoreWithRestoredHubCountsNothingTwice(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setStock(a, 10)
 	w.runUntilIdle()
@@ -83,6 +85,7 @@ func (w *world) publishWithoutAcks(entries []outbox.Entry) {
 
 // Before a handshake the store may be stale, so the agent only queues the listed keys.
 func TestNothingIsReadBeforeHandshake(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.step(event.Opened{NowMillis: w.now})
 	acme.edit(a, "title", "second")
@@ -98,6 +101,7 @@ func TestNothingIsReadBeforeHandshake(t *testing.T) {
 // The handshake detects a stale store by comparing incarnations with the hub. If a command had
 // already emitted an op of the new incarnation, it would miss that.
 func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"unlink", "merge", "undo", "restore-value", "skip"} {
 		t.Run(verb, func(t *testing.T) {
 			w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyAsk)
@@ -136,6 +140,7 @@ func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 
 // The backup has the create's intent, but not the later write that the user undoes.
 func TestStaleStoreWithOpenCreateKeepsRemovedLabel(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.runUntilIdle()

@@ -68,6 +68,7 @@ func forEachRecovery(t *testing.T, test func(*recovery)) {
 }
 
 func TestRecoveryKeepsAnEditBackToAnOlderValue(t *testing.T) {
+	t.Parallel()
 	for name, published := range map[string]bool{"published since the copy": true, "only received": false} {
 		t.Run(name, func(t *testing.T) {
 			forEachRecovery(t, func(r *recovery) {
@@ -87,6 +88,7 @@ func TestRecoveryKeepsAnEditBackToAnOlderValue(t *testing.T) {
 }
 
 func TestRecoveryDoesNotRepublishAnOutdatedEdit(t *testing.T) {
+	t.Parallel()
 	for _, titles := range [][]string{{"v2"}, {"v2", "v3"}, {"printer"}} {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
@@ -106,6 +108,7 @@ func TestRecoveryDoesNotRepublishAnOutdatedEdit(t *testing.T) {
 }
 
 func TestRecoveryMakesNoConflictForASingleEditor(t *testing.T) {
+	t.Parallel()
 	for name, local := range map[string]bool{"local editor": true, "remote editor": false} {
 		t.Run(name, func(t *testing.T) {
 			forEachRecovery(t, func(r *recovery) {
@@ -129,6 +132,7 @@ func TestRecoveryMakesNoConflictForASingleEditor(t *testing.T) {
 }
 
 func TestRecoveryRecordsARealConflict(t *testing.T) {
+	t.Parallel()
 	for _, winner := range []string{"local", "remote"} {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
@@ -150,6 +154,7 @@ func TestRecoveryRecordsARealConflict(t *testing.T) {
 }
 
 func TestRecoveryKeepsAClearedField(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.snapshot()
 		r.partner.edit(r.partnerKey, "description", "filled")
@@ -162,6 +167,7 @@ func TestRecoveryKeepsAClearedField(t *testing.T) {
 }
 
 func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.partner.setLabels(r.partnerKey, "old")
 		r.runUntilIdle()
@@ -177,6 +183,7 @@ func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
 }
 
 func TestRecoveryDoesNotRecountAReceivedDelta(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.partner.setStock(r.partnerKey, 10)
 		r.runUntilIdle()
@@ -191,6 +198,7 @@ func TestRecoveryDoesNotRecountAReceivedDelta(t *testing.T) {
 }
 
 func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		entry := r.victim.comment(r.victimKey, "first")
 		r.snapshot()
@@ -203,6 +211,7 @@ func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 }
 
 func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	acme.edit(a, "title", "v1")
@@ -216,6 +225,7 @@ func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 }
 
 func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.snapshot()
 		entry := r.partner.comment(r.partnerKey, "first")
@@ -229,6 +239,7 @@ func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
 }
 
 func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.setConflictPolicy(pact.PolicyAsk)
 		r.snapshot()
@@ -248,6 +259,7 @@ func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
 }
 
 func TestRecoveryDoesNotReopenAResolvedConflict(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		r.setConflictPolicy(pact.PolicyAsk)
 		editConcurrently(r.victim, r.partner, r.victimKey, r.partnerKey, "title", "mine", "theirs")
@@ -262,6 +274,7 @@ func TestRecoveryDoesNotReopenAResolvedConflict(t *testing.T) {
 }
 
 func TestRecoveryCopiesACommentThatIsPublicAgain(t *testing.T) {
+	t.Parallel()
 	forEachRecovery(t, func(r *recovery) {
 		entry := r.partner.comment(r.partnerKey, "text")
 		r.snapshot()

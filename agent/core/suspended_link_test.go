@@ -14,6 +14,7 @@ import (
 // A moved or recreated record has each comment and file once, and its outdated values are not
 // edits.
 func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
+	t.Parallel()
 	for _, recreated := range []bool{false, true} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
 		b := globex.createRecord("k1", "old")
@@ -72,6 +73,7 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 }
 
 func TestUnmergedRecordResumesSync(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	a, b := keys[1], globex.counterparts(acme, keys)[1]
 	acme.comment(a, "before")
@@ -89,6 +91,7 @@ func TestUnmergedRecordResumesSync(t *testing.T) {
 }
 
 func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	target := globex.counterparts(acme, keys)[0]
 	merge(doMerge)
@@ -105,6 +108,7 @@ func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
 }
 
 func TestMergeWaitsForWriteToSource(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	b := globex.counterparts(acme, keys)[1]
 	globex.edit(b, "title", "in flight")
@@ -129,6 +133,7 @@ func TestMergeWaitsForWriteToSource(t *testing.T) {
 }
 
 func TestCopiesAreRecognizedAfterRelink(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.comment(b, "once")
 	id := acme.recordOf(a)
@@ -140,6 +145,7 @@ func TestCopiesAreRecognizedAfterRelink(t *testing.T) {
 }
 
 func TestOwnUnmergeInFeedDoesNotUndoUnlink(t *testing.T) {
+	t.Parallel()
 	w, partner, merger, keys, merge := newMergeableRecords(t)
 	keys = merger.counterparts(partner, keys)
 	merge(doMerge)

@@ -12,6 +12,7 @@ import (
 
 // An agent also restarts for a reload, and to remove erased records from its disk.
 func TestRestartDuringSweepDoesNotDelayNewMember(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _, _ := newScopedWorld(t)
 	initech := w.admit("initech")
 	isList := func(e effect.Effect) bool { _, ok := e.(effect.List); return ok }

@@ -26,6 +26,7 @@ func (s *site) runWithoutPolling(d time.Duration) {
 }
 
 func TestSweepFindsUnlistedEdits(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1, Key: keys[0]}) // must not stall the sweep
 	for day, title := range []string{"monday", "tuesday"} {
@@ -41,6 +42,7 @@ func TestSweepFindsUnlistedEdits(t *testing.T) {
 }
 
 func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, _ := newThreeRecords(t)
 	for _, key := range keys {
 		acme.edit(key, "title", "not listed")
@@ -58,6 +60,7 @@ func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
 }
 
 func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: keys[0]})
 	acme.edit(keys[0], "title", "never read")
@@ -74,6 +77,7 @@ func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
 // A sweep finds the records that the change stream skipped, despite an outage and a crash. It
 // shares each once, and none that is out of scope.
 func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
 	acme.configure(func(sys *model.System) { sys.SweepInterval = time.Hour })
@@ -102,6 +106,7 @@ func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 }
 
 func TestSweepReadsOnlyRecordsThatTheScanDoesNotConfirm(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[1], "title", "not listed")
 	acme.sys.SetFaults(memory.Fault{Kind: memory.ListSkip, Share: 1, Key: keys[2]})
@@ -115,6 +120,7 @@ func TestSweepReadsOnlyRecordsThatTheScanDoesNotConfirm(t *testing.T) {
 
 // A table that is truncated while a sweep runs loses rows that the sweep has passed already.
 func TestCursorThatExpiresDuringASweepStartsAnother(t *testing.T) {
+	t.Parallel()
 	for seconds := range 6 {
 		w, acme, _, keys, _ := newThreeRecords(t)
 		acme.step(event.Listed{NowMillis: w.now, System: "desk", Rescan: true})
@@ -131,6 +137,7 @@ func TestCursorThatExpiresDuringASweepStartsAnother(t *testing.T) {
 }
 
 func TestSweepFollowsAClockThatWasSetBack(t *testing.T) {
+	t.Parallel()
 	_, acme, _, keys, _ := newThreeRecords(t)
 	listed := func(ahead time.Duration) {
 		acme.step(event.Listed{NowMillis: acme.clock(), System: "desk", Next: connectors.Cursor("1"), ClockAhead: ahead})

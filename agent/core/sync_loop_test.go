@@ -42,6 +42,7 @@ func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, rea
 }
 
 func TestSyncLoopsAreStopped(t *testing.T) {
+	t.Parallel()
 	const endless = 15 // more than loopRounds: the exchange is never stopped
 	count := 0
 	newText := func(int, string) string { count++; return fmt.Sprint("text ", count*count) }
@@ -82,6 +83,7 @@ func TestSyncLoopsAreStopped(t *testing.T) {
 
 // The edit at which a sync loop was stopped is neither released by time nor lost.
 func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
+	t.Parallel()
 	for _, action := range []string{"release", "skip", "edit"} {
 		t.Run(action, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
@@ -115,6 +117,7 @@ func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 }
 
 func TestRevertedLoopValueCanBeSetLater(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "open")
 	runSyncLoop(w, "status", noDelay, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })

@@ -33,6 +33,7 @@ func (s *site) sample() {
 }
 
 func TestVanishedRowsOfATable(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		deleted  int
 		restored bool
@@ -84,6 +85,7 @@ func (s *site) vanish(keys ...connectors.Key) {
 }
 
 func TestSmallTableThatLosesRows(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		rows, earlier, deleted int
 		days                   int64
@@ -130,6 +132,7 @@ func (s *site) titles() (all []string) {
 }
 
 func TestDiscardedDeletesOfATableAreUndone(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, keys := newTable(t, 6)
 	want := acme.titles()
 	for _, key := range keys {
@@ -147,6 +150,7 @@ func TestDiscardedDeletesOfATableAreUndone(t *testing.T) {
 }
 
 func TestRestoredTable(t *testing.T) {
+	t.Parallel()
 	for name, discard := range map[string]bool{"brought up to date": true, "shared": false} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, keys := newTable(t, 4)
@@ -238,6 +242,7 @@ const stepsToConfirm = 5
 // However far the agent has got in confirming a delete, and whether a read or a tombstone does so, the restored
 // row is not a new one with the same key.
 func TestRestoreUndoesDeleteOfAgent(t *testing.T) {
+	t.Parallel()
 	for _, tombstone := range []bool{false, true} {
 		for steps := range stepsToConfirm + 1 {
 			t.Run(fmt.Sprintf("tombstone %t, %d steps", tombstone, steps), func(t *testing.T) {
@@ -264,6 +269,7 @@ func TestRestoreUndoesDeleteOfAgent(t *testing.T) {
 
 // The restored value of a field that the agent was writing is not an edit.
 func TestRestoreUndoesUpdateOfAgent(t *testing.T) {
+	t.Parallel()
 	for _, dumped := range []string{"first", "second"} {
 		for _, answered := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s value, result received %t", dumped, answered), func(t *testing.T) {
@@ -290,6 +296,7 @@ func TestRestoreUndoesUpdateOfAgent(t *testing.T) {
 }
 
 func TestStatusShowsRestoreCheck(t *testing.T) {
+	t.Parallel()
 	w, acme, _, _ := newTable(t, 2)
 	acme.step(event.Restored{NowMillis: acme.clock(), System: "desk"})
 	w.runUntilIdle()

@@ -39,6 +39,7 @@ func newTakenWorld(t *testing.T, named bool) (w *world, acme, globex *site, a co
 
 // The change that frees a unique value may arrive after the one that takes it, as a delete usually does.
 func TestCreateWaitsForTakenValue(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a := newTakenWorld(t, true)
 	acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "token"), time.Time{})
 	w.runFor(20 * time.Second)
@@ -52,6 +53,7 @@ func TestCreateWaitsForTakenValue(t *testing.T) {
 }
 
 func TestUpdateWaitsForTakenValue(t *testing.T) {
+	t.Parallel()
 	for _, named := range []bool{true, false} {
 		w, acme, globex, a := newTakenWorld(t, named)
 		second := acme.createTicket("second")
@@ -67,6 +69,7 @@ func TestUpdateWaitsForTakenValue(t *testing.T) {
 }
 
 func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _ := newTakenWorld(t, true)
 	second := acme.sys.Create("jane", textFields("title", "second", "status", "new", "description", "token"), time.Time{})
 	w.runFor(40 * time.Minute)
@@ -85,6 +88,7 @@ func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
 }
 
 func TestUpdateWithValueThatStaysTakenIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a := newTakenWorld(t, true)
 	second := acme.createTicket("second")
 	w.runUntilIdle()
@@ -108,6 +112,7 @@ func TestUpdateWithValueThatStaysTakenIsHeld(t *testing.T) {
 
 // A database applies a swap only if both halves are in one batch.
 func TestHalvesOfASwapAreRetriedTogether(t *testing.T) {
+	t.Parallel()
 	for _, gap := range []time.Duration{time.Second, 13 * time.Second, 7 * time.Minute} {
 		w, acme, globex, a, _ := newSharedTicket(t, nil)
 		b := acme.createTicket("second")
@@ -133,6 +138,7 @@ func TestHalvesOfASwapAreRetriedTogether(t *testing.T) {
 
 // The agent does not know a foreign key of several columns.
 func TestWritesWaitForForeignKeys(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	refuse := true
 	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
@@ -153,6 +159,7 @@ func TestWritesWaitForForeignKeys(t *testing.T) {
 }
 
 func TestReferrerOfRefusedCreateAlerts(t *testing.T) {
+	t.Parallel()
 	for _, taken := range []bool{true, false} {
 		w, acme, globex := newShops(t, 1)
 		globex.related["customer"] = interceptingClient{globex.related["customer"], func(*connectors.Write) error {

@@ -17,6 +17,7 @@ import (
 
 // A new record that the lost store may have created has to wait, but not for the records behind it.
 func TestRecordSharedDuringTakeoverKeepsItsPlace(t *testing.T) {
+	t.Parallel()
 	const n = 150
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	first := acme.createRecord("", "first")
@@ -53,6 +54,7 @@ func (s *site) reopen(own store.Store) error {
 
 // One copy fails with an unsent edit and delta. The other one captures them again, and then fails too.
 func TestReturningCopySendsNothingTwice(t *testing.T) {
+	t.Parallel()
 	for name, capabilities := range counterCapabilities {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, capabilities)
@@ -90,6 +92,7 @@ func TestReturningCopySendsNothingTwice(t *testing.T) {
 
 // A rebuild reads all records, so a store is kept unless its unsent ops were overtaken.
 func TestReturningCopyKeepsUsableStore(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ published, otherCopyRan bool }{
 		"only the acknowledgments were lost": {published: true, otherCopyRan: true},
 		"no other copy was active":           {},
@@ -115,6 +118,7 @@ func TestReturningCopyKeepsUsableStore(t *testing.T) {
 
 // Credentials in a read-only directory still say that they are unused when the disk has been lost.
 func TestHubRevealsThatCredentialsWereUsed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.runUntilIdle()

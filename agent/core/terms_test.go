@@ -28,6 +28,7 @@ func (s *site) changeTerms(change func(*pact.Pact)) {
 
 // Acme shares a ticket under version 1, and globex first reads the feed under version 2.
 func TestLateReaderAfterChangeOfTerms(t *testing.T) {
+	t.Parallel()
 	for name, tc := range map[string]struct {
 		change func(*pact.Pact)
 		hold   string
@@ -68,6 +69,7 @@ func TestLateReaderAfterChangeOfTerms(t *testing.T) {
 
 // A hostile hub delivers a new op of a former writer that names the version which allowed it.
 func TestHostileOpOfFormerWriter(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	w.sites = w.sites[:1]
 	acme.changeTerms(func(p *pact.Pact) { pactField(p, "title").Writers = []crdt.Site{"acme"} })

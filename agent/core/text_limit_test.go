@@ -12,6 +12,7 @@ import (
 // A text that cannot be converted is held by the site that has to convert it. A binding
 // without a format passes any text on, as a hostile partner would.
 func TestTooComplexTextIsHeld(t *testing.T) {
+	t.Parallel()
 	const (
 		pactFields = "description: {type: richtext}, comments: {type: collection<comment>}"
 		unchecked  = "title: title, description: description, comments: {field: comments}"
@@ -49,6 +50,7 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 
 // ADF cannot represent another system's attachment, but an edit there must not remove it.
 func TestEditKeepsAnImageThatTheEditorCannotShow(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: richtext}",
 		"title: title, description: {field: description, format: html}", "title: title, description: {field: description, format: adf}")
 	a, b := w.share()

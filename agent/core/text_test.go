@@ -39,6 +39,7 @@ func eachLimit(t *testing.T, test func(t *testing.T, w *world, acme, globex *sit
 }
 
 func TestTruncationIsNotSentBack(t *testing.T) {
+	t.Parallel()
 	eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
 		full := numbered(40)
 		a := acme.sys.Create("jane", textFields("title", full), time.Time{})
@@ -74,6 +75,7 @@ func TestTruncationIsNotSentBack(t *testing.T) {
 
 // The system had the whole text until the edit, which pushed its end over the limit.
 func TestInsertionIntoTextThatFitKeepsItsEnd(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
 	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 	a := acme.sys.Create("jane", textFields("title", numbered(33)), time.Time{})
@@ -89,6 +91,7 @@ func TestInsertionIntoTextThatFitKeepsItsEnd(t *testing.T) {
 }
 
 func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
+	t.Parallel()
 	for _, word := range []string{"w0003", "three"} { // the second is an edit
 		t.Run(word, func(t *testing.T) {
 			eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
@@ -116,6 +119,7 @@ func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 }
 
 func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
 	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 	full := numbered(40)
@@ -130,6 +134,7 @@ func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
 }
 
 func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, summary: description"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "summary: {type: text, max: 70, required: true}", rules, rules)
 	long := strings.Repeat("漢", 71)
@@ -153,6 +158,7 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 }
 
 func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, comments: comments"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
@@ -164,6 +170,7 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 }
 
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, comments: comments"
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a := acme.sys.Create("jane", textFields("title", "printer"), time.Time{})

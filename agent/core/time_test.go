@@ -15,6 +15,7 @@ import (
 )
 
 func TestFutureEditIsClampedAndReported(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	w.must(acme.sys.Edit("jane", a, textFields("title", "later"), time.UnixMilli(w.now).Add(time.Hour)))
 	acme.readAndPublish(a)
@@ -30,6 +31,7 @@ func TestFutureEditIsClampedAndReported(t *testing.T) {
 }
 
 func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Duration: time.Minute, Calls: []memory.Call{memory.CallUpdate},
@@ -52,6 +54,7 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 // An offline agent's edit arrives last and has the later timestamp, because its system's clock is
 // an hour ahead. It was made first, so it loses and is kept as a conflict.
 func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
+	t.Parallel()
 	for history, class := range map[bool]crdt.EvidenceClass{true: crdt.EvidenceHistory, false: crdt.EvidenceCommit} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
 		acme.systemSkew = time.Hour

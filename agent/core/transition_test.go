@@ -37,6 +37,7 @@ func (w *world) wantNoStatusFromGlobex(a connectors.Key) {
 // New and existing records reach their status despite crashes, lost responses and changes of the
 // target status.
 func TestIntermediateStatusesAreNeverSent(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		for seed := range uint64(40) {
 			w, acme, globex := newWorkflowWorld(t, seed, caps)
@@ -66,6 +67,7 @@ func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 
 // A blocked transition path opens a hold, emits nothing, and continues when the hold is released.
 func TestBlockedTransitionPathIsHeld(t *testing.T) {
+	t.Parallel()
 	for code, block := range map[string]func(*memory.System){
 		"system.invalid": func(s *memory.System) {
 			s.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status", Value: value.Text("waiting")})
@@ -96,6 +98,7 @@ func TestBlockedTransitionPathIsHeld(t *testing.T) {
 
 // A path that the system reset to its start takes the same transitions when it is retried.
 func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newWorkflowWorld(t, 1, memory.All())
 	a, b := w.share("status", "new")
 	acme.edit(a, "status", "done")
@@ -116,6 +119,7 @@ func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
 // A user who edits an intermediate status has not seen the target status, so the edit is a
 // conflict.
 func TestEditOfIntermediateStatusIsAConflict(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newWorkflowWorld(t, 1, caps)
 		a, b := w.share("status", "new")
@@ -134,6 +138,7 @@ func TestEditOfIntermediateStatusIsAConflict(t *testing.T) {
 
 // A transition that seemed to have failed takes effect later.
 func TestLateTransitionIsNotAnEdit(t *testing.T) {
+	t.Parallel()
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newWorkflowWorld(t, 1, caps)
 		a, b := w.share("status", "new")

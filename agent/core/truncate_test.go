@@ -23,6 +23,7 @@ func (c *keySpaceClient) ReadOne(ctx context.Context, key connectors.Key) (conne
 
 // The natural key shows that the record is the same, but not that its items were removed on purpose.
 func TestTruncatedChildTableIsHeld(t *testing.T) {
+	t.Parallel()
 	for _, end := range []string{"reloaded", "released"} {
 		t.Run(end, func(t *testing.T) {
 			w := newContactWorld(t, 1, memory.All(), allGuestParts, allGuestParts)

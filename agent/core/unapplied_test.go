@@ -32,6 +32,7 @@ func (s *site) ownChanges(claims []reports.Change) (own []reports.OwnChange) {
 }
 
 func TestRefusedValueIsReportedUntilItArrives(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}})
 	acme.edit(a, "title", "scanner")
@@ -61,6 +62,7 @@ func TestRefusedValueIsReportedUntilItArrives(t *testing.T) {
 
 // Closed tickets refuse comments forever.
 func TestRefusedCommentsAreReportedOnceAndRetriedSlowly(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	keys := []connectors.Key{a}
 	for range 9 {

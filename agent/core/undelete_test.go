@@ -12,6 +12,7 @@ import (
 // The hub records a conflict for each edit of a deleted record, so the undelete must reach it first.
 // A row that is inserted again with its old primary key also counts as restored.
 func TestUndeletePrecedesEditsOfRestoredRecord(t *testing.T) {
+	t.Parallel()
 	worlds := map[string]func(*testing.T) (*world, *site, *site, connectors.Key){
 		"natural key": newDeleteSyncWorld,
 		"no natural key": func(t *testing.T) (*world, *site, *site, connectors.Key) {
@@ -41,6 +42,7 @@ func TestUndeletePrecedesEditsOfRestoredRecord(t *testing.T) {
 
 // Only the site that deleted a record can restore it under the same local key.
 func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a := newDeleteSyncWorld(t)
 	b := globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(a))
@@ -56,6 +58,7 @@ func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
 // An edit that lost to a delete stays the current version. Once the record is restored, the other site
 // shows that edit, so the open conflict does not hold its next delete.
 func TestDeleteThatSawLosingEditIsApplied(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	w.must(acme.sys.Delete(a))

@@ -10,6 +10,7 @@ import (
 )
 
 func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	before := acme.register(a, "title").Op
 	globex.edit(b, "title", "wrong")
@@ -47,6 +48,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 }
 
 func TestCounterDeltaIsUndoneOnce(t *testing.T) {
+	t.Parallel()
 	for scenario, want := range map[string]string{
 		"after a crash": "undo.already_reverted", "by the partner": "undo.other_agent", "from a backup": "undo.ambiguous", "with a new store": "undo.ambiguous",
 	} {

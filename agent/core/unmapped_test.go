@@ -17,6 +17,7 @@ func assigneeRule(options string) string {
 }
 
 func TestUnmappedPersonClearsThePartnersAssigneeOnlyOnRequest(t *testing.T) {
+	t.Parallel()
 	for options, want := range map[string]string{"": ana, ", unmapped: keep": ana, ", unmapped: clear": ""} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 			w, acme, globex := newYAMLWorld(t, 1, caps, ticketPact, assigneeRule(options), assigneeRule(options))
@@ -34,6 +35,7 @@ func TestUnmappedPersonClearsThePartnersAssigneeOnlyOnRequest(t *testing.T) {
 }
 
 func TestUnmappedPersonIsHeldOnRequestOrIfRequired(t *testing.T) {
+	t.Parallel()
 	for shared, options := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
 		w, acme, _ := newYAMLWorld(t, 1, memory.All(), shared, assigneeRule(options), assigneeRule(options))
 		a, _ := w.share("assignee", ana)
@@ -46,6 +48,7 @@ func TestUnmappedPersonIsHeldOnRequestOrIfRequired(t *testing.T) {
 }
 
 func TestUnmappedIncomingPersonKeepsTheAssignee(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
 	a, b := w.share("assignee", ana)
 	globex.wantField(b, "assignee", "ana")
@@ -58,6 +61,7 @@ func TestUnmappedIncomingPersonKeepsTheAssignee(t *testing.T) {
 
 // acme assigns a new record to a group. globex's system sets a default assignee, whom acme does not know.
 func TestGroupOfANewRecordAndADefaultAssigneeBothStay(t *testing.T) {
+	t.Parallel()
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	acme.conn = missingAccountClient{acme.conn, "refuses", "@globex.example", new(int)}
 	globex.sys.SetFaults(trigger(memory.CallCreate, "assignee", kim))
@@ -78,6 +82,7 @@ func (c hiddenAddressClient) ReadOne(ctx context.Context, key connectors.Key) (c
 }
 
 func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
+	t.Parallel()
 	w, _, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	a, b := w.share("assignee", ana)
 	globex.conn = hiddenAddressClient{globex.conn}
@@ -87,6 +92,7 @@ func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
 }
 
 func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[0], "parent", string(keys[1]))
 	hidden := acme.sys.Create("jane", textFields("title", "secret"), time.Time{})

@@ -37,6 +37,7 @@ func (w *world) without(offline *site, fn func()) {
 }
 
 func TestRecordIsCreatedOnlyWhileItsOriginSharesIt(t *testing.T) {
+	t.Parallel()
 	for name, setShared := range sharingSwitches {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, _ := newScopedWorld(t)
@@ -60,6 +61,7 @@ func TestRecordIsCreatedOnlyWhileItsOriginSharesIt(t *testing.T) {
 }
 
 func TestEntryThatCannotBeWithdrawnGetsNoFurtherCopy(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		pactField(s.cfg.Pacts["ops"], "comments").Withdraw = false

@@ -28,6 +28,7 @@ func (s *site) wantCounts(want verified.Counts) {
 }
 
 func TestAFieldThatCannotBeWrittenDiffersUntilItIsAcknowledged(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, description: description"
 	w, _, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: text}", rules, rules)
 	globex.loadBinding(rules, connectors.FieldSchema{Name: "description", Kind: connectors.FieldText, NoCreate: true, NoUpdate: true})
@@ -42,6 +43,7 @@ func TestAFieldThatCannotBeWrittenDiffersUntilItIsAcknowledged(t *testing.T) {
 }
 
 func TestAValueThatStaysLocalIsIntendedOnlyByASetting(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		why    shadow.Unshared
 		policy model.AutomationPolicy
@@ -75,6 +77,7 @@ func TestAValueThatStaysLocalIsIntendedOnlyByASetting(t *testing.T) {
 }
 
 func TestAnEditedShortenedTextMatches(t *testing.T) {
+	t.Parallel()
 	const rules = "title: title, description: description"
 	for _, format := range []connectors.TextFormat{connectors.FormatPlain, connectors.FormatMarkdown} {
 		for name, edit := range map[string]func(string) string{
@@ -99,6 +102,7 @@ func TestAnEditedShortenedTextMatches(t *testing.T) {
 }
 
 func TestAFailedDownloadKeepsItsCause(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassMalformed, Calls: []memory.Call{memory.CallDownload}})
 	_, err := acme.sys.AddAttachment("jane", a, "log.txt", []byte("log"), false, time.Time{})
@@ -116,6 +120,7 @@ func TestAFailedDownloadKeepsItsCause(t *testing.T) {
 
 // Systems return the history of the selected fields only.
 func TestAChangedBindingIsNoRestore(t *testing.T) {
+	t.Parallel()
 	const both = "title: title, description: description"
 	for _, rules := range []string{"title: title", "title: title, description: {field: description, direction: receive}", "title: title, description: status"} {
 		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: text}", both, both)

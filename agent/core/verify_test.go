@@ -103,6 +103,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 }
 
 func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
+	t.Parallel()
 	firstComment := func(s *site, key connectors.Key) string {
 		rec, _ := s.sys.Get(key)
 		return rec.Comments()[0].Key
@@ -239,6 +240,7 @@ func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
 }
 
 func TestRepairKeepsTheValueThatItOverwrites(t *testing.T) {
+	t.Parallel()
 	_, _, globex, _, b := newSharedTicket(t, nil)
 	globex.editShadowToo(b, "title", "mine")
 	globex.wantVerified("field title drifted")
@@ -251,6 +253,7 @@ func TestRepairKeepsTheValueThatItOverwrites(t *testing.T) {
 }
 
 func TestVerifyWaitsForThePollThatReportsAnEdit(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.configure(func(sys *model.System) { sys.IdlePoll = time.Minute })
 	acme.edit(a, "title", "scanner")
@@ -266,6 +269,7 @@ func TestVerifyWaitsForThePollThatReportsAnEdit(t *testing.T) {
 }
 
 func TestVerifyWaitsOutALongLagOnlyForAnEditThatNoPollLists(t *testing.T) {
+	t.Parallel()
 	for _, listed := range []bool{true, false} {
 		w, acme, _, a, _ := newSharedTicket(t, nil)
 		acme.configure(func(sys *model.System) { sys.IdlePoll, sys.Capabilities.MaxStaleness = time.Minute, 5*time.Minute })
@@ -283,6 +287,7 @@ func TestVerifyWaitsOutALongLagOnlyForAnEditThatNoPollLists(t *testing.T) {
 }
 
 func TestVerifyResumesAndCountsEachRecordOnce(t *testing.T) {
+	t.Parallel()
 	for calls := range 8 {
 		w, acme, _, keys := newManyTickets(t, 7, nil)
 		acme.sys.SetFaults(memory.Fault{Kind: memory.ListRepeat, Share: 0.5}, memory.Fault{Kind: memory.ListSkip, Share: 1, Key: keys[0]})
@@ -299,6 +304,7 @@ func TestVerifyResumesAndCountsEachRecordOnce(t *testing.T) {
 }
 
 func TestVerifyOfAPartReadsOnlyThatPart(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys := newManyTickets(t, 7, nil)
 	acme.wantVerified()
 	for sample, want := range map[uint64]uint64{3: 3, 8: 8, 20: 8} {
@@ -321,6 +327,7 @@ func TestVerifyOfAPartReadsOnlyThatPart(t *testing.T) {
 }
 
 func TestVerifyFailsInAnOutageButWaitsForAQuota(t *testing.T) {
+	t.Parallel()
 	_, acme, _, _ := newManyTickets(t, 2, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable})
 	acme.startVerify(0, 0)
@@ -340,6 +347,7 @@ func TestVerifyFailsInAnOutageButWaitsForAQuota(t *testing.T) {
 }
 
 func TestPeriodicSweepHasAResultAndFollowsUp(t *testing.T) {
+	t.Parallel()
 	w, acme, _, keys := newManyTickets(t, 3, nil)
 	acme.edit(keys[0], "status", "bogus")
 	w.runUntilIdle()
@@ -360,6 +368,7 @@ func TestPeriodicSweepHasAResultAndFollowsUp(t *testing.T) {
 }
 
 func TestPeriodicSweepsReadEachUnchangedRecordOnceIn30(t *testing.T) {
+	t.Parallel()
 	w, _, globex, _, b := newSharedTicket(t, nil)
 	globex.editShadowToo(b, "title", "mine")
 	found := 0

@@ -41,6 +41,7 @@ func wantKept(author, receiver *site, want bool) {
 }
 
 func TestWithdrawnContentIsRemovedInTheBestWay(t *testing.T) {
+	t.Parallel()
 	const secret, redacted = "card 4111 fails", "card ▇▇▇▇ fails"
 	for name, c := range map[string]struct {
 		update, remove bool
@@ -79,6 +80,7 @@ func TestWithdrawnContentIsRemovedInTheBestWay(t *testing.T) {
 }
 
 func TestWithdrawnContentLeavesTheRegisters(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	count := func() (n int) {
 		globex.view(func(tx store.Tx) error {
@@ -109,6 +111,7 @@ func TestWithdrawnContentLeavesTheRegisters(t *testing.T) {
 }
 
 func TestRestrictedRecordOnlyWithdraws(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one, two, three := acme.comment(a, "smokes"), acme.comment(a, "pin 1234"), acme.comment(a, "burns")
 	w.must(acme.sys.SetRestricted(a, true))
@@ -122,6 +125,7 @@ func TestRestrictedRecordOnlyWithdraws(t *testing.T) {
 }
 
 func TestCopyInRestrictedRecordIsHeldUntilItResumes(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	key := acme.comment(a, "smokes")
 	w.must(globex.sys.SetRestricted(b, true))
@@ -137,6 +141,7 @@ func TestCopyInRestrictedRecordIsHeldUntilItResumes(t *testing.T) {
 }
 
 func TestEmptiedCollectionIsWithdrawnOnlyIfItStaysEmpty(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one, two := acme.comment(a, "smokes"), acme.comment(a, "burns")
 	rec, _ := acme.sys.Get(a)
@@ -154,6 +159,7 @@ func TestEmptiedCollectionIsWithdrawnOnlyIfItStaysEmpty(t *testing.T) {
 
 // An account that sees no internal comments sees one that was made internal as missing.
 func TestMissingPublicCommentOfPartialCollectionIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.comment(a, "smokes")
 	rec, _ := acme.sys.Get(a)
@@ -169,6 +175,7 @@ func TestMissingPublicCommentOfPartialCollectionIsWithdrawn(t *testing.T) {
 }
 
 func TestWorklogMadeInternalIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, true) })
 	key, err := acme.sys.AddWorklog("jane", a, time.Hour, "new fan", time.UnixMilli(w.now))
 	w.must(err)
@@ -181,6 +188,7 @@ func TestWorklogMadeInternalIsWithdrawn(t *testing.T) {
 }
 
 func TestCorrectionIsNoWithdrawal(t *testing.T) {
+	t.Parallel()
 	for name, remove := range map[string]bool{"append only": false, "no update": true} {
 		t.Run(name, func(t *testing.T) {
 			_, acme, globex, a, b := newSharedTicket(t, entryWrites(false, remove))
@@ -200,6 +208,7 @@ func TestCorrectionIsNoWithdrawal(t *testing.T) {
 }
 
 func TestHoldsForKeptFileNameIt(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, _ := newSharedTicket(t, entryWrites(false, false))
 	w.must(acme.sys.DeleteAttachment(a, acme.attach(a, "passport.png", "x")))
 	w.runUntilIdle()
@@ -210,6 +219,7 @@ func TestHoldsForKeptFileNameIt(t *testing.T) {
 }
 
 func TestFilesDeletedTogetherPassTheBrake(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
 	var keys []string
@@ -224,6 +234,7 @@ func TestFilesDeletedTogetherPassTheBrake(t *testing.T) {
 }
 
 func TestRedactedDescriptionIsReportedIfItStaysReadable(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct{ history, keeps, denied, want bool }{
 		"overwritten":    {},
 		"in the history": {history: true, want: true},
@@ -252,6 +263,7 @@ func TestRedactedDescriptionIsReportedIfItStaysReadable(t *testing.T) {
 }
 
 func TestRedactionInRestrictedRecordIsReported(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.setRestricted(a, true)
 	acme.edit(a, "description", "▇▇▇▇")
@@ -263,6 +275,7 @@ func TestRedactionInRestrictedRecordIsReported(t *testing.T) {
 }
 
 func TestCopyWithVersionsIsReplacedOnlyIfTextIsTakenOut(t *testing.T) {
+	t.Parallel()
 	_, acme, globex, a, b := newSharedTicket(t, func(caps *connectors.Capabilities) {
 		caps.EditCollections(func(_ connectors.Collection, c *connectors.CollectionCapabilities) bool {
 			c.KeepsVersions = true

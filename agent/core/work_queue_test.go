@@ -24,6 +24,7 @@ func (s *site) failReadThrottled(key connectors.Key, wait time.Duration) {
 
 // Work scheduled by a clock that was years ahead sorts last in the queue, but is due.
 func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
+	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := acme.sys.Create("jane", textFields("title", "other", "status", "new"), time.Time{})
 	w.runUntilIdle()
@@ -41,6 +42,7 @@ func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
 
 // A Retry-After of a day is not mistaken for a due time set by a wrong clock.
 func TestLongRetryAfterIsRespected(t *testing.T) {
+	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.startReads(a)
 	acme.failReadThrottled(a, 24*time.Hour)
@@ -51,6 +53,7 @@ func TestLongRetryAfterIsRespected(t *testing.T) {
 }
 
 func TestJobResumesAfterClockCorrection(t *testing.T) {
+	t.Parallel()
 	for name, ahead := range map[string]time.Duration{"job.rate": time.Hour, "system.throttled": 10 * 365 * 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, _ := newBackfillWorld(t, 3)
@@ -74,6 +77,7 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 }
 
 func TestHintsForOneRevisionCauseOneRead(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		hints []string // "current" stands for the record's revision
 		reads int

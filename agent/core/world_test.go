@@ -57,6 +57,7 @@ type world struct {
 	// If onlyAddLines is set, users edit descriptions only by adding lines, which addedLines lists.
 	onlyAddLines bool
 	addedLines   []string
+	tracing      bool // formatting is expensive, so the trace is kept only if it may be read
 	trace        []string
 	paged        bool // listings carry records, and the results of calls arrive in batches
 	// labels tracks the unique labels that users added and perhaps removed, by lowercase text.
@@ -104,7 +105,7 @@ type site struct {
 
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
 	w := &world{
-		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: startMillis, paged: seed%2 == 0,
+		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: startMillis, paged: seed%2 == 0, tracing: testing.Verbose(),
 		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*addedLabel{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
 		transfers: fakeTransfers{bySum: map[[32]byte][]byte{}, spooled: map[[32]byte]bool{}},
 	}
@@ -135,7 +136,9 @@ func (w *world) addSite(name crdt.Site, seed uint64, caps connectors.Capabilitie
 }
 
 func (w *world) logf(format string, args ...any) {
-	w.trace = append(w.trace, fmt.Sprintf("%6d ", w.now-startMillis)+fmt.Sprintf(format, args...))
+	if w.tracing {
+		w.trace = append(w.trace, fmt.Sprintf("%6d ", w.now-startMillis)+fmt.Sprintf(format, args...))
+	}
 }
 
 func (w *world) fatalf(format string, args ...any) {
@@ -234,7 +237,9 @@ func (s *site) stepEffects(ev event.Event) (effects []effect.Effect) {
 	if err != nil {
 		s.w.fatalf("%s: step %T: %v", s.name, ev, err)
 	}
-	s.w.logf("%s <- %s", s.name, describeEvent(ev))
+	if s.w.tracing {
+		s.w.logf("%s <- %s", s.name, describeEvent(ev))
+	}
 	for _, e := range effects {
 		s.w.logf("%s -> %+v", s.name, e)
 		s.execute(e)
