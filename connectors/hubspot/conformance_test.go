@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
@@ -97,6 +98,7 @@ func TestConformance(t *testing.T) {
 				d.Scope.Users.Merge = func(_ context.Context, key, into connectors.Key) error {
 					return act(func(a *hubspotsim.Account) error { return a.Merge(user.plural, key, into) })
 				}
+				d.ListingDelay = time.Millisecond // MaxStaleness covers the simulator's lag
 				d.Except = map[string]string{
 					"merged":              "HubSpot does not report which ticket a note was on before a merge",
 					"entry-change-listed": "editing a note does not update its ticket; see UnlistedEntryChanges",

@@ -39,6 +39,7 @@ func TestConformance(t *testing.T) {
 		return d, sim
 	}
 	t.Run("member", func(t *testing.T) {
+		t.Parallel()
 		d, _ := start(t)
 		serial := 0
 		d.Fields = conformance.Fields{
@@ -53,6 +54,7 @@ func TestConformance(t *testing.T) {
 		conformance.Run(t, d)
 	})
 	t.Run("campaign", func(t *testing.T) {
+		t.Parallel()
 		d, sim := start(t)
 		d.Scope.Object.Type, d.Fields = objectCampaign, conformance.Fields{Text: "title"}
 		d.Scope.Users = conformance.Users{

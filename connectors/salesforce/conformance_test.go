@@ -18,6 +18,7 @@ type values = map[string]value.Value
 // description of these operations. TestSimulatorMatchesRecordings stands in for it.
 func TestConformance(t *testing.T) {
 	t.Run("case", func(t *testing.T) {
+		t.Parallel()
 		d := newDriver(t, map[string]string{
 			"external_id_field": "Entente_Id__c", "link_field": "Partner_Ticket__c", "restricted_field": "Confidential__c",
 			"history_fields": "Subject,Status,Priority,Owner", "where": "Origin = null OR Origin != 'Phone'",
@@ -40,12 +41,14 @@ func TestConformance(t *testing.T) {
 		conformance.Run(t, d)
 	})
 	t.Run("contact", func(t *testing.T) {
+		t.Parallel()
 		d := newDriver(t, bindings("contact", nil)[0].Scope)
 		d.Fields = conformance.Fields{Text: "LastName", Long: "Description", Enum: "LeadSource", EnumValues: [2]string{"Web", "Other"}}
 		d.Scope.UnknownKey = "003Dn9999999999IAA"
 		conformance.Run(t, d)
 	})
 	t.Run("custom-object", func(t *testing.T) {
+		t.Parallel()
 		d := newDriver(t, map[string]string{"sobject": "Shipment__c"})
 		d.Fields = conformance.Fields{
 			Text: "Name", Long: "Notes__c", Set: "Tags__c", Number: "Quantity__c",

@@ -27,10 +27,22 @@ func TestConformance(t *testing.T) {
 			return formToJSON(contract.Wrap(t, "servicedeskplus-cloud.swagger2.json", contractOptions(), jsonToForm(h)))
 		}
 	}
-	t.Run("cloud", func(t *testing.T) { runConformance(t, sim.Cloud(), requests, validate(t)) })
-	t.Run("onprem", func(t *testing.T) { runConformance(t, sim.OnPremises(), requests, nil) })
-	t.Run("onprem-problem", func(t *testing.T) { runConformance(t, sim.OnPremises(), problems, nil) })
-	t.Run("cloud-change", func(t *testing.T) { runConformance(t, sim.Cloud(), changes, validate(t)) })
+	t.Run("cloud", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, sim.Cloud(), requests, validate(t))
+	})
+	t.Run("onprem", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, sim.OnPremises(), requests, nil)
+	})
+	t.Run("onprem-problem", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, sim.OnPremises(), problems, nil)
+	})
+	t.Run("cloud-change", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, sim.Cloud(), changes, validate(t))
+	})
 }
 
 func runConformance(t *testing.T, def simkit.Definition, m *module, wrap func(http.Handler) http.Handler) {

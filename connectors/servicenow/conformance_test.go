@@ -19,8 +19,14 @@ import (
 )
 
 func TestConformance(t *testing.T) {
-	t.Run("audited", func(t *testing.T) { runConformance(t, Audit) })
-	t.Run("unaudited", func(t *testing.T) { runConformance(t, None) })
+	t.Run("audited", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, Audit)
+	})
+	t.Run("unaudited", func(t *testing.T) {
+		t.Parallel()
+		runConformance(t, None)
+	})
 }
 
 func runConformance(t *testing.T, source string) {

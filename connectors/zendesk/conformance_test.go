@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
@@ -52,6 +53,7 @@ func TestConformance(t *testing.T) {
 		Text: fieldSubject, Long: fieldDescription, Set: fieldTags, Number: customPrefix + formatID(zendesksim.IntegerField),
 		Enum: "priority", EnumValues: [2]string{"low", "high"}, Person: fieldAssignee, PersonRef: "bob@example.com",
 	}
+	d.ListingDelay = time.Millisecond // MaxStaleness covers the simulator's lag
 	d.Except = map[string]string{"entry-change-listed": "a redaction may not update its ticket; see UnlistedEntryChanges"}
 	d.Scope.Other = &connectors.ObjectConfig{Name: "other", Scope: Scope{Group: "Billing"}}
 	act := func(f func(*zendesksim.Account) error) (err error) {
