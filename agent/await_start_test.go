@@ -10,6 +10,7 @@ import (
 )
 
 func TestSystemAwaitsItsStart(t *testing.T) {
+	t.Parallel()
 	s := startSite(t, nil)
 	await := func(system string) {
 		s.mu.Lock()
@@ -55,6 +56,7 @@ func TestSystemAwaitsItsStart(t *testing.T) {
 }
 
 func TestDraftThatDoesNotFitIsAcceptedWhileItAwaitsItsStart(t *testing.T) {
+	t.Parallel()
 	s := startSite(t, nil)
 	s.activate(1, "")
 	s.mu.Lock()

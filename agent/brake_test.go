@@ -11,6 +11,7 @@ import (
 
 // 140 changes need more than one step to release, and more than one page to list.
 func TestBrakeSurvivesRestartUntilReleased(t *testing.T) {
+	t.Parallel()
 	desk := newDesk()
 	c := newConfig(t, &hub{}, desk)
 	c.Systems[0].Binding = loadBinding(t, bindingText+"brakes: {create_out: 3, change_in: none}\n", c.Pacts[0])

@@ -13,6 +13,7 @@ import (
 )
 
 func TestConflictsArePaged(t *testing.T) {
+	t.Parallel()
 	const total = 2*adminrpc.MaxPageSize + 5
 	a := start(t, newConfig(t, &hub{}, newDesk()))
 	var last crdt.RecordID

@@ -34,6 +34,7 @@ func (d *deferredObject) Load(ctx context.Context) (connectors.Object, error) {
 }
 
 func TestBrokenDeferredObjectStopsOnlyItsSystem(t *testing.T) {
+	t.Parallel()
 	s := startSite(t, func(c *Config) { c.LoadWait = 10 * time.Millisecond })
 	wiki := &deferredObject{object: s.systems["wiki"].Connector()}
 	s.mu.Lock()

@@ -34,6 +34,7 @@ func (s *signedPact) ownHead(a *runningAgent) value.Value {
 }
 
 func TestHostileHeadsRaiseAlarms(t *testing.T) {
+	t.Parallel()
 	s := newSignedPact(t)
 	s.config.HeadInterval = 10 * time.Millisecond
 	a := start(t, s.config)

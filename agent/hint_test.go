@@ -9,6 +9,7 @@ import (
 
 // A webhook endpoint passes up to 4,096 hints at once, whose rows may exceed one transaction.
 func TestManyHintsDoNotStopTheAgent(t *testing.T) {
+	t.Parallel()
 	a := start(t, newConfig(t, &hub{}, newDesk())).agent
 	hints := make([]connectors.Hint, 4096)
 	for i := range hints {

@@ -24,6 +24,7 @@ func retryHolds(filter *adminv1.HoldFilter) *adminv1.ResolveHoldsRequest {
 }
 
 func TestHoldsAreFoundByNumber(t *testing.T) {
+	t.Parallel()
 	for name, test := range map[string]struct {
 		match  string
 		linked uint32
@@ -100,6 +101,7 @@ var manyHolds = flag.Int("holds", 1200, "the number of holds in TestManyHolds, a
 
 // With -v, the log has the time of each call.
 func TestManyHolds(t *testing.T) {
+	t.Parallel()
 	total := *manyHolds
 	a := start(t, newConfig(t, &hub{}, newDesk()))
 	a.waitUntilIdle(0)

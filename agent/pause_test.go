@@ -10,6 +10,7 @@ import (
 )
 
 func TestPauseSurvivesRestartAndLosesNothing(t *testing.T) {
+	t.Parallel()
 	desk, operator := newDesk(), operatorName()
 	c := newConfig(t, &hub{}, desk)
 	a := start(t, c)

@@ -43,6 +43,7 @@ func movedStores(c Config) []string {
 }
 
 func TestDamagedStoreIsMovedAside(t *testing.T) {
+	t.Parallel()
 	write := func(content []byte) func(string) error {
 		return func(path string) error { return os.WriteFile(path, content, 0o600) }
 	}
@@ -77,6 +78,7 @@ func TestDamagedStoreIsMovedAside(t *testing.T) {
 
 // A rebuild costs extra calls and applies heuristics, which a new agent must not do.
 func TestOnlyAnEmptyStoreAfterTheFirstIsARebuild(t *testing.T) {
+	t.Parallel()
 	c := newConfig(t, &hub{}, newDesk())
 	c.Recovery = credentials.NewRecovery()
 	if err := credentials.SetUnused(c.Dir, true); err != nil {

@@ -60,6 +60,7 @@ func TestEveryMethodEnforcesLimits(t *testing.T) {
 }
 
 func TestUnknownNamesAreErrors(t *testing.T) {
+	t.Parallel()
 	a, ctx, id := start(t, newConfig(t, &hub{}, newDesk())), t.Context(), crdt.RecordID{1}.String()
 	record, name, field := wantCode(t, service.CodeUnknownRecord), wantCode(t, service.CodeUnknownName), wantCode(t, service.CodeUnknownField)
 	record(a.Conflicts(ctx, &adminv1.ListConflictsRequest{Record: id}))

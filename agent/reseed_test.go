@@ -12,6 +12,7 @@ import (
 )
 
 func TestReseedIsShownInStatusReadinessAndMetrics(t *testing.T) {
+	t.Parallel()
 	op := crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "printer")
 	op.Key.Pact, op.Key.Type, op.Key.Field = "tickets", "ticket", "title"
 	h := &hub{initial: []wire.Entry{{Offset: 1, Register: crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: 1})}}}

@@ -12,6 +12,7 @@ import (
 )
 
 func TestRecordsAreFoundByEitherSidesNumber(t *testing.T) {
+	t.Parallel()
 	h, desk := &hub{}, newDesk()
 	for _, title := range []string{"printer", "monitor", "cable"} {
 		desk.Create("ana", titled(title), time.Time{})

@@ -13,6 +13,7 @@ import (
 
 // The hub passes on everything that globex sends.
 func TestHostileHubPassesOnAFlood(t *testing.T) {
+	t.Parallel()
 	s := newSignedPact(t)
 	s.config.MemberStoredBytes = 100_000
 	a := start(t, s.config)

@@ -84,6 +84,7 @@ func TestCheckResultIsPublishedEncrypted(t *testing.T) {
 }
 
 func TestHostileSummariesAreNotBelieved(t *testing.T) {
+	t.Parallel()
 	s := newSignedPact(t)
 	s.config.HeadInterval = 10 * time.Millisecond
 	s.desk.Create("ana", map[string]value.Value{"title": value.Text("ours")}, time.Time{})

@@ -79,6 +79,7 @@ connections:
 }
 
 func TestTicketBindingNeedsNoEdit(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		system  simkit.Definition
 		name    string

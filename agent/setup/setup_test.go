@@ -360,6 +360,7 @@ func TestListScopes(t *testing.T) {
 }
 
 func TestSetupWaitsUntilItIsStarted(t *testing.T) {
+	t.Parallel()
 	f, ctx := newFixture(t), t.Context()
 	f.connect(jirasim.Cloud()).Use(func(tracker simkit.Tracker) {
 		must(tracker.Create(map[string]string{"title": "Printer jams"}))

@@ -37,6 +37,7 @@ func (f *fixture) wantInBinding(name string, texts ...string) {
 }
 
 func TestSyncOfTwoProjects(t *testing.T) {
+	t.Parallel()
 	f, ctx := newFixture(t), t.Context()
 	f.connect(jirasim.Cloud())
 	before := f.text()
@@ -78,6 +79,7 @@ func TestSyncOfTwoProjects(t *testing.T) {
 }
 
 func TestSecondEscalationGetsItsOwnLabel(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t)
 	f.connect(jirasim.Cloud())
 	f.createNew(&adminv1.CreateSetupRequest{Builtin: "ticket", Partner: "globex"}, jiraSide(jirasim.Project, "escalate-from"))
@@ -90,6 +92,7 @@ func TestSecondEscalationGetsItsOwnLabel(t *testing.T) {
 }
 
 func TestSameLabelForTwoSyncsGetsAWarning(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t)
 	f.connect(jirasim.Cloud())
 	for partner, want := range []bool{false, true} {
@@ -103,6 +106,7 @@ func TestSameLabelForTwoSyncsGetsAWarning(t *testing.T) {
 }
 
 func TestPreviewIsReusedUntilTheStart(t *testing.T) {
+	t.Parallel()
 	f := newFixture(t)
 	sim := f.connect(jirasim.Cloud())
 	f.create("jira", map[string]string{"project": jirasim.Project})

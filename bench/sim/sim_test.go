@@ -23,8 +23,10 @@ func defaultSeeds() uint64 {
 	return 300
 }
 
-// gcPercent makes garbage collection rare: a run is small and takes milliseconds.
-const gcPercent = 800
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(800) // a run is small and takes milliseconds
+	m.Run()
+}
 
 // defaultShrinkRuns limits the search for a smaller script if SHRINK is not set.
 const defaultShrinkRuns = 400
@@ -78,7 +80,6 @@ func report(t *testing.T, s *sim.Simulator, r sim.Result) {
 // TestSeeds runs SEEDS seeds in parallel, or the single seed SEED.
 func TestSeeds(t *testing.T) {
 	s := newSimulator(t)
-	defer debug.SetGCPercent(debug.SetGCPercent(gcPercent))
 	first, n := uint64(1), envNumber("SEEDS", defaultSeeds())
 	if seed := envNumber("SEED", 0); seed > 0 {
 		first, n = seed, 1
@@ -134,6 +135,7 @@ func TestSeeds(t *testing.T) {
 // Each of these seeds once found a bug. A code change can alter what a seed exercises, so each bug
 // also has a test in agent/core.
 func TestRegressionSeeds(t *testing.T) {
+	t.Parallel()
 	s := newSimulator(t)
 	for _, seed := range []uint64{
 		4554, 32807, 33373, // a store is lost or restored after a create and before the hub receives it
@@ -151,6 +153,7 @@ func TestRegressionSeeds(t *testing.T) {
 
 // A seed always produces the same run, with or without a trace.
 func TestReplay(t *testing.T) {
+	t.Parallel()
 	s := newSimulator(t)
 	for seed := uint64(1); seed <= 10; seed++ {
 		a, b := s.Run(seed, sim.Options{}), s.Run(seed, sim.Options{KeepTrace: true})
@@ -166,6 +169,7 @@ func TestReplay(t *testing.T) {
 // A run is the same on the memory store and on real stores with torn commits. Only multiples of 128
 // have those; see scenario.Plan.drawTornWrites.
 func TestRealStoresMatchMemoryStore(t *testing.T) {
+	t.Parallel()
 	s, torn := newSimulator(t), 0
 	for seed := uint64(128); seed <= 6*128; seed += 128 {
 		onDisk, inMemory := s.Run(seed, sim.Options{}), s.Run(seed, sim.Options{InMemory: true})

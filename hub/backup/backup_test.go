@@ -114,6 +114,7 @@ func readers(identities []age.Identity) map[string]func(io.Reader) error {
 
 // Any changed, missing or extra byte is detected.
 func TestAnyDamageIsDetected(t *testing.T) {
+	t.Parallel()
 	m := newState(t, 4)
 	id := newIdentity(t)
 	for name, b := range map[string][]byte{"plain": encode(t, m), "encrypted": encode(t, m, id.Recipient())} {

@@ -71,6 +71,7 @@ func TestDirectoryRemovesStalePartialFiles(t *testing.T) {
 
 // Temporary errors are retried. Permanent ones name the operation and the bucket.
 func TestS3Errors(t *testing.T) {
+	t.Parallel()
 	b := backuptest.NewBucket(t)
 	d := backup.NewS3(b.Config())
 	content := bytes.Repeat([]byte("x"), 2*backuptest.PartBytes)

@@ -46,6 +46,7 @@ func goldenBackup() ([]byte, error) {
 // A restore is killed as soon as a given file appears. The directory must then be either complete
 // or accepted by the next restore.
 func TestRestoreIsKilled(t *testing.T) {
+	t.Parallel()
 	b, err := goldenBackup()
 	if err != nil {
 		t.Fatal(err)

@@ -18,6 +18,7 @@ const (
 // Each incarnation costs a permanent row on every replica, even if its ops are refused, so each
 // site has a quota.
 func TestIncarnationsAreBounded(t *testing.T) {
+	t.Parallel()
 	l := newLog(t)
 	first := edit(author("acme", 1), 1, key(1, "nonsense"), 1, "x") // refused: the pact has no such field
 	for from := uint64(0); from < maxSiteAuthors; from += opsPerCommand {
@@ -63,6 +64,7 @@ func TestIncarnationsAreBounded(t *testing.T) {
 // Authors that are known only from reseeding have their own quota, so a member cannot lock out
 // another.
 func TestReseededAuthorsAreBounded(t *testing.T) {
+	t.Parallel()
 	l := newLog(t)
 	register := func(incarnation uint64) command.ReseedRegister {
 		op := edit(author("acme", incarnation), 1, key(1, "title"), 2, "x")

@@ -71,6 +71,7 @@ func TestActivePact(t *testing.T) {
 }
 
 func TestPactsAreBounded(t *testing.T) {
+	t.Parallel()
 	l := newLog(t)
 	var reason state.Reason
 	for i := range state.MaxPacts {

@@ -245,6 +245,7 @@ func TestInvitationsExpire(t *testing.T) {
 }
 
 func TestHostileSiteCannotExhaustLedgers(t *testing.T) {
+	t.Parallel()
 	l := newEmptyLog()
 	create := func(site crdt.Site, name crdt.Pact, entries ...ledger.Entry) state.Reason {
 		return l.apply(&command.AppendLedger{Site: site, Agent: "main", Pact: name, Entries: entries}).Commands[0].Reason

@@ -147,6 +147,7 @@ func TestFullPactCanBeReseeded(t *testing.T) {
 // Reseeding may open conflict records beyond the pact's register limit, but at most reseedHeadroom
 // of them.
 func TestReseedHeadroomIsBounded(t *testing.T) {
+	t.Parallel()
 	const limit, headroom, opsPerCommand = 1 << 10, 1 << 16, 1 << 10
 	l := newLimitedLog(t, pact.Limits{Registers: limit})
 	register := func(n int) command.ReseedRegister { // each version of a register comes from a different epoch

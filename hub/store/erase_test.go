@@ -40,6 +40,7 @@ func (h *historyNode) publish(ops ...crdt.Op) {
 // After any mix of edits, erasures, repeated batches, overlapping checkpoints, crashes and restores,
 // snapshots and the rewritten files have the values of exactly the records that were not erased.
 func TestErasedRecordsLeaveNoBytes(t *testing.T) {
+	t.Parallel()
 	const records = 30
 	secret := func(n int) string { return fmt.Sprintf("<secret %d>", n) }
 	for seed := range uint64(4) {

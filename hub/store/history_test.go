@@ -17,6 +17,7 @@ import (
 // After any mix of edits, checkpoints, crashes, restores, and disabling and enabling history,
 // queries within the retention match the model.
 func TestHistoryMatchesModel(t *testing.T) {
+	t.Parallel()
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 1

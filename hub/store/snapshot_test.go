@@ -57,6 +57,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 }
 
 func TestSnapshotDamage(t *testing.T) {
+	t.Parallel()
 	h := newHub(t)
 	h.fill(t, 0, 3)
 	b := snapshot(t, h)
@@ -81,6 +82,7 @@ func TestSnapshotDamage(t *testing.T) {
 
 // A bad snapshot leaves the store and the state unchanged, and no files behind.
 func TestRestoreFromDamage(t *testing.T) {
+	t.Parallel()
 	h := newHub(t)
 	h.fill(t, 0, 120)
 	intact := snapshot(t, h)

@@ -75,6 +75,7 @@ func TestCheckpointRoundTrip(t *testing.T) {
 // A crash leaves the previous checkpoint, or the empty state, even in the middle of the next one. The node
 // then continues from there, with other entries than before.
 func TestCrashDiscardsLaterWrites(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	newHubIn(t, mustOpen(t, dir)).fill(t, 0, 70)
 	dir = badgertest.CrashCopy(t, dir)
@@ -339,6 +340,7 @@ func TestNoWritesAfterFailedWrite(t *testing.T) {
 
 // A rewrite keeps the checkpoint, and every entry that is applied before or during it.
 func TestRewriteWhileApplying(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	h, inMemory := newHubIn(t, s), newHub(t)
@@ -368,6 +370,7 @@ func TestRewriteWhileApplying(t *testing.T) {
 
 // Repeated checkpoints larger than a memtable survive a restart, and overwritten data is reclaimed.
 func TestLargeCheckpoints(t *testing.T) {
+	t.Parallel()
 	const records, rounds, valueBytes = 2000, 20, 400
 	dir := t.TempDir()
 	s := mustOpen(t, dir)

@@ -116,7 +116,7 @@ func TestReadyBindingsFitSimulators(t *testing.T) {
 			defer sim.Close()
 			server := httptest.NewServer(sim)
 			defer server.Close()
-			env := connectors.Env{Name: "main", URL: server.URL, Auth: d.SyncAuth, Options: parse(t, spec.Options, d.Options)}
+			env := connectors.Env{Name: "main", URL: server.URL, Auth: d.SyncAuth, Options: parse(t, spec.Options, d.Options), RatePerSecond: 1e6}
 			conn, err := spec.Open(env)
 			check(t, err)
 			defer conn.Close()
