@@ -117,7 +117,6 @@ nav:
       - Redmine: connectors/redmine.md
       - Request Tracker: connectors/rt.md
       - Salesforce: connectors/salesforce.md
-      - Sandbox: connectors/sandbox.md
       - ServiceDesk Plus: connectors/servicedeskplus.md
       - ServiceNow: connectors/servicenow.md
       - Shopify: connectors/shopify.md

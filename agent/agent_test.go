@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -36,24 +36,24 @@ func TestAgentBecomesReadyAndSurvivesRestart(t *testing.T) {
 // /readyz names the reason why edits cannot sync, while /healthz still passes.
 func TestReadinessNamesTheProblem(t *testing.T) {
 	for name, test := range map[string]struct {
-		setup func(*hub, *sandbox.System, *Config)
+		setup func(*hub, *memory.System, *Config)
 		want  string
 	}{
 		"hub is down": {
-			func(_ *hub, _ *sandbox.System, c *Config) { c.Dial = dialNothing }, "not connected to the hub: dial hub: no route",
+			func(_ *hub, _ *memory.System, c *Config) { c.Dial = dialNothing }, "not connected to the hub: dial hub: no route",
 		},
 		"pact differs": {
-			func(h *hub, _ *sandbox.System, _ *Config) { h.document = []byte{1} }, "pact tickets: refused: pact.version",
+			func(h *hub, _ *memory.System, _ *Config) { h.document = []byte{1} }, "pact tickets: refused: pact.version",
 		},
 		"hub defers ops": {
-			func(h *hub, desk *sandbox.System, _ *Config) {
+			func(h *hub, desk *memory.System, _ *Config) {
 				h.deferOps.Store(true)
 				desk.Create("ana", titled("printer"), time.Time{})
 			}, "pact tickets: the hub defers this agent's edits: " + string(wire.ReasonLeaderNone),
 		},
 		"system is down": {
-			func(_ *hub, desk *sandbox.System, _ *Config) {
-				desk.SetFaults(sandbox.Fault{Kind: sandbox.Denied, Calls: []sandbox.Call{sandbox.CallList}})
+			func(_ *hub, desk *memory.System, _ *Config) {
+				desk.SetFaults(memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallList}})
 			}, "system desk: polling failed and is retried: desk: list: denied",
 		},
 	} {

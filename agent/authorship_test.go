@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -28,7 +28,7 @@ import (
 type signedPact struct {
 	t      *testing.T
 	hub    *hub
-	desk   *sandbox.System
+	desk   *memory.System
 	config Config
 	seq    crdt.Seq
 	log    bytes.Buffer // may be read once the agent has stopped

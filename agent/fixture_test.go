@@ -28,7 +28,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/health/metrics"
 	"github.com/entente-sync/entente/agent/keys/keyring"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -209,7 +209,7 @@ func (h *hub) Subscribe(ctx context.Context, name crdt.Pact, from crdt.Position,
 }
 
 // newConfig serves h and returns the configuration of an agent that syncs desk with it.
-func newConfig(t *testing.T, h *hub, desk *sandbox.System) Config {
+func newConfig(t *testing.T, h *hub, desk *memory.System) Config {
 	t.Helper()
 	p := ticketsPact(t)
 	if h.document == nil {
@@ -381,7 +381,7 @@ func wantError(t *testing.T, prefix string) func(any, error) {
 }
 
 // newDesk returns an empty in-memory ticket system.
-func newDesk() *sandbox.System { return sandbox.New(sandbox.Config{Name: "desk"}) }
+func newDesk() *memory.System { return memory.New(memory.Config{Name: "desk"}) }
 
 func titled(title string) map[string]value.Value {
 	return map[string]value.Value{"title": value.Text(title)}

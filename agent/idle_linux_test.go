@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -17,12 +17,12 @@ import (
 // default interval. It includes the fake hub and the systems.
 func TestIdleCPU(t *testing.T) {
 	h := &hub{feedInterval: 5 * time.Second}
-	c := newConfig(t, h, sandbox.New(sandbox.Config{Now: time.Now}))
+	c := newConfig(t, h, memory.New(memory.Config{Now: time.Now}))
 	c.Systems = nil
 	for i := range 200 {
 		name := fmt.Sprint("desk", i)
 		c.Systems = append(c.Systems, System{
-			Name: name, Object: sandbox.New(sandbox.Config{Now: time.Now}).Connector(),
+			Name: name, Object: memory.New(memory.Config{Now: time.Now}).Connector(),
 			Binding: loadBinding(t, strings.ReplaceAll(bindingText, "desk", name), c.Pacts[0]),
 		})
 	}

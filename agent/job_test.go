@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -77,6 +77,6 @@ func TestInvalidJobRequestsAreRejected(t *testing.T) {
 	wantCode(t, adminrpc.CodeInvalid)(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_DONE}))
 	wantError(t, "admin.not_found: the system has no job")(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_PAUSED}))
 
-	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
+	desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable})
 	wantCode(t, "connection.failed")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: `it.stauts == "New"`}))
 }

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // startWithDuplicates starts an agent that may merge, and shares the records T-1 and T-2.
-func startWithDuplicates(t *testing.T, desk *sandbox.System) *runningAgent {
+func startWithDuplicates(t *testing.T, desk *memory.System) *runningAgent {
 	t.Helper()
 	h := &hub{}
 	c := newConfig(t, h, desk)
@@ -76,6 +76,6 @@ func TestKeyOfDeletedRecordNamesItsFormerLink(t *testing.T) {
 func TestLinkReportsUnavailableSystemNotMissingRecord(t *testing.T) {
 	desk := newDesk()
 	a := startWithDuplicates(t, desk)
-	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
+	desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable})
 	wantCode(t, "connection.failed")(a.ChangeLink(t.Context(), &adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_LINK, Record: "1", Other: "1"}))
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
@@ -101,7 +101,7 @@ func (a *runningAgent) awaitProblem(severity, code string) {
 
 // outage is a system that can be switched off.
 type outage struct {
-	*sandbox.Connector
+	*memory.Connector
 	down atomic.Bool
 }
 
@@ -134,8 +134,8 @@ const (
 
 func TestLagMetricsFollowAChangeFromThePartner(t *testing.T) {
 	t.Parallel()
-	h, theirs := &hub{}, sandbox.New(sandbox.Config{Name: "desk", Now: time.Now})
-	ours := &outage{Connector: sandbox.New(sandbox.Config{Name: "desk", Now: time.Now}).Connector()}
+	h, theirs := &hub{}, memory.New(memory.Config{Name: "desk", Now: time.Now})
+	ours := &outage{Connector: memory.New(memory.Config{Name: "desk", Now: time.Now}).Connector()}
 	c, partner := newConfig(t, h, newDesk()), newConfig(t, h, theirs)
 	c.Systems[0].Object, partner.Site = ours, "globex"
 	a, b := start(t, c), start(t, partner)
@@ -179,7 +179,7 @@ func TestLagMetricsFollowAChangeFromThePartner(t *testing.T) {
 
 // brokenWrites is a system that answers every write with an empty HTTP 500 while broken is set.
 type brokenWrites struct {
-	*sandbox.Connector
+	*memory.Connector
 	broken atomic.Bool
 }
 
@@ -192,8 +192,8 @@ func (b *brokenWrites) Write(ctx context.Context, writes []connectors.Write) []c
 
 func TestASystemThatFailsEveryWriteIsReported(t *testing.T) {
 	t.Parallel()
-	h, theirs := &hub{}, sandbox.New(sandbox.Config{Name: "desk", Now: time.Now})
-	ours := &brokenWrites{Connector: sandbox.New(sandbox.Config{Name: "desk", Now: time.Now}).Connector()}
+	h, theirs := &hub{}, memory.New(memory.Config{Name: "desk", Now: time.Now})
+	ours := &brokenWrites{Connector: memory.New(memory.Config{Name: "desk", Now: time.Now}).Connector()}
 	ours.broken.Store(true)
 	c, partner := newConfig(t, h, newDesk()), newConfig(t, h, theirs)
 	c.Systems[0].Object, partner.Site = ours, "globex"
@@ -275,7 +275,7 @@ func TestSeriesOfARemovedSystemDisappear(t *testing.T) {
 
 // hiddenComments is a system whose ACLs hide the comments while hidden is set.
 type hiddenComments struct {
-	*sandbox.Connector
+	*memory.Connector
 	hidden atomic.Bool
 }
 

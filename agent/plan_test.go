@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -25,7 +25,7 @@ fields:
 `
 
 // startWithOneRecord starts an agent and waits until it has shared one record.
-func startWithOneRecord(t *testing.T, h *hub, desk *sandbox.System) (*runningAgent, Config) {
+func startWithOneRecord(t *testing.T, h *hub, desk *memory.System) (*runningAgent, Config) {
 	t.Helper()
 	c := newConfig(t, h, desk)
 	desk.Create("ana", titled("printer"), time.Time{})
@@ -116,7 +116,7 @@ func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
 	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Plan_STATE_STALE); p.Hash == "" {
 		t.Error("a stale plan has no hash")
 	}
-	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Calls: []sandbox.Call{sandbox.CallList}, Class: connectors.ClassInvalid})
+	desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallList}, Class: connectors.ClassInvalid})
 	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true}, adminv1.Plan_STATE_FAILED); p.Error == "" {
 		t.Error("a failed plan has no error")
 	}

@@ -29,7 +29,7 @@ import (
 	"github.com/entente-sync/entente/agent/run"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -45,7 +45,7 @@ type site struct {
 	supervisor *Supervisor
 	hub        *hub
 	config     Config
-	systems    map[string]*sandbox.System
+	systems    map[string]*memory.System
 	changed    chan struct{}
 	over       atomic.Bool
 	last       atomic.Pointer[run.Agent] // the agent that was built last
@@ -72,9 +72,9 @@ func bindingOf(system string, fields ...string) string {
 
 // startSite starts a site without pacts and bindings. The systems desk, crm and wiki may be bound.
 func startSite(t *testing.T, change func(*Config)) *site {
-	s := &site{hub: &hub{}, systems: map[string]*sandbox.System{}, files: map[string]string{}, changed: make(chan struct{}, 1)}
+	s := &site{hub: &hub{}, systems: map[string]*memory.System{}, files: map[string]string{}, changed: make(chan struct{}, 1)}
 	for _, name := range []string{"desk", "crm", "wiki"} {
-		s.systems[name] = sandbox.New(sandbox.Config{Name: name, Now: time.Now})
+		s.systems[name] = memory.New(memory.Config{Name: name, Now: time.Now})
 	}
 	s.config = newConfig(t, s.hub, s.systems["desk"])
 	s.config.Pacts, s.config.Systems = nil, nil
@@ -142,7 +142,7 @@ func (s *site) Count() metrics.PactCounts    { return metrics.PactCounts{} }
 func (s *site) Problems() []*adminv1.Problem { return nil }
 
 // slowWrites makes it likely that a reload finds a write in progress. A canceled one is ambiguous.
-type slowWrites struct{ *sandbox.Connector }
+type slowWrites struct{ *memory.Connector }
 
 func (c slowWrites) Write(ctx context.Context, writes []connectors.Write) []connectors.WriteResult {
 	results := c.Connector.Write(ctx, writes)

@@ -9,14 +9,14 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/agent/core/notemark"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // startRouted runs the only site of a pact. Its desk shares tickets with jira, which routes those titled "board" to
 // jira--kan. Its archive accepts none. deskKeys are further keys of the desk's binding.
-func startRouted(t *testing.T, desk *sandbox.System, deskKeys string) *runningAgent {
+func startRouted(t *testing.T, desk *memory.System, deskKeys string) *runningAgent {
 	t.Helper()
 	p, findings := pactfile.Load("pact.yaml", []byte(strings.Replace(pactText, "[acme, globex]", "[acme]", 1)))
 	if len(findings) > 0 {
@@ -30,7 +30,7 @@ func startRouted(t *testing.T, desk *sandbox.System, deskKeys string) *runningAg
 	for _, source := range append(binding.Split([]byte(jira)), []byte(archive)) {
 		b := loadBinding(t, string(source), p)
 		c.Systems = append(c.Systems, System{
-			Name: b.System(), Object: sandbox.New(sandbox.Config{Name: b.System()}).Connector(), Binding: b, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
+			Name: b.System(), Object: memory.New(memory.Config{Name: b.System()}).Connector(), Binding: b, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
 		})
 	}
 	a := start(t, c)
@@ -83,8 +83,8 @@ func TestRecordShowsOnlyTheSystemsThatItBelongsIn(t *testing.T) {
 }
 
 func TestAnswerToEscalateWithinOneSite(t *testing.T) {
-	caps := sandbox.All()
-	desk := sandbox.New(sandbox.Config{Name: "desk", Capabilities: &caps})
+	caps := memory.All()
+	desk := memory.New(memory.Config{Name: "desk", Capabilities: &caps})
 	startRouted(t, desk, "manual: true\nnotes: {commands: true}\n")
 	for note, wantRemark := range map[string]bool{"/escalate": false, "/escalate\n\nIt is urgent.": true} {
 		key := desk.Create("ana", titled("board"), time.Time{})

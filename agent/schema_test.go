@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -15,7 +15,7 @@ import (
 
 // lateSchema is a system whose first two calls of Discover fail.
 type lateSchema struct {
-	*sandbox.Connector
+	*memory.Connector
 	calls *atomic.Int64
 }
 
@@ -27,7 +27,7 @@ func (s lateSchema) Discover(ctx context.Context) (connectors.Schema, error) {
 }
 
 func TestNoTextIsSentBeforeItsFormatIsKnown(t *testing.T) {
-	desk := sandbox.New(sandbox.Config{Now: time.Now, Format: connectors.FormatHTML})
+	desk := memory.New(memory.Config{Now: time.Now, Format: connectors.FormatHTML})
 	desk.Create("jane", map[string]value.Value{"title": value.Text("printer"), "description": value.Text("<p>it <b>smokes</b></p>")}, time.Time{})
 	p := ticketsPact(t)
 	p.Fields = append([]pact.Field{{Name: "description", Type: pact.TypeRichText}}, p.Fields...)

@@ -4,14 +4,14 @@ import (
 	"testing"
 	"time"
 
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestStatusShowsTrafficLagAndLastFailure(t *testing.T) {
 	h, desk := &hub{}, newDesk()
 	h.deferOps.Store(true)
-	desk.SetFaults(sandbox.Fault{Kind: sandbox.Denied, Calls: []sandbox.Call{sandbox.CallList}})
+	desk.SetFaults(memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallList}})
 	a := start(t, copyingExisting(t, newConfig(t, h, desk)))
 	a.waitFor("the failure", func(s *adminv1.AgentStatus) bool {
 		return s.Systems[0].LastFailure.GetCode() == "system.denied" && s.Systems[0].Sent == 0

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // checkPausesWhileFull runs a supervisor whose disk is full at the start and again later.
 // setFull fills or frees the disk.
-func checkPausesWhileFull(t *testing.T, c Config, desk *sandbox.System, setFull func(bool)) {
+func checkPausesWhileFull(t *testing.T, c Config, desk *memory.System, setFull func(bool)) {
 	t.Helper()
 	c.SpaceCheckInterval = 5 * time.Millisecond
 	supervisor := NewSupervisor(SupervisorConfig{Setup: Setup{Config: c}, Pacts: fixedPacts(c.Pacts)})

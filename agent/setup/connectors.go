@@ -90,8 +90,6 @@ func groupOf(connector string) string {
 		return "Stores and payments"
 	case "csv", "mysql", "postgres", "sqlite":
 		return "Databases and files"
-	case "sandbox":
-		return ""
 	}
 	return "Other"
 }

@@ -69,15 +69,15 @@ test('the inbox resolves conflicts, holds and brakes', async (t) => {
     await tab.open(tab.button('Retry selected'));
     await tab.see('Retrying 1 hold');
     await open('Priority: a value has no mapping'); // the cause remains
-    await open('Map “Urgent”');
+    await open('Map “Lowest”');
     await tab.inspect('inbox-fix');
     await tab.open(tab.button('Save and retry'));
     await tab.see('This field is required');
-    await tab.select(tab.field('Shared value'), 'high');
+    await tab.select(tab.field('Shared value'), 'low');
     await tab.open(tab.button('Save and retry'));
-    await tab.see('Mapped “Urgent”');
-    assert.notEqual(globex.priority, '2');
-    await demo.awaitTicket('globex', { key: globex.key, priority: '2' });
+    await tab.see('Mapped “Lowest”');
+    assert.notEqual(globex.priority, '4 - Low');
+    await demo.awaitTicket('globex', { key: globex.key, priority: '4 - Low' });
     await tab.see('Nothing needs attention');
   });
 });

@@ -85,7 +85,7 @@ test('an administrator finds a record, reads its history and changes it', async 
 });
 
 test('hostile text is inert, and a stale undo is refused', async (t) => {
-  const demo = await startDemo(t);
+  const demo = await startDemo(t, '--systems', 'jira,jira'); // only Jira takes a comment's author
   const { key } = await demo.createTicket('globex', { title: 'Harmless' });
   const { number } = await demo.awaitTicket('acme', { title: 'Harmless' });
   const retitle = async (title) => {

@@ -102,7 +102,7 @@ class Demo {
 
   // These act as a user of the system of "acme" or "globex". A ticket is
   // {key, number, title, description, status, priority, assignee, labels, comments}, in the system's own terms.
-  // fields may also have a comment, and in editTicket on a sandbox its author.
+  // fields may also have a comment, and in editTicket on Jira its author.
   createTicket(site, fields) { return this.post(`/systems/${site}/tickets`, fields); }
   editTicket(site, key, fields) { return this.post(`/systems/${site}/tickets`, { key, ...fields }); }
   async tickets(site) { return (await fetch(`${this.url}/systems/${site}/tickets.json`)).json(); }

@@ -11,7 +11,6 @@ test('one company syncs Zendesk with Jira in 1 command and 5 screens, and contin
   const up = await startUp(t), tab = await up.openLink();
 
   await tab.see('Help desks');
-  assert.equal(await tab.button('Sandbox').count(), 0);
   await tab.inspect('setup-1-systems');
   await connect(tab, 'Zendesk', zendesk);
   await connect(tab, 'Jira', { ...jira, username: 'nobody@example.com' });

@@ -21,7 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/sim/memory"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -58,7 +58,7 @@ fields:
 
 // Company is one agent and its ticket system. The system keeps its data when the agent stops.
 type Company struct {
-	System *sandbox.System
+	System *memory.System
 
 	tb     testing.TB
 	config agent.Config
@@ -78,7 +78,7 @@ func DefaultCompany() CompanyOptions { return CompanyOptions{Pact: pactText, Bin
 // CompanyOptions customize a company.
 type CompanyOptions struct {
 	Pact, Binding string // YAML source
-	System        sandbox.Config
+	System        memory.Config
 	Paused        bool // pause the agent at its first start
 	// Dialer, if not nil, has the agent's proxy and the roots for its WebSocket.
 	Dialer *hubdial.Dialer
@@ -90,7 +90,7 @@ type CompanyOptions struct {
 func (o CompanyOptions) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
 	o.System.Name = "tracker"
-	system := sandbox.New(o.System)
+	system := memory.New(o.System)
 	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
 	shared := loadPact(tb, o.Pact)
 	bound, findings := binding.Load("binding.yaml", []byte(o.Binding), shared)

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// Write is a request that may have changed a System.
+// Write is a request that may have changed a Tracker.
 type Write struct {
 	Time              time.Time
 	Method, URL, Body string
 	Header            http.Header
 }
 
-// journal lets a System outlive its process: an empty one that gets the same writes at the same times has the same
+// journal lets a Tracker outlive its process: an empty one that gets the same writes at the same times has the same
 // keys, revisions and history.
 type journal struct {
 	enabled atomic.Bool
@@ -52,8 +52,8 @@ func (s *Tracker) Replay(writes []Write) {
 }
 
 func (s *Tracker) handle(w http.ResponseWriter, r *http.Request) {
-	if !s.journal.enabled.Load() || r.Method == http.MethodGet {
-		s.Sandbox.ServeHTTP(w, r)
+	if !s.journal.enabled.Load() || !isWrite(r) {
+		s.Jira.ServeHTTP(w, r)
 	} else if body, err := io.ReadAll(r.Body); err == nil { // otherwise the client is gone
 		s.apply(w, Write{Time: time.Now(), Method: r.Method, URL: r.URL.RequestURI(), Body: string(body), Header: r.Header})
 	}
@@ -68,5 +68,5 @@ func (s *Tracker) apply(w http.ResponseWriter, write Write) {
 	defer j.clock.Store(nil)
 	r := httptest.NewRequest(write.Method, write.URL, strings.NewReader(write.Body))
 	r.Header = write.Header
-	s.Sandbox.ServeHTTP(w, r)
+	s.Jira.ServeHTTP(w, r)
 }

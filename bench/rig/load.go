@@ -78,7 +78,7 @@ func (l *Load) edit() {
 			t.described = true
 		}
 		if copies := tickets[1-t.origin][t.title]; !t.answered && len(copies) > 0 {
-			l.systems[1-t.origin].Edit(copies[0].Key, "status", "Resolved")
+			l.systems[1-t.origin].Edit(copies[0].Key, "status", "Done")
 			l.systems[1-t.origin].Comment(copies[0].Key, "answer")
 			t.answered, l.slowest = true, max(l.slowest, time.Since(t.created))
 			l.synced.Add(1)
@@ -126,7 +126,7 @@ func (l *Load) compare() (report Report, problems []string) {
 			counts := map[string]int{"ticket": len(tickets[t.title]), "description": 0, "status": 0, "question": 0, "answer": 0}
 			for _, ticket := range tickets[t.title][:min(1, counts["ticket"])] {
 				counts["description"] = strings.Count(ticket.Fields.Description, "details of "+t.title)
-				counts["status"] = strings.Count(ticket.Fields.Status, "Resolved")
+				counts["status"] = strings.Count(ticket.Fields.Status, "Done")
 				for _, comment := range ticket.Comments {
 					counts["question"] += strings.Count(comment.Body, "question")
 					counts["answer"] += strings.Count(comment.Body, "answer")

@@ -199,19 +199,19 @@ fields:
   comments: {type: "collection<comment>"}
 `
 
-// PairBinding binds Pact to a System on the connection tracker. The priority Urgent opens a hold.
+// PairBinding binds Pact to a System on the connection tracker. The priority Highest opens a hold.
 const PairBinding = `apiVersion: entente/v1
 kind: Binding
 on_existing: copy
 metadata: {name: tracker}
 pact: tickets@1
-system: {name: tracker, connector: sandbox}
+system: {name: tracker, connector: jira, scope: {project: OPS}}
 brakes: {create_in: none, create_out: none, change_in: none, change_out: none}
 fields:
-  title: title
+  title: summary
   description: description
-  status: {field: status, map: {new: New, resolved: Resolved}, unmapped: hold}
-  priority: {field: priority, map: {high: High, normal: Normal, low: Low}, unmapped: hold}
+  status: {field: status, via: transition, map: {new: To Do, resolved: Done}, unmapped: hold}
+  priority: {field: priority, map: {high: High, normal: Medium, low: Low}, unmapped: hold}
   comments: {field: comments}
 `
 
@@ -246,8 +246,8 @@ dir: data
 metrics: %s
 %sbindings: [bindings]
 connections:
-  tracker: {connector: sandbox, url: "http://%s", auth: {method: token, secret_file: secret}, poll: 250ms, idle_poll: 250ms}
-`, site, s.Agent.Metrics, hubSection.Find(written), s.System.Address))
+  tracker: %s
+`, site, s.Agent.Metrics, hubSection.Find(written), s.System.Connection()))
 		WriteFile(tb, filepath.Join(s.Agent.Dir, "secret"), TrackerToken)
 		WriteFile(tb, filepath.Join(s.Agent.Dir, "bindings", "tracker.yaml"), PairBinding)
 		return s

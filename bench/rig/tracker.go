@@ -3,30 +3,28 @@ package rig
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sandbox"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-// TrackerToken is the API token with which an agent uses a System.
-const TrackerToken = "sandbox-token"
+// TrackerToken is the API token with which an agent uses a Tracker.
+const TrackerToken = "sync-token"
 
-const userToken = "user-token"
-
-// Tracker is a sandbox ticket system in the test's process, with the vocabulary sandbox.Tracker.
+// Tracker is a simulated Jira Data Center in the test's process, whose tickets are in the project OPS.
 // Its methods act as a user, and work even while its port is closed.
 type Tracker struct {
 	Address string // HOST:PORT
-	Sandbox *sandbox.Server
+	Jira    *simkit.Server
 
 	tb     testing.TB
 	server *http.Server
@@ -37,7 +35,7 @@ type Tracker struct {
 	journal journal
 }
 
-// Ticket is a ticket of a System.
+// Ticket is a ticket of a Tracker.
 type Ticket struct {
 	Key      string
 	Fields   struct{ Title, Description, Status, Priority string }
@@ -48,13 +46,17 @@ type Ticket struct {
 func StartTracker(tb testing.TB) *Tracker {
 	tb.Helper()
 	s := &Tracker{tb: tb, Address: FreeAddress(tb)}
-	s.Sandbox = sandbox.New(sandbox.Config{
-		Vocabulary: sandbox.Tracker(), Token: connectors.NewSecret(TrackerToken), UserTokens: map[string]string{userToken: "ana"},
-		Now: s.journal.now,
-	})
+	s.Jira = simkit.New(jirasim.DataCenter(), simkit.Config{Now: s.journal.now})
+	tb.Cleanup(s.Jira.Close)
 	s.Start()
 	tb.Cleanup(s.Stop)
 	return s
+}
+
+// Connection returns the entry of agent.yaml that connects to the system, with TrackerToken in the file secret.
+func (s *Tracker) Connection() string {
+	return `{connector: jira, url: "http://` + s.Address + `", auth: {method: token, secret_file: secret}, ` +
+		`options: {deployment: datacenter, search_lag: 1s}, poll: 250ms, idle_poll: 250ms, rate: 1000}`
 }
 
 // Start opens the system's port again after Stop.
@@ -78,16 +80,21 @@ func (s *Tracker) Fail(reads, writes int) {
 	s.failWrites.Store(int64(writes))
 }
 
+// isWrite reports whether a request may change tickets. A search is a POST too.
+func isWrite(r *http.Request) bool {
+	return r.Method != http.MethodGet && !strings.HasSuffix(r.URL.Path, "/search")
+}
+
 func (s *Tracker) serve(w http.ResponseWriter, r *http.Request) {
 	status := s.failWrites.Load()
-	if r.Method == http.MethodGet {
+	if !isWrite(r) {
 		status = s.failReads.Load()
 	}
 	if status != 0 {
 		w.WriteHeader(int(status))
 		return
 	}
-	if delay := time.Duration(s.delay.Load()); delay > 0 && r.Method != http.MethodGet {
+	if delay := time.Duration(s.delay.Load()); delay > 0 && isWrite(r) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
 			return // the client is gone
@@ -104,50 +111,39 @@ func (s *Tracker) serve(w http.ResponseWriter, r *http.Request) {
 func (s *Tracker) Stop() { _ = s.server.Close() }
 
 // Create adds a ticket and returns its key.
-func (s *Tracker) Create(title string) string {
-	var receipt struct{ Key string }
-	s.call(http.MethodPost, "tickets", map[string]any{"fields": map[string]string{"title": title}}, &receipt)
-	return receipt.Key
-}
+func (s *Tracker) Create(title string) string { return s.submit(url.Values{"title": {title}}) }
 
-// Edit sets one field of a ticket.
-func (s *Tracker) Edit(key, field, value string) {
-	s.call(http.MethodPatch, "tickets/"+key, map[string]any{"fields": map[string]string{field: value}}, new(any))
-}
+// Edit sets one of the fields of simkit.Tracker.
+func (s *Tracker) Edit(key, field, value string) { s.submit(url.Values{"key": {key}, field: {value}}) }
 
 // Comment adds a public comment to a ticket.
-func (s *Tracker) Comment(key, body string) {
-	s.call(http.MethodPost, "tickets/"+key+"/comments", map[string]any{"body": body}, new(any))
-}
+func (s *Tracker) Comment(key, body string) { s.Edit(key, "comment", body) }
 
-// Tickets returns the tickets that are not deleted, by title.
+// Tickets returns the tickets by title.
 func (s *Tracker) Tickets() map[string][]Ticket {
+	var all []simkit.Ticket
+	s.Jira.Use(func(jira simkit.Tracker) { all = jira.Tickets() })
 	byTitle := map[string][]Ticket{}
-	for cursor, more := "", true; more; {
-		var page struct {
-			Tickets []struct{ Ticket Ticket }
-			Next    string
-			More    bool
+	for _, shown := range all {
+		t, f := Ticket{Key: string(shown.Key)}, shown.Fields
+		t.Fields.Title, t.Fields.Description, t.Fields.Status, t.Fields.Priority = f["title"], f["description"], f["status"], f["priority"]
+		for _, c := range shown.Comments {
+			t.Comments = append(t.Comments, struct{ Body string }{c.Text})
 		}
-		s.call(http.MethodGet, "scan?expand=true&limit=100&since="+url.QueryEscape(cursor), nil, &page)
-		for _, item := range page.Tickets {
-			byTitle[item.Ticket.Fields.Title] = append(byTitle[item.Ticket.Fields.Title], item.Ticket)
-		}
-		cursor, more = page.Next, page.More
+		byTitle[t.Fields.Title] = append(byTitle[t.Fields.Title], t)
 	}
 	return byTitle
 }
 
-// call reports failures with Errorf, because a Load calls it from another goroutine.
-func (s *Tracker) call(method, path string, in, out any) {
-	body, err := json.Marshal(in)
-	if err != nil {
-		s.tb.Error(err)
-	}
-	request, response := httptest.NewRequest(method, "/api/v1/"+path, bytes.NewReader(body)), httptest.NewRecorder()
-	request.Header.Set("Authorization", "Bearer "+userToken)
+// submit posts a form of the simulator's page, so that the journal has it, and returns the ticket's key. It reports
+// failures with Errorf, because a Load calls it from another goroutine.
+func (s *Tracker) submit(form url.Values) string {
+	request, response := httptest.NewRequest(http.MethodPost, simkit.PagePath, strings.NewReader(form.Encode())), httptest.NewRecorder()
+	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	s.handle(response, request)
-	if err := json.Unmarshal(response.Body.Bytes(), out); err != nil || response.Code >= 300 {
-		s.tb.Errorf("%s %s: HTTP %d %s (%v)", method, path, response.Code, response.Body, err)
+	_, key, ok := strings.Cut(response.Header().Get("Location"), "?key=")
+	if !ok {
+		s.tb.Errorf("%v: HTTP %d %s", form, response.Code, response.Body)
 	}
+	return key
 }

@@ -22,7 +22,6 @@ import (
 	"github.com/entente-sync/entente/connectors/rest"
 	"github.com/entente-sync/entente/connectors/rt"
 	"github.com/entente-sync/entente/connectors/salesforce"
-	"github.com/entente-sync/entente/connectors/sandbox"
 	"github.com/entente-sync/entente/connectors/servicedeskplus"
 	"github.com/entente-sync/entente/connectors/servicenow"
 	"github.com/entente-sync/entente/connectors/shopify"
@@ -53,7 +52,6 @@ func Specs() (map[string]connectors.Spec, error) {
 		rest.Spec(),
 		rt.Spec(),
 		salesforce.Spec(),
-		sandbox.Spec(),
 		servicedeskplus.Spec(),
 		servicenow.Spec(),
 		shopify.Spec(),

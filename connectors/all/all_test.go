@@ -13,7 +13,7 @@ func TestSpecs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"redmine", "rt", "sandbox"} {
+	for _, name := range []string{"jira", "redmine", "rt"} {
 		if _, ok := specs[name]; ok {
 			continue
 		}

@@ -1,5 +1,5 @@
-# A demo on one machine: a hub of three nodes, two companies that each have an agent and a ticket
-# system, Prometheus and Grafana. See docs/operate/compose.md.
+# A demo on one machine: a hub of three nodes, two companies that each have an agent and a simulated
+# ticket system, Prometheus and Grafana. See docs/operate/compose.md.
 #
 # The setup services run once at each "up", and change nothing if their work is done. The image has
 # no shell, so they pass tokens through files. A new volume gets its owner from the image's
@@ -70,9 +70,9 @@ services:
 
   acme-tracker:
     <<: *server
-    command: [dev, system, acme, "--listen=:8080", --allow-remote, --token-file=/etc/entente/demo-token, --data-file=/var/lib/entente/tickets]
+    command: [dev, system, --connector=jira, --company=acme, "--listen=:8080", --allow-remote, --no-limits, --data-file=/var/lib/entente/tickets]
     ports: ["127.0.0.1:7801:8080"]
-    volumes: ["acme-tracker:/var/lib/entente", "./demo-token:/etc/entente/demo-token:ro"]
+    volumes: ["acme-tracker:/var/lib/entente"]
 
   acme-token:
     <<: *setup
@@ -86,7 +86,7 @@ services:
   acme-init:
     <<: *setup
     command: [agent, init, --dir=/var/lib/entente/config, --copy-from=/etc/entente/agent, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
-    volumes: &acme-volumes ["acme:/var/lib/entente", "./acme:/etc/entente/agent:ro", "./demo-token:/etc/entente/demo-token:ro"]
+    volumes: &acme-volumes ["acme:/var/lib/entente", "./acme:/etc/entente/agent:ro"]
     depends_on:
       acme-token: {condition: service_completed_successfully}
 
@@ -100,9 +100,9 @@ services:
 
   globex-desk:
     <<: *server
-    command: [dev, system, globex, "--listen=:8080", --allow-remote, --token-file=/etc/entente/demo-token, --data-file=/var/lib/entente/tickets]
+    command: [dev, system, --connector=servicenow, "--listen=:8080", --allow-remote, --no-limits, --data-file=/var/lib/entente/tickets]
     ports: ["127.0.0.1:7802:8080"]
-    volumes: ["globex-desk:/var/lib/entente", "./demo-token:/etc/entente/demo-token:ro"]
+    volumes: ["globex-desk:/var/lib/entente"]
 
   globex-token:
     <<: *setup
@@ -113,7 +113,7 @@ services:
   globex-init:
     <<: *setup
     command: [agent, init, --dir=/var/lib/entente/config, --copy-from=/etc/entente/agent, --token-file=/var/lib/entente/token, --save=/var/lib/entente/recovery.key, --if-needed]
-    volumes: &globex-volumes ["globex:/var/lib/entente", "./globex:/etc/entente/agent:ro", "./demo-token:/etc/entente/demo-token:ro"]
+    volumes: &globex-volumes ["globex:/var/lib/entente", "./globex:/etc/entente/agent:ro"]
     depends_on:
       globex-token: {condition: service_completed_successfully}
 

@@ -21,7 +21,7 @@ import (
 func TestBundleHasNoCanaries(t *testing.T) {
 	binary := rig.Binary(t)
 	hub := rig.StartHub(t, binary, "storage: {ballast_bytes: 0}", "timing: {heartbeat_timeout: 1s}")
-	secrets := []string{"canary", rig.TrackerToken, "Urgent", "PRIVATE KEY"}
+	secrets := []string{"canary", rig.TrackerToken, "Highest", "PRIVATE KEY"}
 	pair := rig.NewPair(t, binary, func(site string) string {
 		secrets = append(secrets, hub.Token(site))
 		return secrets[len(secrets)-1]
@@ -45,10 +45,10 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	await(t, globex.Agent, "canary at globex", "record", "trace", copied)
 	await(t, acme.Agent, "", "agent", "resume", "tracker")
 	await(t, acme.Agent, "canary at", "conflicts", "--json")
-	acme.System.Edit(key, "priority", "Urgent")
-	await(t, acme.Agent, "Urgent", "holds", "show", "--json")
+	acme.System.Edit(key, "priority", "Highest")
+	await(t, acme.Agent, "Highest", "holds", "show", "--json")
 	await(t, acme.Agent, "", "agent", "pause", "tracker", "--reason", "canary reason")
-	rig.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(rig.PairBinding, "new: New", "canary: New", 1))
+	rig.WriteFile(t, filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml"), strings.Replace(rig.PairBinding, "new: To Do", "canary: To Do", 1))
 	await(t, globex.Agent, "canary", "agent", "reload")
 
 	for _, server := range []*rig.Server{acme.Agent, globex.Agent, hub} {
@@ -76,7 +76,7 @@ func TestBundleHasNoCanaries(t *testing.T) {
 	}
 	check(acme.Agent, "agent", map[string]string{
 		"status.json": `(?s)"conflicts": 1.*"pause"`, "holds.json": `(?s)"code": "\w+\.\w+".*"field": "priority"`, "pacts.json": "PACT_STATE_ACTIVE",
-		"metrics.txt": "entente_agent_", "goroutines.txt": "Supervisor", "heap.pprof": "inuse_space", "config.json": `"sandbox"`,
+		"metrics.txt": "entente_agent_", "goroutines.txt": "Supervisor", "heap.pprof": "inuse_space", "config.json": `"jira"`,
 		"doctor.json": "system tracker", "log.jsonl": "agent started", "version.json": "protocol",
 	})
 	check(globex.Agent, "agent", map[string]string{"status.json": `"code": "config\.rejected"`, "doctor.json": `"failed"`, "log.jsonl": "was not applied"})

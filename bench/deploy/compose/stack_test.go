@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // The published ports.
@@ -98,6 +99,13 @@ const override = `services:
   hub3: *hub
 `
 
+const (
+	// tickets is where a simulator lists its tickets with their comments.
+	tickets = simkit.PagePath + "tickets.json"
+	// firstIssue is the key of the first ticket in a simulated Jira.
+	firstIssue = "10101"
+)
+
 // runStack follows docs/operate/compose.md.
 func (e *engine) runStack(release deploytest.Release) {
 	t := e.t
@@ -105,8 +113,8 @@ func (e *engine) runStack(release deploytest.Release) {
 	e.Pipe(strings.NewReader(override), "cat >deploy/compose/compose.override.yaml")
 	start := time.Now()
 	e.Sh(compose + "up --detach")
-	e.submit(acme, "/tickets", url.Values{"as": {"ana@acme.example"}, "f-title": {"Export is slow"}})
-	e.await(globex, "/", "Export is slow", 1)
+	e.submit(acme, simkit.PagePath, url.Values{"title": {"Export is slow"}})
+	e.await(globex, tickets, "Export is slow", 1)
 	t.Logf("the first ticket was synced %s after up", time.Since(start).Round(time.Second))
 	e.await(prometheus, "/api/v1/targets", `"health":"up"`, 5)
 	for _, file := range []string{"entente-hub.rules.yaml", "entente-agent.rules.yaml"} {
@@ -120,19 +128,18 @@ func (e *engine) runStack(release deploytest.Release) {
 	}
 
 	e.Sh(compose + "stop hub1")
-	e.submit(globex, "/tickets", url.Values{"as": {"kim@globex.example"}, "f-subject": {"Without one node"}})
-	e.await(acme, "/", "Without one node", 1)
+	e.submit(globex, simkit.PagePath, url.Values{"title": {"Without one node"}})
+	e.await(acme, tickets, "Without one node", 1)
 	e.await(prometheus, "/api/v1/targets", `"health":"down"`, 1)
 	e.Sh(compose + "up --detach") // repeats the setup while the servers run
 
 	e.Sh(compose + "down; docker compose up --detach")
-	ticket := e.ticketPath(acme, "Export is slow")
-	e.submit(acme, ticket+"/comments", url.Values{"as": {"ana@acme.example"}, "body": {"After the restart"}})
-	e.submit(acme, "/tickets", url.Values{"as": {"ana@acme.example"}, "f-title": {"Login fails"}})
-	e.await(globex, e.ticketPath(globex, "Export is slow"), "After the restart", 1)
+	e.submit(acme, simkit.PagePath, url.Values{"key": {firstIssue}, "comment": {"After the restart"}})
+	e.submit(acme, simkit.PagePath, url.Values{"title": {"Login fails"}})
+	e.await(globex, tickets, "After the restart", 1)
 	for _, title := range []string{"Login fails", "Export is slow", "Without one node"} {
-		e.await(globex, "/", title, 1)
-		e.await(acme, "/", title, 1)
+		e.await(globex, tickets, title, 1)
+		e.await(acme, tickets, title, 1)
 	}
 	e.await(prometheus, "/api/v1/targets", `"health":"up"`, 5)
 }
@@ -182,15 +189,4 @@ func (e *engine) await(port, path, text string, n int) {
 		}
 		return err
 	})
-}
-
-// ticketPath returns the last link before a title in the list of tickets.
-func (e *engine) ticketPath(port, title string) string {
-	e.t.Helper()
-	before, _, found := strings.Cut(e.submit(port, "/", nil), title)
-	if !found {
-		e.t.Fatalf("port %s has no ticket %q", port, title)
-	}
-	path, _, _ := strings.Cut(before[strings.LastIndex(before, "/tickets/"):], `"`)
-	return path
 }

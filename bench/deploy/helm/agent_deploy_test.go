@@ -79,21 +79,22 @@ func TestAgentChartSyncs(t *testing.T) {
 	}
 	address := regexp.MustCompile(`hub.addresses +(\S+)`).FindStringSubmatch(acme.Agent.Entente("config", "show"))[1]
 	values := agentValues(t, "--set", "config.hub.addresses={"+address+"}",
-		"--set", "config.connections.tracker.url=http://"+acme.System.Address+",config.connections.tracker.idle_poll=1s,config.connections.tracker.poll=1s")
+		"--set", "config.connections.tracker.url=http://"+acme.System.Address+",config.connections.tracker.idle_poll=1s,config.connections.tracker.poll=1s",
+		"--set", "config.connections.tracker.options.deployment=datacenter")
 	objects := deploytest.RenderChart(t, agentChart, "agent", values...)
 	active := startAgentPod(t, binary, objects, secrets)
 	active.await("/activez")
 	active.await(active.container.ReadinessProbe.HTTPGet.Path) // so that helm install --wait works before pairing
 
-	if out, err := active.try("pact", "invite", "globex", "--from", "tracker"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
+	if out, err := active.try("pact", "invite", "globex", "--from", "tracker:OPS"); err == nil || !strings.Contains(out, "--pact ticket -f -") {
 		t.Fatalf("--from with read-only bindings: %v: %s", err, out)
 	}
 	code := rig.InvitationCode(active.exec("pact", "invite", "globex"))
 	agentMust(t, os.Remove(filepath.Join(globex.Agent.Dir, "bindings", "tracker.yaml")))
-	globex.Agent.Entente("pact", "accept", code, "--from", "tracker", "--yes")
+	globex.Agent.Entente("pact", "accept", code, "--from", "tracker:OPS", "--yes")
 	var binding string
 	rig.Eventually(t, "an active pact", func() (err error) {
-		binding, err = active.try("binding", "init", "--from", "tracker", "--pact", "ticket", "-f", "-")
+		binding, err = active.try("binding", "init", "--from", "tracker:OPS", "--pact", "ticket", "-f", "-")
 		return err
 	})
 	file := filepath.Join(t.TempDir(), "binding.yaml")

@@ -122,7 +122,7 @@ func TestAgentChartRequiredValues(t *testing.T) {
 		{"site is not set; use", "site=acme"},
 		{"credentials.existingSecret is not set; run", "credentials.existingSecret=keys"},
 		{"config.hub.addresses is empty; copy", "config.hub.addresses={hub:7443}"},
-		{"config.connections is empty; add", "config.connections.a.connector=sandbox,config.connections.a.url=https://a"},
+		{"config.connections is empty; add", "config.connections.a.connector=jira,config.connections.a.url=https://a"},
 	} {
 		if _, err := deploytest.TryRenderChart(t, agentChart, "agent", flags...); err == nil || !strings.Contains(err.Error(), step.want) {
 			t.Errorf("got %v, want an error with %q", err, step.want)
@@ -141,7 +141,7 @@ func TestAgentChartBadValues(t *testing.T) {
 		"config.hubs.east.addresses={e:7443}": {"credentials.hubs.east is not set", "agent join TOKEN --name east"},
 		"log.level=loud":                      {"/log/level", "'debug'"},
 		tracker + "auth.secret_file=hunter2":  {"/config/connections/tracker/auth/secret_file", "want object"},
-		tracker + "options.vocabulary=dsk":    {"/config/connections/tracker/options/vocabulary", "'desk'"},
+		tracker + "options.deployment=clod":   {"/config/connections/tracker/options/deployment", "'cloud'"},
 		tracker + "webhook.register=true":     {"tracker.webhook has no listener", "webhooks.enabled=true"},
 		"console.ingress.enabled=true":        {"console.ingress.enabled has no Service"},
 		"console.service.enabled=true":        {"console.service.enabled has no listener", "behind_proxy"},

@@ -104,7 +104,7 @@ func TestPactMovesUnderLoad(t *testing.T) {
 // addOrders gives an agent a second system, which is bound to the pact orders.
 func addOrders(t *testing.T, agent *rig.Server) *rig.Tracker {
 	system := rig.StartTracker(t)
-	agent.AppendConfig(fmt.Sprintf(`  shop: {connector: sandbox, url: "http://%s", auth: {method: token, secret_file: secret}, poll: 250ms, idle_poll: 250ms}`, system.Address))
+	agent.AppendConfig("  shop: " + system.Connection())
 	rig.WriteFile(t, filepath.Join(agent.Dir, "bindings", "shop.yaml"), strings.NewReplacer("tracker", "shop", "tickets", "orders").Replace(rig.PairBinding))
 	return system
 }

@@ -121,7 +121,7 @@ func TestMetricsShowHoldsPausesConflictsAndBackfills(t *testing.T) {
 	acme.is("conflicts_total"+ofPact, 1)
 	acme.is("conflicts_open"+ofPact, 1)
 
-	p.Globex.System.Edit(key, "priority", "Urgent")
+	p.Globex.System.Edit(key, "priority", "Highest")
 	globex.is(`holds_by_code{code="value.unmapped"}`, 1)
 	globex.is("holds", 1)
 	globex.is("pending_oldest_age_seconds"+ofTracker, 0)

@@ -55,7 +55,7 @@ func TestDashboardQueriesReturnData(t *testing.T) {
 	}
 	acme.System.Edit(ours, "title", "Ours")
 	globex.System.Edit(theirs, "title", "Theirs")
-	acme.System.Edit(ours, "priority", "Urgent") // not mapped
+	acme.System.Edit(ours, "priority", "Highest") // not mapped
 	for _, site := range []rig.Site{acme, globex} {
 		site.Agent.Entente("agent", "resume", "--all")
 	}
@@ -81,7 +81,7 @@ func backupRecipient(t *testing.T) string {
 	return identity.Recipient().String()
 }
 
-// addJira gives an agent a second system, a Jira simulator, because the sandbox reports no quota.
+// addJira gives an agent a second system, a simulator of Jira Cloud, because that of the pair reports no quota.
 // Its low rate makes requests wait.
 func addJira(t *testing.T, agent *rig.Server) {
 	t.Helper()

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/rig"
 )
 
@@ -50,7 +51,7 @@ func TestImage(t *testing.T) {
 				return buildah(t, slices.Concat([]string{"run", container, "--"}, c.Entrypoint, args)...)
 			}
 			wantText(t, entente("--version"), versionLine(t))
-			entente("dev", "--once")
+			deploytest.CheckDemo(t, slices.Concat([]string{"sh", engine, "run", container, "--"}, c.Entrypoint))
 			entente("hub", "init", "n1", "--nodes", "hub.example:7444", "--agents", "hub.example:7443", "--dir", "hub")
 
 			root := buildah(t, "mount", container)

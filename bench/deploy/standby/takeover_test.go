@@ -132,7 +132,7 @@ func TestFailbackSendsNoOldOps(t *testing.T) {
 	key := s.Acme.System.Create("printer")
 	s.awaitTickets(s.Globex.System, 1)
 	must(t, s.hub.Kill())
-	s.Acme.System.Edit(key, "status", "Resolved")
+	s.Acme.System.Edit(key, "status", "Done")
 	s.Acme.System.Comment(key, "unsent")
 	s.Acme.System.Create("unsent")
 	rig.Eventually(t, "the capture of the edits", func() error {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/bench/deploy/deploytest"
 	"github.com/entente-sync/entente/bench/rig"
 )
 
@@ -93,8 +94,8 @@ func TestWindowsService(t *testing.T) {
 	}
 	w.expect(rig.Root(t), 0, `\d\d documents: 0 errors`, `config lint docs\examples\... `+pacts)
 
-	// Without --dir, it fails at the end: Wine 8 lacks FileDispositionInformationEx, which os.RemoveAll uses.
-	w.expect(rig.Dir(t), 0, `"name": "idle"`, "dev --once --dir demo")
+	// Without --dir, it could not remove its files: Wine 8 lacks FileDispositionInformationEx, which os.RemoveAll uses.
+	deploytest.CheckDemo(t, w.command, "--dir", "demo")
 	rig.Run(t, rig.Root(t), "env", "CGO_ENABLED=0", "GOOS=windows", "GOARCH=amd64",
 		"go", "test", "-trimpath", "-count=1", "-exec", w.command[0], "./cmd/entente/daemon")
 

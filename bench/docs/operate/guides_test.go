@@ -4,8 +4,10 @@ package operate_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/bench/docs/page"
 )
@@ -35,8 +37,8 @@ func TestAdministratorGuides(t *testing.T) {
 	p.Run(page.Hooks{"the agents are idle": d.awaitIdle})
 	p.Next("docs/guides/erasure.md")
 	p.Run(page.Hooks{"a ticket mentions Ann": func() {
-		d.tracker.post("/tickets/9", "f-title", "Refund for ann@example.org")
-		d.terminal.Await("entente record why T-9 title", `is "Refund`)
+		d.edit("OPS-9", "title", "Refund for ann@example.org")
+		d.terminal.Await("entente record why OPS-9 title", `is "Refund`)
 		d.awaitIdle()
 	}})
 	p.Next("docs/guides/link-records.md")
@@ -44,7 +46,7 @@ func TestAdministratorGuides(t *testing.T) {
 		"the agents are idle": d.awaitIdle,
 		"continue as Globex": func() {
 			d.awaitIdle()
-			for _, number := range []string{"T-6", "T-7"} { // Globex's system has other numbers
+			for _, number := range []string{"OPS-6", "OPS-7"} { // Globex's system has other numbers
 				p.Set(number, find(t, d.terminal.Run("entente record why "+number+" title"), `of record (\w+)`))
 			}
 			selectContext(d.terminal, "globex", strings.TrimPrefix(d.globex, " --socket "))
@@ -67,39 +69,44 @@ func (d *demo) awaitIdle() {
 	}
 }
 
+// edit sets one field of a ticket at Acme.
+func (d *demo) edit(number, field, text string) {
+	d.tracker.Edit(d.tracker.Await(`"Number":"`+number+`"`), page.Fields{field: text})
+}
+
 func (d *demo) awaitNone(list string) { d.terminal.Await("entente "+list+" ls --json", `(?m)^\[\]$`) }
 
 func (d *demo) runHoldsAndBrakes() {
 	d.page.Run(page.Hooks{
 		"the demo has synced": func() {
 			acme, globex := d.page.DemoSides(d.terminal.Process("entente dev"))
-			d.pair = newPair(d.t, d.page, acme.Connection.URL, globex.Connection.URL)
+			d.pair = pair{d.page.SystemAt(acme.Connection.URL), d.page.SystemAt(globex.Connection.URL)}
 			d.globex = " --socket " + globex.Socket
-			d.terminal.Await("entente status", `(?m)(connected .* 20 +0 +0 +0$(?s:.*)){2}`)
+			d.terminal.Await("entente status", `(?m)(connected .* 4 +0 +0 +0$(?s:.*)){2}`)
 			selectContext(d.terminal, "demo", acme.Socket)
 		},
-		"two tickets become urgent": func() {
-			d.tracker.post("/tickets/3", "f-priority", "Urgent")
-			d.tracker.post("/tickets/4", "f-priority", "Urgent")
+		"two tickets get the priority Lowest": func() {
+			d.edit("OPS-3", "priority", "Lowest")
+			d.edit("OPS-4", "priority", "Lowest")
 		},
-		"T-3 is corrected and T-4 is held again": func() {
-			d.tracker.post("/tickets/3", "f-priority", "Normal")
-			d.terminal.Await("entente record why T-3 priority", `is "normal"`)
+		"OPS-3 is corrected and OPS-4 is held again": func() {
+			d.edit("OPS-3", "priority", "Medium")
+			d.terminal.Await("entente record why OPS-3 priority", `is "normal"`)
 			d.awaitIdle()
-			d.terminal.Await("entente holds show", `T-4 +priority +value\.unmapped`)
+			d.terminal.Await("entente holds show", `OPS-4 +priority +value\.unmapped`)
 		},
-		"a script creates 40 tickets": func() {
+		"a script creates 48 tickets": func() {
 			d.awaitNone("holds")
-			for i := range 40 { // the limit is 40, and Acme has shared 10
-				d.tracker.post("/tickets", "f-title", fmt.Sprint("from a script ", i))
+			for i := range 48 { // the limit is 40, and Acme has shared 2
+				d.tracker.Create(page.Fields{"title": fmt.Sprint("from a script ", i)})
 			}
 		},
 		"a release would work": func() {
-			find(d.t, d.terminal.Run("entente brakes release tracker create_out --dry-run"), "would release 10 changes")
+			find(d.t, d.terminal.Run("entente brakes release jira create_out --dry-run"), "would release 10 changes")
 		},
 		"the tickets are shared": func() {
 			d.awaitNone("brakes")
-			d.terminal.Await("entente status"+d.globex, `desk +60 +0 +0 `)
+			d.terminal.Await("entente status"+d.globex, `servicenow +52 +0 +0 `)
 		},
 	})
 }
@@ -110,18 +117,19 @@ func (d *demo) runConflictsAndUndo() {
 		d.terminal.Await("entente conflicts ls --all"+d.globex, state)
 	}
 	awaitTitle := func(title string) {
-		d.tracker.await(title)
-		d.desk.await(title)
+		d.tracker.Await(`"title":"` + regexp.QuoteMeta(title))
+		d.desk.Await(`"title":"` + regexp.QuoteMeta(title))
 		d.awaitIdle()
 	}
 	d.page.Run(page.Hooks{
 		"both sides edit the title": func() {
-			d.terminal.Run("entente agent pause tracker")
-			d.tracker.post("/tickets/2", "f-title", "Export is slow (Acme)")
-			d.terminal.Await("entente status", "tracker is paused")
-			d.desk.post(find(d.t, d.desk.list(), `(/tickets/\d+)">Export of invoices`), "f-subject", "Export is slow (Globex)")
-			d.terminal.Await("entente record why T-2 title", `is "Export is slow \(Globex\)"`)
-			d.terminal.Run("entente agent resume tracker")
+			d.terminal.Run("entente agent pause jira")
+			d.edit("OPS-1", "title", "Export is slow (Acme)")
+			d.terminal.Await("entente status", "jira is paused")
+			time.Sleep(time.Second) // the resolution of ServiceNow's times, so that its edit is the later one
+			d.desk.Edit(d.desk.Await("Export times out"), page.Fields{"title": "Export is slow (Globex)"})
+			d.terminal.Await("entente record why OPS-1 title", `is "Export is slow \(Globex\)"`)
+			d.terminal.Run("entente agent resume jira")
 			awaitAtBothSites(" open ")
 			awaitTitle("Export is slow (Globex)")
 			d.page.Set("acme/main/117853162266490#108", find(d.t, d.terminal.Run("entente conflicts ls --json"), `"op": "(.*)"`))
@@ -137,18 +145,18 @@ func (d *demo) runConflictsAndUndo() {
 
 func (d *demo) runChangeABinding() {
 	awaitRebind := func() {
-		d.terminal.Await("entente backfill status tracker", `rebind +done`)
+		d.terminal.Await("entente backfill status jira", `rebind +done`)
 		d.awaitIdle()
 	}
 	d.page.Run(page.Hooks{
-		"T-3 is urgent again": func() {
-			d.tracker.post("/tickets/3", "f-priority", "Urgent")
-			d.terminal.Await("entente holds show", `T-3 +priority +value\.unmapped`)
+		"OPS-3 has the priority Lowest again": func() {
+			d.edit("OPS-3", "priority", "Lowest")
+			d.terminal.Await("entente holds show", `OPS-3 +priority +value\.unmapped`)
 			d.awaitIdle()
 		},
 		"version 2 is in effect": func() {
 			awaitRebind()
-			d.terminal.Await("entente record why T-3 priority", `is "high"`)
+			d.terminal.Await("entente record why OPS-3 priority", `is "low"`)
 		},
 		"version 3 is in effect": awaitRebind,
 	})
@@ -159,9 +167,7 @@ func TestWriteABinding(t *testing.T) {
 	p := page.New(t, "docs/guides/write-a-binding.md")
 	p.Run(page.Hooks{
 		"an urgent ticket with an internal comment": func() {
-			tracker := sandbox{t, p, "http://" + p.Address("7811"), "ana@acme.example"}
-			tracker.post("/tickets", "f-title", "Export is slow", "f-priority", "Urgent")
-			tracker.post("/tickets/1/comments", "body", "Ask legal first", "internal", "1")
+			p.System("7811").Create(page.Fields{"title": "Export is slow", "priority": "Highest", "comment": "Ask legal first", "internal": "1"})
 		},
 	})
 }

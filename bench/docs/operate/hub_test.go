@@ -90,7 +90,7 @@ func runAgentPage(t *testing.T, p *page.Page) {
 			}
 			selectContext(acme, "all", sockets...)
 		},
-		"a finished job":    func() { acme.Run("entente backfill resync tracker T-1 --wait") },
+		"a finished job":    func() { acme.Run("entente backfill resync tracker OPS-1 --wait") },
 		"the job is listed": func() { p.Find(`"kind": ?"KIND_RESYNC"`) },
 	})
 }

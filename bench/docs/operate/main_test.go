@@ -7,11 +7,7 @@ package operate_test
 import (
 	"flag"
 	"fmt"
-	"io"
-	"net/http"
-	"net/url"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -29,93 +25,40 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// sandbox is the web page of a demo system, in which the test acts as a user.
-type sandbox struct {
-	t         *testing.T
-	page      *page.Page
-	url, user string
-}
-
-// post submits a form. The inputs are pairs of a name and a value.
-func (s sandbox) post(path string, inputs ...string) {
-	s.t.Helper()
-	form := url.Values{"as": {s.user}}
-	for i := 0; i < len(inputs); i += 2 {
-		form.Set(inputs[i], inputs[i+1])
-	}
-	s.request(http.MethodPost, path, form.Encode())
-}
-
-// list returns the HTML that lists the tickets.
-func (s sandbox) list() string { return s.request(http.MethodGet, "/", "") }
-
-func (s sandbox) request(method, path, form string) string {
-	s.t.Helper()
-	req, err := http.NewRequestWithContext(s.t.Context(), method, s.url+path, strings.NewReader(form))
-	must(s.t, err)
-	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	resp, err := (&http.Client{Timeout: page.Timeout}).Do(req)
-	must(s.t, err)
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil || resp.StatusCode != http.StatusOK {
-		s.t.Fatalf("%s %s: %s, %v: %s", method, path, resp.Status, err, body)
-	}
-	return string(body)
-}
-
-// await waits until the system lists a ticket with the title.
-func (s sandbox) await(title string) {
-	s.t.Helper()
-	s.page.Await(func() error {
-		if !strings.Contains(s.list(), title) {
-			return fmt.Errorf("%s has no ticket %q", s.url, title)
-		}
-		return nil
-	})
-}
-
-// pair is the demo's two systems.
-type pair struct{ tracker, desk sandbox }
-
-func newPair(t *testing.T, p *page.Page, trackerURL, deskURL string) pair {
-	return pair{sandbox{t, p, trackerURL, "ana@acme.example"}, sandbox{t, p, deskURL, "kim@globex.example"}}
-}
+// pair is the simulators of Acme and Globex.
+type pair struct{ tracker, desk page.System }
 
 // startPair starts the systems and agents of the terminals acme and globex, which join the hub of
-// the terminal n1 and agree on the demo's pact.
+// the terminal n1 and agree on a pact.
 func startPair(t *testing.T, p *page.Page) pair {
 	t.Helper()
-	var urls []string
+	var systems []page.System
 	for _, s := range []struct{ site, system string }{{"acme", "tracker"}, {"globex", "desk"}} {
 		site, address := p.Terminal(s.site), freeAddress(t)
-		urls = append(urls, "http://"+address)
-		for from, to := range map[string]string{"pact.yaml": "pact.yaml", s.site + ".yaml": "bindings/" + s.site + ".yaml"} {
-			text, err := os.ReadFile(filepath.Join(p.Root, "cmd/entente/demo/files", from))
-			must(t, err)
-			site.Write(to, string(text))
-		}
-		site.Run("entente agent init " + agentToken(p, s.site) + " --connector sandbox --url http://" + address)
-		site.Write("secrets/sandbox", "sandbox-token")
-		site.Write("agent.yaml", strings.Replace(site.Read("agent.yaml"), "\n  sandbox:", "\n  "+s.system+":", 1))
-		site.Start("entente dev system " + s.site + " --token-file secrets/sandbox --listen " + address)
+		systems = append(systems, p.SystemAt("http://"+address))
+		site.Write("pact.yaml", rig.PairPact)
+		site.Write("bindings/"+s.site+".yaml", strings.ReplaceAll(rig.PairBinding, "tracker", s.system))
+		site.Run("entente agent init " + agentToken(p, s.site) + " --connector jira --option deployment=datacenter --auth token --url http://" + address)
+		site.Write("secrets/jira", rig.TrackerToken)
+		site.Write("agent.yaml", strings.Replace(site.Read("agent.yaml"), "\n  jira:", "\n  "+s.system+":", 1))
+		site.Start("entente dev system --connector jira-datacenter --listen " + address)
 		site.Start("entente agent run")
 	}
 	code := find(t, p.Terminal("acme").Run("entente pact invite globex --pact pact.yaml"), `entente-invite-\w+`)
 	p.Terminal("globex").Run("entente pact accept --yes " + code)
-	return newPair(t, p, urls[0], urls[1])
+	return pair{systems[0], systems[1]}
 }
 
 // syncFromAcme creates a ticket at Acme, and waits for its copy.
 func (p pair) syncFromAcme(title string) {
-	p.tracker.post("/tickets", "f-title", title, "f-status", "New", "f-priority", "Normal")
-	p.desk.await(title)
+	p.tracker.Create(page.Fields{"title": title})
+	p.desk.Await(regexp.QuoteMeta(title))
 }
 
 // syncFromGlobex creates a ticket at Globex, and waits for its copy.
 func (p pair) syncFromGlobex(title string) {
-	p.desk.post("/tickets", "f-subject", title, "f-status", "open", "f-priority", "2")
-	p.tracker.await(title)
+	p.desk.Create(page.Fields{"title": title})
+	p.tracker.Await(regexp.QuoteMeta(title))
 }
 
 func agentToken(p *page.Page, site string) string {

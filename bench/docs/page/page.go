@@ -227,7 +227,7 @@ func (p *Page) runBlock(s step) error {
 		p.output = ""
 		var started *Process
 		for i, command := range commands {
-			if longRunning.MatchString(command) && !strings.Contains(command, " --once") && !s.fails {
+			if longRunning.MatchString(command) && !s.fails {
 				started = t.Start(strings.TrimSuffix(command, "&"))
 			} else if err := p.runCommand(t, command, s.fails && i == len(commands)-1); err != nil {
 				return err

@@ -176,8 +176,8 @@ type Process struct {
 
 var (
 	fileFlag = regexp.MustCompile(` (?:-f|--file) (\S+)`)
-	// listening matches the end of the banner of "entente dev" and "entente up". A demo system prints only its URL.
-	listening = regexp.MustCompile(`Ctrl-C|^http://\S+\n`)
+	// listening matches the end of the banner of "entente dev" and "entente up".
+	listening = regexp.MustCompile(`Ctrl-C`)
 )
 
 // Start runs the command again after it has exited, and waits until it is ready, as a person would.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/pacts"
 	"github.com/entente-sync/entente/bench/rig"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/identity/agenttoken"
 )
 
@@ -34,8 +35,8 @@ const systemFile = "system.json"
 // The tickets, as "TITLE/DESCRIPTION/PRIORITY/COMMENTS". The data of a release has reached syncedTickets at Globex,
 // while the rest of finalTickets waits in Acme's outbox. The priority of "held" has no mapping, and stays at Acme.
 var (
-	syncedTickets = []string{"conflict/by globex/Normal/", "from globex//Normal/", "held//Normal/", "talk//Normal/question,answer"}
-	finalTickets  = []string{"conflict/by globex/Normal/", "from globex//Normal/", "held//Normal/", "offline//Normal/", "talk/edited offline/Normal/question,answer,offline"}
+	syncedTickets = []string{"conflict/by globex/Medium/", "from globex//Medium/", "held//Medium/", "talk//Medium/question,answer"}
+	finalTickets  = []string{"conflict/by globex/Medium/", "from globex//Medium/", "held//Medium/", "offline//Medium/", "talk/edited offline/Medium/question,answer,offline"}
 )
 
 type pair struct {
@@ -63,11 +64,11 @@ func writePair(t *testing.T, r release) {
 	talk, held, conflict := acme.System.Create("talk"), acme.System.Create("held"), acme.System.Create("conflict")
 	acme.System.Comment(talk, "question")
 	globex.System.Create("from globex")
-	awaitTickets(t, globex.System, "conflict//Normal/", "from globex//Normal/", "held//Normal/", "talk//Normal/question")
+	awaitTickets(t, globex.System, "conflict//Medium/", "from globex//Medium/", "held//Medium/", "talk//Medium/question")
 	hub.Entente("hub", "backup", "save", plainBackup, "--plain")
 
 	globex.System.Comment(keyOf(globex, "talk"), "answer")
-	acme.System.Edit(held, "priority", "Urgent")
+	acme.System.Edit(held, "priority", "Highest")
 	awaitOutput(t, acme.Agent, "value.unmapped", "holds", "ls")
 	must(t, hub.Stop(rig.Timeout))
 	acme.System.Edit(conflict, "description", "by acme")
@@ -123,7 +124,7 @@ func openPair(t *testing.T, r release) pair {
 		var writes []rig.Write
 		must(t, json.Unmarshal(read(t, agent.Dir, systemFile), &writes))
 		system.Replay(writes)
-		system.Sandbox.System().ResetCounts()
+		system.Jira.ResetCounts()
 		replaceText(t, file, `"127.0.0.1:\d+"`, `"`+agents+`"`)
 		replaceText(t, file, `http://127.0.0.1:\d+`, "http://"+system.Address)
 		return rig.Site{System: system, Agent: agent}
@@ -176,15 +177,15 @@ func (p pair) checkSyncs(t *testing.T) {
 	p.acme.System.Edit(keyOf(p.acme, "held"), "priority", "High")
 	p.globex.System.Comment(keyOf(p.globex, "from globex"), "new")
 	want := slices.Clone(finalTickets)
-	want[1], want[2] = "from globex//Normal/new", "held//High/"
+	want[1], want[2] = "from globex//Medium/new", "held//High/"
 	for _, site := range []rig.Site{p.acme, p.globex} {
 		awaitTickets(t, site.System, want...)
 		awaitInSync(t, site.Agent)
 	}
 	// Globex got a ticket, a comment and an edit from the outbox, and the priority. Acme got the comment.
 	for site, want := range map[rig.Site]int{p.acme: 1, p.globex: 4} {
-		if counts := site.System.Sandbox.System().Counts(); counts.Writes() != want {
-			t.Errorf("%s: the agent wrote %v, want %d writes", filepath.Base(site.Agent.Dir), counts.Records, want)
+		if counts := site.System.Jira.Counts(); counts.ByKind[simkit.KindWrite] != want {
+			t.Errorf("%s: the agent wrote %v, want %d writes", filepath.Base(site.Agent.Dir), counts.ByPattern, want)
 		}
 		checkStoreKept(t, filepath.Join(site.Agent.Dir, "data"))
 	}
@@ -217,7 +218,7 @@ func awaitInSync(t *testing.T, agent *rig.Server) {
 }
 
 func atAcme(tickets []string) []string {
-	return strings.Split(strings.Replace(strings.Join(tickets, "\n"), "held//Normal", "held//Urgent", 1), "\n")
+	return strings.Split(strings.Replace(strings.Join(tickets, "\n"), "held//Medium", "held//Highest", 1), "\n")
 }
 
 func keyOf(site rig.Site, title string) string { return site.System.Tickets()[title][0].Key }

@@ -1,6 +1,6 @@
 //go:build servers && long && unix
 
-// Package external_test syncs the example of an external connector with the sandbox.
+// Package external_test syncs the example of an external connector with a simulated Jira.
 package external_test
 
 import (
@@ -17,8 +17,8 @@ import (
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/external/externaltest"
-	"github.com/entente-sync/entente/connectors/sandbox"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // killable runs the unchanged example. If there is a file such as after-create.kill, it removes that
@@ -60,8 +60,9 @@ func TestKilledConnectorLosesAndDuplicatesNothing(t *testing.T) {
 	example := externaltest.NewExample(t, "../../..")
 	script := filepath.Join(example.Dir, "killable.py")
 	must(os.WriteFile(script, []byte(killable), 0o600))
-	token := connectors.NewSecret("sandbox-token")
-	tracker := sandbox.New(sandbox.Config{Company: "globex", Vocabulary: sandbox.Tracker(), Token: token})
+	d := jirasim.DataCenter()
+	tracker := simkit.New(d, simkit.Config{})
+	defer tracker.Close()
 	server := httptest.NewServer(tracker)
 	defer server.Close()
 	const poll = 100 * time.Millisecond
@@ -70,7 +71,7 @@ func TestKilledConnectorLosesAndDuplicatesNothing(t *testing.T) {
 			Connector: "external", URL: example.URL, Options: map[string]string{"command": example.Python, "args": script},
 			Scope: map[string]string{"name": "support"}, Binding: "fields:\n  title: title\n", Poll: poll,
 		},
-		{Connector: "sandbox", URL: server.URL, Auth: connectors.Auth{Method: connectors.AuthToken, Secret: token}, Poll: poll},
+		{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: poll},
 	})
 	must(err)
 	defer func() { must(r.Close()) }()
@@ -91,19 +92,20 @@ func TestKilledConnectorLosesAndDuplicatesNothing(t *testing.T) {
 			var inDatabase string
 			err := example.DB.QueryRowContext(ctx, "SELECT '[' || coalesce(group_concat(title, ' ' ORDER BY title), '') || ']' FROM tickets").Scan(&inDatabase)
 			must(err)
-			var inSandbox []string
-			for _, key := range tracker.System().Keys() {
-				record, _ := tracker.System().Get(key)
-				inSandbox = append(inSandbox, record.Fields["title"].AsText())
-			}
-			slices.Sort(inSandbox)
-			if left, _ := filepath.Glob(filepath.Join(example.Dir, "*.kill")); len(left) > 0 || inDatabase != fmt.Sprint(want) || !slices.Equal(inSandbox, want) {
-				return fmt.Errorf("the database has %s and the sandbox %v, want %v; kills to come: %v", inDatabase, inSandbox, want, left)
+			var inJira []string
+			tracker.Use(func(jira simkit.Tracker) {
+				for _, issue := range jira.Tickets() {
+					inJira = append(inJira, issue.Fields["title"])
+				}
+			})
+			slices.Sort(inJira)
+			if left, _ := filepath.Glob(filepath.Join(example.Dir, "*.kill")); len(left) > 0 || inDatabase != fmt.Sprint(want) || !slices.Equal(inJira, want) {
+				return fmt.Errorf("the database has %s and Jira %v, want %v; kills to come: %v", inDatabase, inJira, want, left)
 			}
 			return nil
 		}))
 	}
-	title := func(text string) map[string]value.Value { return map[string]value.Value{"title": value.Text(text)} }
+	title := func(text string) map[string]string { return map[string]string{"title": text} }
 
 	killAt("before-create", "after-create", "read")
 	var keys []connectors.Key
@@ -112,7 +114,11 @@ func TestKilledConnectorLosesAndDuplicatesNothing(t *testing.T) {
 		ours, theirs := fmt.Sprint("acme-", i), fmt.Sprint("globex-", i)
 		_, err := example.DB.ExecContext(ctx, "INSERT INTO tickets (queue, title) VALUES ('support', ?)", ours)
 		must(err)
-		keys, want = append(keys, tracker.Seed("ana", title(theirs))), append(want, ours, theirs)
+		tracker.Use(func(jira simkit.Tracker) {
+			key, err := jira.Create(title(theirs))
+			must(err)
+			keys, want = append(keys, key), append(want, ours, theirs)
+		})
 	}
 	converge(want)
 
@@ -120,7 +126,7 @@ func TestKilledConnectorLosesAndDuplicatesNothing(t *testing.T) {
 	_, err = example.DB.ExecContext(ctx, "UPDATE tickets SET title = title || '-edited' WHERE title LIKE 'acme-%'")
 	must(err)
 	for i, key := range keys {
-		must(tracker.System().Edit("ana", key, title(fmt.Sprint("globex-", i, "-edited")), time.Time{}))
+		tracker.Use(func(jira simkit.Tracker) { must(jira.Edit(key, title(fmt.Sprint("globex-", i, "-edited")))) })
 	}
 	for i := range want {
 		want[i] += "-edited"

@@ -49,7 +49,7 @@ func ring(t template, step int, alternate bool, kinds ...string) (cases []pair) 
 }
 
 func pairs() []pair {
-	tickets := strings.Fields("zendesk jira servicenow azuredevops jsm github salesforce jira-role rt redmine servicedeskplus sandbox hubspot")
+	tickets := strings.Fields("zendesk jira servicenow azuredevops jsm github salesforce jira-role rt redmine servicedeskplus hubspot")
 	people := strings.Fields("hubspot-crm mailchimp salesforce-crm shopify stripe woocommerce")
 	return slices.Concat(
 		ring(escalate, 1, true, tickets...),
@@ -72,7 +72,7 @@ func pairs() []pair {
 			{mirrored, 1, "jsm", "github"},
 			{mirrored, 2, "salesforce", "jira-role"},
 			{mirrored, 1, "rt", "redmine"},
-			{mirrored, 2, "servicedeskplus", "sandbox"},
+			{mirrored, 2, "servicedeskplus", "jira-role"},
 			{mirrored, 1, "hubspot", "slack"},
 			{mirrored, 2, "jira", "webhook"},
 			{mirrored, 1, "rest", "external"},

@@ -63,7 +63,6 @@ var kinds = map[string]struct {
 	"redmine":         {tracker | corrections | notes | noteFiles | agentNotes, redmine},
 	"rt":              {desk | fixedDescription | noteFiles | internalFiles, requestTracker},
 	"salesforce":      {desk | corrections | noteFiles | internalFiles, simulated("salesforce")},
-	"sandbox":         {tracker | labels | corrections | notes | noteFiles | agentNotes | internalFiles, simulated("sandbox")},
 	"servicedeskplus": {desk | corrections, simulated("servicedeskplus")},
 	"servicenow":      {desk | noteFiles, simulated("servicenow")},
 	"zendesk":         {desk | fixedDescription | labels | noteFiles | internalFiles, simulated("zendesk")},

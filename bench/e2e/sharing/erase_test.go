@@ -46,7 +46,7 @@ type erasureWorld struct {
 // that the searches find the data.
 func newErasureWorld(t *testing.T, terms string, hubConfig ...string) *erasureWorld {
 	w := &erasureWorld{world: newWorld(t, hubConfig...), registers: map[crdt.Key]bool{}, traces: []string{erasedMark}}
-	acme, globex := w.join("acme", "jira"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "jira"), w.joinWithWebhook("globex")
 	acme.Entente("pact", "init", "ticket", "--members", "acme,globex")
 	acme.write("support.yaml", strings.Replace(acme.read("ticket.yaml"), "name: ticket", "name: support", 1)+terms)
 	globex.accept(acme.invite(globex, "support", "--pact", "support.yaml"))
@@ -55,7 +55,7 @@ func newErasureWorld(t *testing.T, terms string, hubConfig ...string) *erasureWo
 	w.copy = globex.awaitTicket("Zebulon title")
 	acme.edit(w.ticket, "description", "Zebulon current")
 	acme.comment(w.ticket, "Zebulon question")
-	globex.callSandbox(http.MethodPost, string(w.copy)+"/attachments?name=Zebulon.txt", "Zebulon content")
+	globex.attach(w.copy, "Zebulon.txt", "Zebulon content")
 	globex.comment(w.copy, "Zebulon answer")
 	globex.awaitText("Zebulon current")
 	globex.awaitText("Zebulon question")
@@ -209,7 +209,7 @@ func TestHostileMemberRecoversNothingOfAnErasedRecord(t *testing.T) {
 	w.mustHaveNoTrace()
 
 	w.acme.Entente("holds", "skip", "--record", string(w.ticket), "--reason", "anonymized")
-	w.globex.callSandbox(http.MethodDelete, string(w.copy), "")
+	w.globex.changeIssue(http.MethodDelete, w.copy, "")
 	if e := w.awaitReports(w.acme, adminv1.ErasureReport_COPIES_KEPT, copyDeleted); !e.Complete {
 		t.Errorf("with closed tasks: %v", e)
 	}
@@ -304,7 +304,7 @@ func TestHostileAgentsKeepNoAddressOfAnErasedContact(t *testing.T) {
 
 func TestHostileSecondPactKeepsNoErasedTicket(t *testing.T) {
 	w := newWorld(t)
-	acme, globex, initech := w.join("acme", "sandbox"), w.join("globex", "sandbox"), w.join("initech", "sandbox")
+	acme, globex, initech := w.join("acme", "jira"), w.join("globex", "jira"), w.join("initech", "jira")
 	globex.accept(acme.invite(globex, "support"))
 	initech.accept(acme.invite(initech, "other", "--system", "other"))
 	key := string(acme.create(erasedMark))

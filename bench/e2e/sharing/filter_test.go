@@ -111,11 +111,11 @@ func TestHostileReadsOfUnsharedRecordsAreAudited(t *testing.T) {
 }
 
 func TestHostileFloodOfRecordsWithoutTitlesIsRefused(t *testing.T) {
-	const records, size = 340, 60_000 // a fifth more than the limit of 16 MiB
+	const records, size = 680, 30_000 // a fifth more than the limit of 16 MiB
 	w := newWorld(t)
-	acme, globex := w.join("acme", "jira"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "jira"), w.join("globex", "jira")
 	globex.accept(acme.invite(globex, "support"))
-	globex.editBinding("support", `(?m)^  title: .*$`, "  title: {field: title, map: {a: a}, unmapped: hold}")
+	globex.editBinding("support", `(?m)^  title: .*$`, "  title: {field: summary, map: {a: a}, unmapped: hold}")
 	for range records {
 		globex.create("Withheld", "description", strings.Repeat("x", size))
 	}

@@ -3,6 +3,7 @@
 package sharing
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -17,7 +18,8 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sandbox"
+	"github.com/entente-sync/entente/connectors/jira"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
@@ -33,20 +35,20 @@ func (s *site) sharedID(key connectors.Key) crdt.RecordID {
 	return id
 }
 
-// writeSandbox writes to a sandbox through its API.
-func (s *site) writeSandbox(as connectors.Auth, w connectors.Write) connectors.Key {
+// createAsAgent creates an issue in a site's Jira as its agent would.
+func (s *site) createAsAgent(correlation string, fields map[string]value.Value) connectors.Key {
 	s.w.Helper()
-	conn, err := sandbox.Spec().Open(connectors.Env{Name: "sandbox", URL: s.url, Auth: as})
+	conn, err := jira.Spec().Open(connectors.Env{Name: "jira", URL: s.url, Auth: s.sim.Definition.SyncAuth})
 	s.w.must(err)
 	defer conn.Close()
-	o, err := conn.Object(connectors.ObjectConfig{})
+	o, err := conn.Object(connectors.ObjectConfig{Scope: jira.Scope{Project: jirasim.Project}})
 	s.w.must(err)
-	result := connectors.WriteOne(s.w.Context(), o.(connectors.Sink), w)
+	result := connectors.WriteOne(s.w.Context(), o.(connectors.Sink), connectors.Write{Kind: connectors.WriteCreate, Correlation: correlation, Fields: fields})
 	s.w.must(result.Err)
 	return result.Key
 }
 
-// forge makes a site with a sandbox share a ticket under the given record ID. An agent shares a ticket of
+// forge makes a site with Jira share a ticket under the given record ID. An agent shares a ticket of
 // its own account under the ID in its correlation key, which the site can compute from its own keys.
 // The bare ID is tried too, in case correlation keys do not depend on the agent.
 func (s *site) forge(name crdt.Pact, id crdt.RecordID, title string) (forged connectors.Key) {
@@ -69,9 +71,8 @@ func (s *site) forge(name crdt.Pact, id crdt.RecordID, title string) (forged con
 	t.Self.Seed = own.Recovery.Seed
 	s.start()
 	for _, correlation := range []string{t.Correlation(terms, id), id.String()} {
-		key := s.writeSandbox(s.sim.Definition.SyncAuth, connectors.Write{Kind: connectors.WriteCreate, Correlation: correlation, Fields: map[string]value.Value{
-			"title": value.Text(title), "description": value.Text("Forged text"),
-		}})
+		key := s.createAsAgent(correlation, map[string]value.Value{"summary": value.Text(title)})
+		s.edit(key, "description", "Forged text")
 		s.comment(key, "Forged comment")
 		s.w.await("the forged ticket's ops", func() bool {
 			out, _ := s.try("record", "why", string(key), "description")
@@ -88,14 +89,14 @@ func (s *site) forge(name crdt.Pact, id crdt.RecordID, title string) (forged con
 // withholdTitles keeps a site from sending any title but "Honest", so that partners create no copies.
 func (s *site) withholdTitles(pact string) {
 	s.w.Helper()
-	s.editBinding(pact, `(?m)^  title: .*$`, "  title: {field: title, map: {Honest: Honest}, unmapped: hold}")
+	s.editBinding(pact, `(?m)^  title: .*$`, "  title: {field: summary, map: {Honest: Honest}, unmapped: hold}")
 }
 
 func TestHostileCustomerCannotReachAnothersTicketByItsID(t *testing.T) {
 	for path, system := range map[string]string{"listing": "jira", "lookup": "servicenow", "upsert": "salesforce"} {
 		t.Run(path, func(t *testing.T) {
 			w := newWorld(t)
-			acme, initech, globex := w.join("acme", system), w.join("initech", "sandbox"), w.join("globex", "sandbox")
+			acme, initech, globex := w.join("acme", system), w.join("initech", "jira"), w.join("globex", "jira")
 			initech.accept(acme.invite(initech, "initech", "--match", "false", "--system", "initech"))
 			globex.accept(acme.invite(globex, "globex", "--match", "false", "--system", "globex"))
 			original := initech.create("Payroll is down", "description", "Secret salaries")
@@ -127,7 +128,7 @@ func TestHostileCustomerCannotReachAnothersTicketByItsID(t *testing.T) {
 
 func TestHostileFormerPartnerRegainsNoAccess(t *testing.T) {
 	w := newWorld(t)
-	acme, globex := w.join("acme", "jira"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "jira"), w.join("globex", "jira")
 	globex.accept(acme.invite(globex, "first"))
 	ticket := acme.create("Contract")
 	oldCopy := globex.awaitTicket("Contract")
@@ -140,7 +141,7 @@ func TestHostileFormerPartnerRegainsNoAccess(t *testing.T) {
 		w.must(os.Remove(filepath.Join(s.Dir, s.bindingFile("first"))))
 		s.Entente("agent", "reload")
 	}
-	globex.writeSandbox(globex.sim.Definition.UserAuth, connectors.Write{Kind: connectors.WriteDelete, Key: oldCopy})
+	globex.changeIssue(http.MethodDelete, oldCopy, "")
 	acme.comment(ticket, "We will sue Globex")
 
 	globex.accept(acme.invite(globex, "second", "--match", "false"))
@@ -178,7 +179,7 @@ func TestHostilePartnerGetsNothingWhileTheMatchFails(t *testing.T) {
 
 func TestHostileUndeleteDoesNotShareAgain(t *testing.T) {
 	w := newWorld(t)
-	acme, globex := w.join("acme", "sandbox"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "jira"), w.joinWithWebhook("globex")
 	acme.write("pact.yaml", `apiVersion: entente/v1
 kind: Pact
 metadata: {name: support, version: 1}
@@ -194,7 +195,7 @@ fields:
 	globex.accept(acme.invite(globex, "support", "--pact", "pact.yaml", "--match", `it.priority == "High"`))
 	ticket, other := acme.create("Outage", "priority", "High"), acme.create("Other", "priority", "High")
 	acme.flush(ticket, globex)
-	globex.writeSandbox(globex.sim.Definition.UserAuth, connectors.Write{Kind: connectors.WriteDelete, Key: globex.awaitTicket("Outage")})
+	globex.changeIssue(http.MethodDelete, globex.awaitTicket("Outage"), "")
 	acme.awaitHold("record.deleted_elsewhere")
 	acme.Entente("holds", "skip", "--code", "record.deleted_elsewhere", "--reason", "we keep it")
 	acme.edit(ticket, "priority", "Low")

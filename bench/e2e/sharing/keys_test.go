@@ -130,7 +130,7 @@ func TestHostileThiefLosesPactWithoutPartners(t *testing.T) {
 // Globex runs the hub, and poses as Acme in pacts that Acme is not in.
 func TestHostileNamesakeInAnotherPactIsPointedOut(t *testing.T) {
 	w := newWorld(t)
-	acme, globex, initech := w.join("acme", "sandbox"), w.join("globex", "sandbox"), w.join("initech", "sandbox")
+	acme, globex, initech := w.join("acme", "jira"), w.join("globex", "jira"), w.join("initech", "jira")
 	initech.accept(acme.invite(initech, "support"))
 	initech.Entente("pact", "accept", globex.invite(initech, "hosting"), "--yes")
 	acme.Entente("pact", "leave", "support", "--yes")

@@ -3,6 +3,7 @@
 package sharing
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -11,13 +12,14 @@ import (
 
 	"github.com/entente-sync/entente/bench/rig"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/problem"
 )
 
 // admitThird adds initech to the pact support of two sites.
 func admitThird(inviter, partner *site) *site {
-	initech := inviter.w.join("initech", "sandbox")
+	initech := inviter.w.join("initech", "jira")
 	initech.accept(rig.InvitationCode(inviter.Entente("pact", "invite", "initech", "--pact", "support", "--add-member", "--yes")))
 	inviter.w.await("the partner's consent", func() bool {
 		out, _ := partner.try("pact", "accept", "support", "--yes")
@@ -35,6 +37,21 @@ func (s *site) changeIssue(method string, key connectors.Key, body string) {
 	if s.sim.ServeHTTP(response, request); response.Code >= 300 {
 		s.w.Fatalf("%s %s: %d %s", method, key, response.Code, response.Body)
 	}
+}
+
+// joinWithWebhook is join for a Jira with a webhook, which alone reports deleted issues.
+func (w *world) joinWithWebhook(name string) *site {
+	w.Helper()
+	const secret = "secret-of-the-webhook"
+	// The indented setting continues the options. Under a natural key, a deletion waits for that time.
+	s, address := w.enroll(name, "jira", "  search_lag: 1s", "webhook: {secret_file: hook}"), rig.FreeAddress(w)
+	s.write("hook", secret)
+	s.AppendConfig(fmt.Sprintf("webhooks: {listen: %q}", address))
+	s.sim.Use(func(t simkit.Tracker) {
+		t.(simkit.WebhookAdmin).SetUpWebhook("http://"+address+"/webhooks/jira", secret)
+	})
+	s.start()
+	return s
 }
 
 func TestHostileNewMemberGetsNoTicketThatIsNoLongerShared(t *testing.T) {
@@ -67,7 +84,7 @@ func TestHostileNewMemberGetsNoTicketThatIsNoLongerShared(t *testing.T) {
 
 func TestHostileNewMemberReadsNoOverwrittenValue(t *testing.T) {
 	w := newWorld(t)
-	acme, globex := w.join("acme", "jira"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "jira"), w.join("globex", "jira")
 	globex.accept(acme.invite(globex, "support"))
 	key := acme.create("Outage", "description", "The password is hunter2")
 	globex.awaitText("hunter2")
@@ -89,7 +106,7 @@ func TestHostileNewMemberReadsNoOverwrittenValue(t *testing.T) {
 	for _, s := range w.sites {
 		status, err := s.api.Status(t.Context())
 		w.must(err)
-		// The sandbox cannot remove the password from its history, which both operators are told.
+		// Jira cannot remove the password from its history, which both operators are told.
 		others := slices.DeleteFunc(slices.Clone(status.Problems), func(p *adminv1.Problem) bool {
 			return p.Code == "entry.kept_elsewhere" || p.Code == "entry.not_removed"
 		})

@@ -34,15 +34,15 @@ func (s *site) findPerson(email string) (lines []string) {
 func TestHostilePartnerKeepsNoRecordOfErasedPerson(t *testing.T) {
 	const ann = "ann_lee@example.org"
 	w := newWorld(t)
-	acme, globex := w.join("acme", "sandbox"), w.join("globex", "sandbox")
-	globex.accept(acme.invite(globex, "support", "--match", `it.title != "Private"`))
+	acme, globex := w.joinWithWebhook("acme"), w.join("globex", "jira")
+	globex.accept(acme.invite(globex, "support", "--match", `it.summary != "Private"`))
 	other := acme.create("Other", "description", "jo"+ann+" and "+ann+".uk")
 	acme.comment(acme.create("Commented"), "Write to ANN_Lee@Example.org.")
 	edited, deleted, unshared := acme.create("Edited", "description", "From "+ann), acme.create("Deleted, for "+ann), acme.create("Unshared", "description", "From "+ann)
 	acme.flush(other, globex)
 	acme.edit(edited, "description", "From a customer")
 	acme.edit(unshared, "title", "Private")
-	acme.callSandbox(http.MethodDelete, string(deleted), "")
+	acme.changeIssue(http.MethodDelete, deleted, "")
 	acme.flush(other, globex)
 
 	plan := acme.Entente("record", "erase", "--email", "Ann_Lee@example.org", "--dry-run")
@@ -95,7 +95,7 @@ func TestAuthorIsFoundInTheLocalSystem(t *testing.T) {
 
 func TestCustomersOrdersAreFound(t *testing.T) {
 	w := newWorld(t)
-	acme, globex := w.join("acme", "shopify"), w.join("globex", "sandbox")
+	acme, globex := w.join("acme", "shopify"), w.join("globex", "jira")
 	globex.Entente("pact", "accept", acme.invite(globex, "orders", "--pact", "order"), "--yes")
 	price, _ := connectors.Money("5", "USD")
 	lines := connectors.Items([]map[string]value.Value{{"title": value.Text("Mug"), "quantity": value.Int(1), "price": price}})

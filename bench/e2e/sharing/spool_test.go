@@ -3,8 +3,6 @@
 package sharing
 
 import (
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,18 +10,18 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// callSandbox calls the sandbox's API for tickets as a user, and returns the response.
-func (s *site) callSandbox(method, path, body string) string {
+// attach adds a file to a ticket as a user.
+func (s *site) attach(key connectors.Key, name, content string) {
 	s.w.Helper()
-	request, response := httptest.NewRequest(method, "/api/v1/tickets/"+path, strings.NewReader(body)), httptest.NewRecorder()
-	request.Header.Set("Authorization", "Bearer "+s.sim.Definition.UserAuth.Secret.Reveal())
-	if s.sim.ServeHTTP(response, request); response.Code >= 300 {
-		s.w.Fatalf("%s %s: %d %s", method, path, response.Code, response.Body)
-	}
-	return response.Body.String()
+	var err error
+	s.sim.Use(func(t simkit.Tracker) {
+		err = t.(simkit.FileKeeper).AttachFile(key, simkit.File{Name: name, Content: []byte(content)})
+	})
+	s.w.must(err)
 }
 
 func (s *site) spooledFiles() int {
@@ -34,7 +32,7 @@ func (s *site) spooledFiles() int {
 
 // offerContract attaches a file to a shared ticket, and waits until the hub has its entry.
 func (s *site) offerContract(key connectors.Key) {
-	s.callSandbox(http.MethodPost, string(key)+"/attachments?name=contract.txt", "the terms")
+	s.attach(key, "contract.txt", "the terms")
 	s.w.await("the file's entry", func() bool {
 		out, _ := s.try("record", "why", string(key), "attachments")
 		return strings.Contains(out, "contract.txt")
@@ -46,7 +44,9 @@ func (s *site) offerContract(key connectors.Key) {
 }
 
 func (s *site) hasContract(key connectors.Key) bool {
-	return strings.Contains(s.callSandbox(http.MethodGet, string(key), ""), "contract.txt")
+	var files []simkit.File
+	s.sim.Use(func(t simkit.Tracker) { files = t.(simkit.FileKeeper).Files(key) })
+	return slices.ContainsFunc(files, func(f simkit.File) bool { return f.Name == "contract.txt" })
 }
 
 // mustFailToFetchContract waits until a transfer has failed with the given code.
@@ -63,7 +63,7 @@ func (s *site) mustFailToFetchContract(key connectors.Key, code string) {
 // Globex names the hash and size of a file that Acme has spooled for Initech, and uploads nothing.
 func TestHostilePartnerAttachesNoFileByItsHash(t *testing.T) {
 	w := newWorld(t)
-	acme, globex, initech := w.join("acme", "sandbox"), w.join("globex", "sandbox"), w.join("initech", "sandbox")
+	acme, globex, initech := w.join("acme", "jira"), w.join("globex", "jira"), w.join("initech", "jira")
 	globex.accept(acme.invite(globex, "globex", "--match", "false"))
 	initech.accept(acme.invite(initech, "initech", "--match", "false", "--system", "initech"))
 	bait := globex.create("Bait")
@@ -89,8 +89,8 @@ func TestHostilePartnerAttachesNoFileByItsHash(t *testing.T) {
 
 func TestHostilePartnerDownloadsNoFileOfUnsharedTicket(t *testing.T) {
 	w := newWorld(t)
-	acme, globex := w.join("acme", "sandbox"), w.join("globex", "sandbox")
-	globex.accept(acme.invite(globex, "support", "--match", `it.title == "Shared"`))
+	acme, globex := w.join("acme", "jira"), w.join("globex", "jira")
+	globex.accept(acme.invite(globex, "support", "--match", `it.summary == "Shared"`))
 	key := acme.create("Shared")
 	copied := globex.awaitTicket("Shared")
 	globex.stop()

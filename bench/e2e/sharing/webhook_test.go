@@ -32,7 +32,7 @@ func newTappedRelay(t *testing.T, simulator string) *tappedRelay {
 	}))
 	t.Cleanup(tap.Close)
 	r.url, r.world = tap.URL, newWorld(t, `webhook_relay: {listen: "`+rig.FreeAddress(t)+`", public_url: "`+tap.URL+`"}`)
-	r.acme, r.globex = r.enroll("acme", simulator, "webhook: {relay: true, register: true, secret_file: hook}"), r.join("globex", "sandbox")
+	r.acme, r.globex = r.enroll("acme", simulator, "webhook: {relay: true, register: true, secret_file: hook}"), r.join("globex", "jira")
 	r.acme.sim.Admin = true // so that the agent may register the webhook
 	r.acme.write("hook", "webhook-secret")
 	r.acme.start()

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/rig"
-	"github.com/entente-sync/entente/connectors/sim/sandboxsim"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
@@ -21,7 +21,7 @@ func TestChangesArriveAfterTheSystemsClockIsSetBack(t *testing.T) {
 			t.Parallel()
 			d, _ := simulators.Lookup(name)
 			var ahead atomic.Int64
-			s := newFixture(t, d, sandboxsim.Definition(), 100*time.Millisecond)
+			s := newFixture(t, d, jirasim.Cloud(), 100*time.Millisecond)
 			s.sims[0].Now = func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 			s.start()
 			arrives := func(title string) {

@@ -22,9 +22,6 @@ import (
 func withEachTracker(t *testing.T, partner simkit.Definition, test func(*fixture, simkit.Definition)) {
 	partner.Company = "partner"
 	for _, d := range simulators.All() {
-		if d.Name == "sandbox" { // it stores any person and any text
-			continue
-		}
 		t.Run(d.Name, func(t *testing.T) {
 			t.Parallel()
 			test(newFixture(t, partner, d, 50*time.Millisecond), d)

@@ -19,8 +19,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 )
 
-// vendors names the simulators that are measured. The sandbox is not among them: its
-// listings carry whole records, so leaving listings out would hide its reads.
+// vendors names the simulators that are measured.
 func vendors() []string {
 	return []string{"azuredevops", "github", "jira", "jira-datacenter", "jsm", "salesforce", "servicedeskplus", "servicedeskplus-onprem", "servicenow", "zendesk"}
 }

@@ -137,9 +137,7 @@ type outageBench struct {
 }
 
 // ticketSystems names the simulators of all vendors' ticket systems.
-func ticketSystems() []string {
-	return slices.DeleteFunc(simulators.Names(simulators.All()), func(name string) bool { return name == "sandbox" })
-}
+func ticketSystems() []string { return simulators.Names(simulators.All()) }
 
 func isComma(r rune) bool { return r == ',' }
 

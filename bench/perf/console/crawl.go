@@ -39,19 +39,19 @@ func unlinkedPages(st state) []*page {
 	get := func(path, note, want string) *page { return &page{name: path, url: path, note: note, want: want} }
 	oldest := st.Created.Add(-auditPeriod).UTC().Format(time.DateOnly)
 	return []*page{
-		get(fmt.Sprintf("/records?q=T-%d", middle), "", title(middle)),
+		get(fmt.Sprintf("/records?q=OPS-%d", middle), "", title(middle)),
 		get("/records?q=G-2", "the partner's number", winningTitle),
-		get("/records?q=T-0", "no match", "T-0"),
+		get("/records?q=OPS-0", "no match", "OPS-0"),
 		get("/records?q=checkout", "a word", "checkout"),
-		get(fmt.Sprintf("/records/view?record=T-%d", held), "with a hold", title(held)),
+		get(fmt.Sprintf("/records/view?record=OPS-%d", held), "with a hold", title(held)),
 		get("/records/view?record=G-2", "with a conflict", winningTitle),
-		get(fmt.Sprintf("/records/view?record=%d&system=tracker", st.Records+1), "held by the brake", fmt.Sprint("T-", st.Records+1)),
+		get(fmt.Sprintf("/records/view?record=%d&system=tracker", keyOffset+st.Records+1), "held by the brake", fmt.Sprint("OPS-", st.Records+1)),
 		get("/inbox?system=tracker", "", "tracker"),
 		get("/audit?by=nobody", "no match", "nobody"),
 		{name: "/audit?to=*", url: "/audit?to=" + oldest, note: "the oldest day", want: "user0@acme.example"},
 		{
 			name: "POST /mappings/tracker", url: "/mappings/tracker", note: "preview of a draft", want: title(middle),
-			form: url.Values{"source": {st.binding() + "# edited\n"}, "record": {fmt.Sprint("T-", middle)}},
+			form: url.Values{"source": {st.binding() + "# edited\n"}, "record": {fmt.Sprint("OPS-", middle)}},
 		},
 	}
 }
@@ -219,3 +219,6 @@ func kindOf(link *url.URL) string {
 	}
 	return strings.TrimSuffix(link.Path+"?"+strings.Join(params, "&"), "?")
 }
+
+// keyOffset is the difference between an issue's key in the simulator and the digits of its number.
+const keyOffset = 10100

@@ -8,11 +8,11 @@ import (
 	"net/http/httptest"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sandbox"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 const pactText = `apiVersion: entente/v1
@@ -35,14 +35,14 @@ const bindingFormat = `apiVersion: entente/v1
 kind: Binding
 metadata: {name: tracker}
 pact: tickets@1
-system: {name: tracker, connector: sandbox}
+system: {name: tracker, connector: jira, scope: {project: OPS}}
 share_number: true
 brakes: {create_out: %d, create_in: none, change_in: none, change_out: none}
 fields:
-  title: title
+  title: summary
   description: description
-  status: {field: status, map: {new: New, in_progress: In Progress, resolved: Resolved}, unmapped: hold}
-  priority: {field: priority, map: {high: High, normal: Normal, low: Low}, unmapped: hold}
+  status: {field: status, via: transition, map: {new: To Do, in_progress: In Progress, resolved: Done}, unmapped: hold}
+  priority: {field: priority, map: {high: High, normal: Medium, low: Low}, unmapped: hold}
   assignee: {field: assignee, match_by: email, unmapped: keep}
   comments: {field: comments}
 `
@@ -56,24 +56,39 @@ admin: %q
 hub: {addresses: [%q]}
 bindings: [bindings]
 connections:
-  tracker: {connector: sandbox, url: "http://%s", auth: {method: token, secret_file: secret}, poll: 5s, rate: 100000}
+  tracker:
+    connector: jira
+    url: http://%s
+    auth: {method: token, secret_file: secret}
+    options: {deployment: datacenter, search_lag: 1s}
+    poll: 5s
+    rate: 100000
 `
 
-const (
-	systemToken = "benchmark"
-	user        = "ana@acme.example"
-)
+const systemToken = "sync-token"
 
-// state is what a later run needs to reuse a directory. The sandbox keeps its tickets in memory, so
+// staff are the assignees.
+var staff = simkit.PeopleOf(jirasim.DataCenter().Company).Active()
+
+// state is what a later run needs to reuse a directory. The simulator keeps its tickets in memory, so
 // every run creates the same ones again.
 type state struct {
 	Records int `json:"records"`
-	// Hub and System are the addresses of the hub and of Acme's sandbox.
+	// Hub and System are the addresses of the hub and of Acme's Jira.
 	Hub    string `json:"hub"`
 	System string `json:"system"`
-	// Created is the time of all tickets, and Edited that of Acme's conflicting edits.
+	// Created is the time of the first tickets, and Edited that of Acme's conflicting edits.
 	Created time.Time `json:"created"`
 	Edited  time.Time `json:"edited"`
+	// Batches are the groups in which Acme's tickets were created.
+	Batches []batch `json:"batches"`
+}
+
+// batch is the tickets with the numbers First to Last, which were created at one time.
+type batch struct {
+	First int       `json:"first"`
+	Last  int       `json:"last"`
+	At    time.Time `json:"at"`
 }
 
 // conflicts is the number of open conflicts. They are on the first tickets, which are the only ones
@@ -96,45 +111,60 @@ const heldEvery = 10
 
 // ticket returns the fields of ticket n, counting from 1. Of the holds of fields, 10% are for a
 // status, 2% for a long description, and the rest for a priority.
-func (s state) ticket(n int) map[string]value.Value {
-	fields := map[string]value.Value{
-		"title":       value.Text(title(n)),
-		"description": value.Text("The customer cannot finish the checkout. The page shows an error after the payment."),
-		"status":      value.Text([]string{"New", "In Progress", "Resolved"}[n%3]),
-		"priority":    value.Text("Normal"),
-		"assignee":    value.Text(fmt.Sprintf("user%d@acme.example", n%40)),
+func (s state) ticket(n int) map[string]string {
+	fields := map[string]string{
+		"title":       title(n),
+		"description": "The customer cannot finish the checkout. The page shows an error after the payment.",
+		"status":      []string{"To Do", "In Progress", "Done"}[n%3],
+		"priority":    "Medium",
+		"assignee":    staff[n%len(staff)].Login,
 	}
 	distance := n - s.firstHeld()
 	switch hold := distance / heldEvery; {
 	case distance < 0 || distance%heldEvery != 0 || hold >= s.holds()-s.braked():
 	case hold%10 == 1:
-		fields["status"] = value.Text("On Hold")
+		fields["status"] = "On Hold"
 	case hold%50 == 2:
-		fields["description"] = value.Text(strings.Repeat("A long line of a log. ", 40))
+		fields["description"] = strings.Repeat("A long line of a log. ", 40)
 	default:
-		fields["priority"] = value.Text("Urgent")
+		fields["priority"] = "Highest"
 	}
 	return fields
 }
 
 func title(n int) string { return fmt.Sprintf("Order %d fails at checkout", n) }
 
-// addTickets creates Acme's tickets with the numbers first to last.
-func (s state) addTickets(system *sandbox.Server, first, last int) {
-	for n := first; n <= last; n++ {
-		system.System().Create(user, s.ticket(n), s.Created)
+// addTickets creates Acme's tickets after those of the last batch, up to the number last.
+func (s *state) addTickets(system *jiraSystem, last int, at time.Time) error {
+	b := batch{First: 1, Last: last, At: at}
+	if n := len(s.Batches); n > 0 {
+		b.First = s.Batches[n-1].Last + 1
 	}
+	s.Batches = append(s.Batches, b)
+	return s.createBatch(system, b)
+}
+
+func (s state) createBatch(system *jiraSystem, b batch) error {
+	return system.useAt(b.At, func(jira simkit.Tracker) error {
+		for n := b.First; n <= b.Last; n++ {
+			if _, err := jira.Create(s.ticket(n)); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }
 
 // editTitles changes the title of each ticket that both sides have.
-func (s state) editTitles(system *sandbox.Server, text string, at time.Time) error {
-	for n := 1; n <= s.conflicts(); n++ {
-		fields := map[string]value.Value{"title": value.Text(text + " " + strconv.Itoa(n))}
-		if err := system.System().Edit(user, connectors.Key(strconv.Itoa(n)), fields, at); err != nil {
-			return err
+func (s state) editTitles(system *jiraSystem, text string, at time.Time) error {
+	return system.useAt(at, func(jira simkit.Tracker) error {
+		for i, t := range jira.Tickets()[:s.conflicts()] {
+			if err := jira.Edit(t.Key, map[string]string{"title": text + " " + strconv.Itoa(i+1)}); err != nil {
+				return err
+			}
 		}
-	}
-	return nil
+		return nil
+	})
 }
 
 // auditPeriod is how long before the tickets the audit log begins.
@@ -152,11 +182,36 @@ func (s state) auditLog() []byte {
 	return b.Bytes()
 }
 
-func newSandbox() *sandbox.Server {
-	return sandbox.New(sandbox.Config{Vocabulary: sandbox.Tracker(), Token: connectors.NewSecret(systemToken)})
+// jiraSystem is a simulated Jira whose clock can stand still, so that a later run gets the same revisions.
+type jiraSystem struct {
+	*simkit.Server
+	frozen atomic.Pointer[time.Time]
 }
 
-// renumber makes a sandbox report numbers such as G-1 instead of T-1, so that a search can name the
+func newSystem() *jiraSystem {
+	s := &jiraSystem{}
+	s.Server = simkit.New(jirasim.DataCenter(), simkit.Config{Now: s.now})
+	return s
+}
+
+func (s *jiraSystem) now() time.Time {
+	if t := s.frozen.Load(); t != nil {
+		return *t
+	}
+	return time.Now()
+}
+
+// useAt calls f as a user, with the clock at a given time.
+func (s *jiraSystem) useAt(at time.Time, f func(simkit.Tracker) error) (err error) {
+	s.Use(func(jira simkit.Tracker) {
+		s.frozen.Store(&at)
+		defer s.frozen.Store(nil)
+		err = f(jira)
+	})
+	return err
+}
+
+// renumber makes a system report numbers such as G-1 instead of OPS-1, so that a search can name the
 // partner's ticket.
 func renumber(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -164,6 +219,6 @@ func renumber(next http.Handler) http.Handler {
 		next.ServeHTTP(recorded, r)
 		maps.Copy(w.Header(), recorded.Header())
 		w.WriteHeader(recorded.Code)
-		_, _ = w.Write(bytes.ReplaceAll(recorded.Body.Bytes(), []byte(`"T-`), []byte(`"G-`))) // the agent retries
+		_, _ = w.Write(bytes.ReplaceAll(recorded.Body.Bytes(), []byte(`"OPS-`), []byte(`"G-`))) // the agent retries
 	})
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/admin/audit"
 	"github.com/entente-sync/entente/bench/rig"
-	"github.com/entente-sync/entente/connectors/sandbox"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -29,7 +28,7 @@ const (
 	winningTitle = "Customer was charged twice for order"
 )
 
-// testbed is a hub and two agents, each in its own process, and their sandboxes in this one. The
+// testbed is a hub and two agents, each in its own process, and their simulators in this one. The
 // partner runs only while the state is built.
 type testbed struct {
 	binary, dir       string
@@ -162,12 +161,16 @@ func (b *testbed) open(ctx context.Context, records int) error {
 	if err := json.Unmarshal(saved, &b.state); err != nil {
 		return fmt.Errorf("%s: %w", stateFile, err)
 	}
-	st, system := b.state, newSandbox()
+	st, system := b.state, newSystem()
 	if st.Records != records {
 		return fmt.Errorf("%s was built with -records %d", b.dir, st.Records)
 	}
 	progress("reusing %s", b.dir)
-	st.addTickets(system, 1, st.Records+st.braked())
+	for _, tickets := range st.Batches {
+		if err := st.createBatch(system, tickets); err != nil {
+			return err
+		}
+	}
 	if err := st.editTitles(system, winningTitle, st.Edited); err != nil {
 		return err
 	}
@@ -209,8 +212,10 @@ func (b *testbed) build(ctx context.Context, records int) error {
 	if err := b.hub.start(); err != nil {
 		return err
 	}
-	system, partner := newSandbox(), newSandbox()
-	st.addTickets(system, 1, st.conflicts())
+	system, partner := newSystem(), newSystem()
+	if err := st.addTickets(system, st.conflicts(), st.Created); err != nil {
+		return err
+	}
 	if err := b.join(ctx, b.acme, st.System, system); err != nil {
 		return err
 	}
@@ -223,20 +228,23 @@ func (b *testbed) build(ctx context.Context, records int) error {
 	if err := b.makeConflicts(ctx, system, partner); err != nil {
 		return err
 	}
-	// Small batches keep the sandbox's listings cheap.
-	const batch = 5000
+	// Small batches keep the simulator's listings cheap.
+	const batchSize = 5000
 	for have := st.conflicts(); have < records; {
-		first := have + 1
-		have = min(have+batch, records)
-		st.addTickets(system, first, have)
-		if err := b.awaitLinked(ctx, have-batch/2); err != nil {
+		have = min(have+batchSize, records)
+		if err := st.addTickets(system, have, time.Now()); err != nil {
+			return err
+		}
+		if err := b.awaitLinked(ctx, have-batchSize/2); err != nil {
 			return err
 		}
 	}
 	if err := b.acme.awaitIdle(ctx, counts{records, st.holds() - st.braked(), st.conflicts()}); err != nil {
 		return err
 	}
-	st.addTickets(system, records+1, records+st.braked())
+	if err := st.addTickets(system, records+st.braked(), time.Now()); err != nil {
+		return err
+	}
 	if err := b.awaitFull(ctx); err != nil {
 		return err
 	}
@@ -304,7 +312,7 @@ func (b *testbed) makePact(ctx context.Context) error {
 
 // makeConflicts waits until both sides have the first tickets, and edits their titles on both sides
 // while the agents are stopped. Then it stops the partner for good.
-func (b *testbed) makeConflicts(ctx context.Context, system, partner *sandbox.Server) error {
+func (b *testbed) makeConflicts(ctx context.Context, system, partner *jiraSystem) error {
 	st := &b.state
 	shared := counts{linked: st.conflicts()}
 	if err := b.globex.awaitIdle(ctx, shared); err != nil {

@@ -6,8 +6,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -25,34 +23,29 @@ import (
 // devFlags holds the flags of "entente dev".
 type devFlags struct {
 	config  demo.Config
-	check   bool
 	systems []string
 }
 
-// runnableDemo is a demo.SandboxDemo, a demo.Pair, a demo.RecordPair or a demo.OneWay.
+// runnableDemo is a demo.Pair, a demo.RecordPair or a demo.OneWay.
 type runnableDemo interface {
 	Run(context.Context) error
 	WaitForAgents(context.Context) bool
 	Describe(io.Writer) error
-	Check(context.Context) demo.Report
 	Close() error
 }
 
-func (f *devFlags) open(c *cobra.Command, sockets string) (runnableDemo, error) {
-	f.config.Sockets = sockets
+func (f *devFlags) open(ctx context.Context) (runnableDemo, error) {
 	switch {
-	case f.config.OldTickets < 0 || f.config.OldTickets > 0 && len(f.systems) == 0:
-		return nil, render.Usagef("--old-tickets needs a positive number, and --systems")
-	case !c.Flags().Changed("systems"):
-		return demo.Open(c.Context(), f.config)
-	case len(f.systems) == 2 && slices.ContainsFunc(f.systems, demo.IsSink):
-		return demo.OpenOneWay(c.Context(), f.config, [2]string(f.systems))
-	case len(f.systems) == 2 && demo.IsRecordPair([2]string(f.systems)):
-		return demo.OpenRecordPair(c.Context(), f.config, [2]string(f.systems))
-	case len(f.systems) == 2:
-		return demo.OpenPair(c.Context(), f.config, [2]string(f.systems))
+	case f.config.OldTickets < 0:
+		return nil, render.Usagef("--old-tickets needs a positive number")
+	case len(f.systems) != 2:
+		return nil, render.UsageError(errors.New("--systems needs two simulators, such as jira,servicenow; choose from " + strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")))
+	case slices.ContainsFunc(f.systems, demo.IsSink):
+		return demo.OpenOneWay(ctx, f.config, [2]string(f.systems))
+	case demo.IsRecordPair([2]string(f.systems)):
+		return demo.OpenRecordPair(ctx, f.config, [2]string(f.systems))
 	}
-	return nil, render.UsageError(errors.New("--systems needs two simulators, such as jira,servicenow; choose from " + strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")))
+	return demo.OpenPair(ctx, f.config, [2]string(f.systems))
 }
 
 func newDev() *cobra.Command {
@@ -64,10 +57,9 @@ func newDev() *cobra.Command {
 		Long: "Run a hub and two companies, Acme and Globex, in this process, on loopback. Each has a system, and an agent\n" +
 			"with its console. Acme's system is called the tracker, and Globex's the desk. The command prints the address of\n" +
 			"a start page with both systems, links to the consoles and a guided tour.\n" +
-			"By default, both are small in-memory demo systems. With --systems, they are simulators of the vendors' APIs,\n" +
+			"Both systems are simulators of the vendors' APIs, by default of Jira and ServiceNow. They are\n" +
 			"synced through the built-in pacts that both support: ticket, contact, or catalog and order.\n" +
-			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a\n" +
-			"time, except with --once.",
+			"Nothing is written outside a temporary directory, which is removed at the end. Only one demo runs at a time.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			log, err := logs.Logger(c.ErrOrStderr())
@@ -78,27 +70,22 @@ func newDev() *cobra.Command {
 			if err := configfile.ClearEnv(); err != nil {
 				return err
 			}
-			f.config.Log, f.config.Software = log, cmdutil.Software()
-			if f.check {
-				return checkDev(c, &f)
-			}
+			f.config.Log, f.config.Software, f.config.Sockets = log, cmdutil.Software(), cmdutil.DevSocketDir()
 			return runDev(c, &f)
 		},
 	}
 	flags := c.Flags()
-	flags.StringSliceVar(&f.systems, "systems", nil, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+"; the second may be slack")
+	flags.StringSliceVar(&f.systems, "systems", []string{"jira", "servicenow"}, "simulators for Acme and Globex: two of "+strings.Join(simulators.Names(simulators.All(), simulators.Editors()), ", ")+"; the second may be slack")
 	flags.StringVar(&f.config.Dir, "dir", "", "empty directory for the state, kept afterward (default: a temporary one)")
 	flags.DurationVar(&f.config.Poll, "poll", 250*time.Millisecond, "time between polls of a system")
+	flags.BoolVar(&f.config.NoWebhooks, "no-webhooks", false, "find edits only by polling")
 	flags.BoolVar(&f.config.Unpaired, "unpaired", false, "start without connections, pact and bindings, to try the console's setup wizard")
 	flags.IntVar(&f.config.Ports.Page, "port", 0, "port of the start page (default: any free port)")
 	flags.IntVar(&f.config.Ports.Tracker, "tracker-port", 0, "port of the tracker, Acme's system (default: any free port)")
 	flags.IntVar(&f.config.Ports.Desk, "desk-port", 0, "port of the desk, Globex's system (default: any free port)")
 	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (default: any free port)")
 	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (default: any free port)")
-	flags.BoolVar(&f.check, "once", false, "run a self-check, print a JSON report, and exit with 0 or 1")
-	flags.IntVar(&f.config.OldTickets, "old-tickets", 0, "with --systems, give Acme's system this many tickets from the last five years, mostly closed")
-	c.MarkFlagsMutuallyExclusive("unpaired", "once")
-	c.MarkFlagsMutuallyExclusive("old-tickets", "once")
+	flags.IntVar(&f.config.OldTickets, "old-tickets", 0, "give Acme's system this many tickets from the last five years, mostly closed")
 	logs.Add(c, "error")
 	c.AddCommand(newDevSystem())
 	return c
@@ -106,7 +93,7 @@ func newDev() *cobra.Command {
 
 // runDev runs the demo until it is interrupted.
 func runDev(c *cobra.Command, f *devFlags) error {
-	d, err := f.open(c, cmdutil.DevSocketDir())
+	d, err := f.open(c.Context())
 	if err != nil {
 		return devError(err)
 	}
@@ -119,39 +106,6 @@ func runDev(c *cobra.Command, f *devFlags) error {
 		return d.Describe(c.OutOrStdout())
 	})
 	return errors.Join(group.Wait(), d.Close())
-}
-
-// checkDev runs the self-check. It uses its own sockets, so it works while another demo runs.
-func checkDev(c *cobra.Command, f *devFlags) error {
-	sockets, err := os.MkdirTemp("", "entente-check-*")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(sockets)
-	d, err := f.open(c, filepath.Join(sockets, "s"))
-	if err != nil {
-		return devError(err)
-	}
-	var report demo.Report
-	ctx, stop := context.WithCancel(c.Context())
-	defer stop()
-	group, ctx := errgroup.WithContext(ctx)
-	group.Go(func() error { return d.Run(ctx) })
-	group.Go(func() error {
-		defer stop()
-		report = d.Check(ctx)
-		return nil
-	})
-	if err := errors.Join(group.Wait(), d.Close()); err != nil {
-		report.OK, report.Summary = false, report.Summary+"; "+err.Error()
-	}
-	if err := render.Print(c, report); err != nil {
-		return err
-	}
-	if !report.OK {
-		return render.Exit(render.ExitFailed)
-	}
-	return nil
 }
 
 // devError gives the errors of package demo their exit codes.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -17,14 +18,13 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sandbox"
-	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/connectors/sim/jirasim"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
 const (
 	waitTimeout = 60 * time.Second
-	token       = "token-of-the-account"
 
 	hubText = `apiVersion: entente/v1
 kind: Hub
@@ -38,9 +38,27 @@ metadata: {site: %[1]s, name: main}
 dir: %[1]s
 hub:
   addresses: ["%[2]s"]
-bindings: [%[3]s/%[1]s.yaml]
+bindings: [%[1]s-binding.yaml]
 connections:
-  %[4]s: {connector: sandbox, url: "%[5]s", auth: {method: token, secret_file: token}, poll: 50ms, ambiguous_wait: 5s}
+  jira: {connector: jira, url: "%[3]s", auth: {method: token, secret_file: token}, options: {deployment: datacenter}, poll: 50ms, rate: 200}
+`
+	pactText = `apiVersion: entente/v1
+kind: Pact
+metadata: {name: tickets, version: 1}
+members: [acme, globex]
+record: ticket
+fields:
+  title: {type: text, required: true}
+  status: {type: enum, values: [new, closed]}
+`
+	bindingText = `apiVersion: entente/v1
+kind: Binding
+metadata: {name: jira}
+pact: tickets@1
+system: {connector: jira, scope: {project: OPS}}
+fields:
+  title: summary
+  status: {field: status, via: transition, map: {new: To Do, closed: Done}}
 `
 )
 
@@ -49,24 +67,22 @@ connections:
 func TestFromFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	shared, err := filepath.Abs("../demo/files")
-	if err != nil {
-		t.Fatal(err)
-	}
 	certs := filepath.Join(dir, "certs")
 	if code := Run(t.Context(), []string{"hub", "cert", "init", "--dir", certs}, quiet()); code != render.ExitDone {
 		t.Fatalf("cert init: exit code %d", code)
 	}
-	write(t, filepath.Join(dir, "token"), token+"\n")
+	write(t, filepath.Join(dir, "token"), jirasim.DataCenter().SyncAuth.Secret.Reveal()+"\n")
+	write(t, filepath.Join(dir, "pact.yaml"), pactText)
 	write(t, filepath.Join(dir, "hub.yaml"), hubText)
 
 	log, lines := io.Pipe()
 	start(t, Streams{Out: io.Discard, Err: lines}, "hub", "run", "-f", filepath.Join(dir, "hub.yaml"), "--log-format", "json")
 	address := hubAddress(t, log)
 
-	tracker, desk := system(t, sandbox.Tracker()), system(t, sandbox.Desk())
+	tracker, desk := startJira(t), startJira(t)
 	for site, s := range map[string]*ticketSystem{"acme": tracker, "globex": desk} {
-		write(t, filepath.Join(dir, site+".yaml"), fmt.Sprintf(agentText, site, address, shared, s.name, s.url))
+		write(t, filepath.Join(dir, site+".yaml"), fmt.Sprintf(agentText, site, address, s.url))
+		write(t, filepath.Join(dir, site+"-binding.yaml"), bindingText)
 		var joinToken strings.Builder
 		hubtest.Eventually(t, "a token", func() bool { // the hub may not have a leader yet
 			return Run(t.Context(), []string{"hub", "token", "create", "--site", site, "-f", filepath.Join(dir, "hub.yaml")}, Streams{Out: &joinToken, Err: io.Discard}) == render.ExitDone
@@ -84,7 +100,7 @@ func TestFromFiles(t *testing.T) {
 	}
 	var out strings.Builder
 	streams := Streams{Out: &out, Err: &out}
-	if Run(t.Context(), []string{"pact", "invite", "globex", "--pact", filepath.Join(shared, "pact.yaml"), "-f", filepath.Join(dir, "acme.yaml")}, streams) != render.ExitDone {
+	if Run(t.Context(), []string{"pact", "invite", "globex", "--pact", filepath.Join(dir, "pact.yaml"), "-f", filepath.Join(dir, "acme.yaml")}, streams) != render.ExitDone {
 		t.Fatal(out.String())
 	}
 	code := regexp.MustCompile(`entente-invite-\S+`).FindString(out.String())
@@ -95,8 +111,8 @@ func TestFromFiles(t *testing.T) {
 		t.Errorf("the bindings that wait for the pact were overlooked:\n%s", out.String())
 	}
 
-	first := tracker.Seed("ana@acme.example", fields("title", "from the tracker"))
-	eventually(t, "copy of the ticket", func() bool { return desk.has("subject", "from the tracker", 1) })
+	first := tracker.create("from the tracker")
+	eventually(t, "copy of the ticket", func() bool { return desk.has("title", "from the tracker", 1) })
 	for _, site := range []string{"acme", "globex"} {
 		eventually(t, "ready status of "+site, func() bool {
 			st, err := admin.NewClient(filepath.Join(dir, site, "admin.sock")).Status(t.Context())
@@ -105,17 +121,19 @@ func TestFromFiles(t *testing.T) {
 	}
 
 	stopAcme()
-	if err := tracker.System().Edit("ana@acme.example", first, fields("status", "Closed"), time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	desk.Seed("kim@globex.example", fields("subject", "from the desk"))
+	tracker.Use(func(jira simkit.Tracker) {
+		if err := jira.Edit(first, map[string]string{"status": "Done"}); err != nil {
+			t.Error(err)
+		}
+	})
+	desk.create("from the desk")
 	start(t, quiet(), "agent", "run", "-f", filepath.Join(dir, "acme.yaml"))
 	eventually(t, "sync of the edits made during the restart", func() bool {
-		return tracker.has("title", "from the desk", 2) && desk.has("status", "closed", 2)
+		return tracker.has("title", "from the desk", 2) && desk.has("status", "Done", 2)
 	})
-	for _, s := range []*ticketSystem{tracker, desk} {
-		if redundant := s.System().Counts().NoOps; len(redundant) > 0 {
-			t.Errorf("%s: writes that changed nothing: %v", s.name, redundant)
+	for s, want := range map[*ticketSystem]int{tracker: 1, desk: 2} { // one create each, and the transition
+		if counts := s.Counts(); counts.ByKind[simkit.KindWrite] != want {
+			t.Errorf("the calls are %v, want %d writes", counts.ByPattern, want)
 		}
 	}
 }
@@ -165,30 +183,32 @@ func hubAddress(t *testing.T, log io.Reader) string {
 }
 
 type ticketSystem struct {
-	*sandbox.Server
-	name, url string
+	*simkit.Server
+	t   *testing.T
+	url string
 }
 
-func system(t *testing.T, v sandbox.Vocabulary) *ticketSystem {
-	s := sandbox.New(sandbox.Config{Company: v.Name, Vocabulary: v, Token: connectors.NewSecret(token)})
+func startJira(t *testing.T) *ticketSystem {
+	s := simkit.New(jirasim.DataCenter(), simkit.Config{})
 	server := httptest.NewServer(s)
+	t.Cleanup(s.Close)
 	t.Cleanup(server.Close)
-	return &ticketSystem{s, v.Name, server.URL}
+	return &ticketSystem{s, t, server.URL}
+}
+
+func (s *ticketSystem) create(title string) (key connectors.Key) {
+	var err error
+	if s.Use(func(jira simkit.Tracker) { key, err = jira.Create(map[string]string{"title": title}) }); err != nil {
+		s.t.Fatal(err)
+	}
+	return key
 }
 
 // has reports whether the system has n tickets, one of which has text in field.
 func (s *ticketSystem) has(field, text string, n int) bool {
-	keys := s.System().Keys()
-	found := false
-	for _, k := range keys {
-		r, _ := s.System().Get(k)
-		found = found || r.Fields[field].Equal(value.Text(text))
-	}
-	return found && len(keys) == n
-}
-
-func fields(name, text string) map[string]value.Value {
-	return map[string]value.Value{name: value.Text(text)}
+	var tickets []simkit.Ticket
+	s.Use(func(jira simkit.Tracker) { tickets = jira.Tickets() })
+	return len(tickets) == n && slices.ContainsFunc(tickets, func(t simkit.Ticket) bool { return t.Fields[field] == text })
 }
 
 func write(t *testing.T, path, text string) {

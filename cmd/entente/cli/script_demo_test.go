@@ -2,12 +2,13 @@ package cli
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,20 +16,38 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
-// editTicket edits a ticket through a sandbox's web form: edit_ticket URL WHO KEY FIELD=VALUE...
+// editTicket edits a ticket through a simulator's web form: edit_ticket URL NUMBER FIELD=VALUE...
 func editTicket(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) < 4 {
-		ts.Fatalf("usage: edit_ticket URL WHO KEY FIELD=VALUE...")
+	if neg || len(args) < 3 {
+		ts.Fatalf("usage: edit_ticket URL NUMBER FIELD=VALUE...")
 	}
-	form := url.Values{"as": {args[1]}}
-	for _, pair := range args[3:] {
+	ticket := ticketWhere(ts, args[0], func(t simkit.Ticket) bool { return t.Number == args[1] })
+	form := url.Values{"key": {string(ticket.Key)}}
+	for _, pair := range args[2:] {
 		name, text, _ := strings.Cut(pair, "=")
-		form.Set("f-"+name, text)
+		form.Set(name, text)
 	}
-	resp, err := http.PostForm(args[0]+"/tickets/"+args[2], form)
+	submitForm(ts, args[0], form)
+}
+
+// createTickets creates N tickets through a simulator's web form: create_tickets URL N
+func createTickets(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 2 {
+		ts.Fatalf("usage: create_tickets URL N")
+	}
+	n, err := strconv.Atoi(args[1])
+	ts.Check(err)
+	for i := range n {
+		submitForm(ts, args[0], url.Values{"title": {fmt.Sprint("newcomer ", i)}})
+	}
+}
+
+func submitForm(ts *testscript.TestScript, address string, form url.Values) {
+	resp, err := http.PostForm(address+simkit.PagePath, form)
 	ts.Check(err)
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -36,54 +55,50 @@ func editTicket(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// createTickets creates N tickets through a sandbox's web form: create_tickets URL WHO N
-func createTickets(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 3 {
-		ts.Fatalf("usage: create_tickets URL WHO N")
-	}
-	n, err := strconv.Atoi(args[2])
-	ts.Check(err)
-	for i := range n {
-		resp, err := http.PostForm(args[0]+"/tickets", url.Values{"as": {args[1]}, "f-title": {fmt.Sprint("newcomer ", i)}})
-		ts.Check(err)
-		resp.Body.Close()
-		if resp.StatusCode != http.StatusOK {
-			ts.Fatalf("the form returned HTTP %d", resp.StatusCode)
-		}
-	}
-}
-
-// findTicket stores the key of the ticket with a title in a variable: find_ticket VAR URL TITLE
+// findTicket stores the number of the ticket whose title starts with a text in VAR, and its key in VAR_KEY:
+// find_ticket VAR URL TITLE
 func findTicket(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 3 {
 		ts.Fatalf("usage: find_ticket VAR URL TITLE")
 	}
-	m := regexp.MustCompile(`href="/tickets/([^"]+)">` + regexp.QuoteMeta(args[2])).FindStringSubmatch(fetchPage(ts, args[1]))
-	if m == nil {
-		ts.Fatalf("no ticket has the title %q", args[2])
-	}
-	ts.Setenv(args[0], m[1])
+	ticket := ticketWhere(ts, args[1], func(t simkit.Ticket) bool { return strings.HasPrefix(t.Fields["title"], args[2]) })
+	ts.Setenv(args[0], ticket.Number)
+	ts.Setenv(args[0]+"_KEY", string(ticket.Key))
 }
 
-// pageContains waits until a page contains a text. With !, it fails if the page does now: page_contains URL TEXT
-func pageContains(ts *testscript.TestScript, neg bool, args []string) {
-	if len(args) != 2 {
-		ts.Fatalf("usage: [!] page_contains URL TEXT")
+// ticketHas waits until a field of a ticket contains a text. With !, it fails if one does now. Without a number, any
+// ticket counts: ticket_has URL [NUMBER] FIELD=TEXT
+func ticketHas(ts *testscript.TestScript, neg bool, args []string) {
+	if len(args) < 2 || len(args) > 3 {
+		ts.Fatalf("usage: [!] ticket_has URL [NUMBER] FIELD=TEXT")
 	}
-	for deadline := time.Now().Add(awaitTimeout); strings.Contains(fetchPage(ts, args[0]), args[1]) == neg; time.Sleep(50 * time.Millisecond) {
+	field, text, _ := strings.Cut(args[len(args)-1], "=")
+	matches := func(t simkit.Ticket) bool {
+		return (len(args) == 2 || t.Number == args[1]) && strings.Contains(t.Fields[field], text)
+	}
+	for deadline := time.Now().Add(awaitTimeout); slices.ContainsFunc(fetchTickets(ts, args[0]), matches) == neg; time.Sleep(50 * time.Millisecond) {
 		if neg || time.Now().After(deadline) {
-			ts.Fatalf("%s shows %q: %v", args[0], args[1], !neg)
+			ts.Fatalf("the tickets are %+v", fetchTickets(ts, args[0]))
 		}
 	}
 }
 
-func fetchPage(ts *testscript.TestScript, address string) string {
-	resp, err := http.Get(address)
+// ticketWhere returns the first ticket of a simulator that matches. There must be one.
+func ticketWhere(ts *testscript.TestScript, address string, matches func(simkit.Ticket) bool) simkit.Ticket {
+	tickets := fetchTickets(ts, address)
+	i := slices.IndexFunc(tickets, matches)
+	if i < 0 {
+		ts.Fatalf("no such ticket in %+v", tickets)
+	}
+	return tickets[i]
+}
+
+func fetchTickets(ts *testscript.TestScript, address string) (tickets []simkit.Ticket) {
+	resp, err := http.Get(address + simkit.PagePath + "tickets.json")
 	ts.Check(err)
 	defer resp.Body.Close()
-	b, err := io.ReadAll(resp.Body)
-	ts.Check(err)
-	return string(b)
+	ts.Check(json.NewDecoder(resp.Body).Decode(&tickets))
+	return tickets
 }
 
 // pollNow makes agents poll their systems now: poll_now SOCKET...
@@ -108,7 +123,7 @@ func waitIdle(ts *testscript.TestScript, neg bool, args []string) {
 	for idle := 0; idle < 4; { // two rounds of two agents
 		site := []string{"acme", "globex"}[idle%2]
 		s, err := admin.NewClient(filepath.Join(ts.Getenv("SOCKETS"), site+".sock")).Status(context.Background())
-		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].PendingReads+s.Systems[0].PendingWrites == 0 &&
+		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].PendingReads+s.Systems[0].PendingWrites == 0 && s.Systems[0].PendingNotes == 0 &&
 			s.Pacts[0].Cursor == s.Pacts[0].Head && (idle == 0 || head == s.Pacts[0].Head) {
 			idle, head = idle+1, s.Pacts[0].Head
 			continue

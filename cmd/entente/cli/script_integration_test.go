@@ -7,5 +7,5 @@ import (
 )
 
 // TestServerScripts runs the scripts in testdata/script that start a hub, an
-// agent or a sandbox system.
+// agent or a simulator.
 func TestServerScripts(t *testing.T) { runScripts(t, true) }

@@ -81,7 +81,7 @@ func runScripts(t *testing.T, background bool) {
 			return freePorts(env, "TRACKER", "DESK", "THIRD", "HUB", "HUB_NODES")
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": exits, "await": await, "capture": capture, "poll_now": pollNow, "edit_ticket": editTicket, "create_tickets": createTickets, "find_ticket": findTicket, "page_contains": pageContains,
+			"exits": exits, "await": await, "capture": capture, "poll_now": pollNow, "edit_ticket": editTicket, "create_tickets": createTickets, "find_ticket": findTicket, "ticket_has": ticketHas,
 			"wait_idle": waitIdle, "paste": paste, "expand": expand, "issue_credentials": issueCredentials, "provision_pact": provisionPact, "sqlite": runSQLite,
 		},
 	})

@@ -148,7 +148,7 @@ func (h *host) writeConnected(site crdt.Site, header []byte, c tourConnection, r
 	if err := closeConnections(loaded); err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(loaded.Config.Systems, func(s agent.System) bool {
+	if h.cfg.NoWebhooks || slices.ContainsFunc(loaded.Config.Systems, func(s agent.System) bool {
 		_, ok := s.Object.(connectors.WebhookRegistrar)
 		return !ok
 	}) {

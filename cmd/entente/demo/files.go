@@ -1,50 +1,15 @@
 package demo
 
 import (
-	"embed"
 	"errors"
 	"fmt"
 	"os"
-	"path"
 
-	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/pactfile"
-	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
-// files holds the pact and bindings of the sandbox demo.
-//
-//go:embed files
-var files embed.FS
-
-const (
-	filesDir = "files"
-	pactFile = "pact.yaml"
-)
-
-// loadPact returns the text of the embedded pact, and the pact.
-func loadPact() ([]byte, *pact.Pact, error) {
-	src, err := files.ReadFile(path.Join(filesDir, pactFile))
-	if err != nil {
-		return nil, nil, err
-	}
-	p, findings := pactfile.Load(pactFile, src)
-	return src, p, asError(findings)
-}
-
-// readBinding returns the text of an embedded binding, after running its tests.
-func readBinding(name string, p *pact.Pact) ([]byte, error) {
-	src, err := files.ReadFile(path.Join(filesDir, name))
-	if err != nil {
-		return nil, err
-	}
-	b, findings := binding.Load(name, src, p)
-	if b != nil {
-		findings = append(findings, b.Checks().TestFindings()...)
-	}
-	return src, asError(findings)
-}
+// pactFile is the ticket pact in the state directory.
+const pactFile = "pact.yaml"
 
 func asError(findings []yamlfile.Finding) error {
 	if len(findings) == 0 {

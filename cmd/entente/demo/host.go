@@ -45,14 +45,16 @@ type Config struct {
 	Ports   Ports
 	// Poll is the polling interval of the ticket systems. The default is 250ms.
 	Poll time.Duration
-	// Unpaired starts the agents without a connection, a pact or a binding. Check then fails.
+	// Unpaired starts the agents without a connection, a pact or a binding.
 	Unpaired bool
+	// NoWebhooks makes the agents find edits only by polling.
+	NoWebhooks bool
 	// OldTickets is simkit.Config.OldTickets for Acme's simulator.
 	OldTickets int
 	Software   string
 	Log        *slog.Logger
 
-	// editPact, if set, modifies the pact of a SandboxDemo in tests.
+	// editPact, if set, modifies the ticket pact in tests.
 	editPact func(*pact.Pact)
 }
 
@@ -297,47 +299,8 @@ func (h *host) statuses(ctx context.Context) ([]*adminv1.AgentStatus, error) {
 	return all, nil
 }
 
-// checkNoHolds returns an error if an agent has a hold.
-func (h *host) checkNoHolds(ctx context.Context) error {
-	for _, site := range sites {
-		holds, err := admin.NewClient(h.socket(site)).Holds(ctx, nil)
-		if err != nil {
-			return err
-		}
-		if len(holds) > 0 {
-			first := holds[0]
-			return fmt.Errorf("%s's %s has a hold on record %q, field %q: %s: %s", site, first.System, first.Key, first.Field, first.Code, first.Message)
-		}
-	}
-	return nil
-}
-
-// checkIdle returns an error while an agent has work left.
-func (h *host) checkIdle(ctx context.Context) error {
-	statuses, err := h.statuses(ctx)
-	if err != nil {
-		return err
-	}
-	for _, st := range statuses {
-		if !st.Ready {
-			return fmt.Errorf("%s is not ready: %s", st.Site, admin.ProblemText(st))
-		}
-		for _, p := range st.Pacts {
-			if p.Outbox > 0 || p.Cursor != p.Head {
-				return fmt.Errorf("%s: outbox %d, feed %d of %d", st.Site, p.Outbox, p.Cursor, p.Head)
-			}
-		}
-		for _, s := range st.Systems {
-			if s.PendingNotes > 0 {
-				return fmt.Errorf("%s: %d links or notes are pending", st.Site, s.PendingNotes)
-			}
-			if s.PendingReads+s.PendingWrites > 0 {
-				return fmt.Errorf("%s: %d reads and %d writes are pending", st.Site, s.PendingReads, s.PendingWrites)
-			}
-		}
-	}
-	return nil
-}
+// pollInterval is the pause between two attempts of await.
+const pollInterval = 25 * time.Millisecond
 
 // await calls check until it succeeds. When ctx ends, it returns the last error.
 func await(ctx context.Context, check func() error) error {

@@ -48,7 +48,7 @@ func TestHubSpotLeadBecomesContact(t *testing.T) {
 				if err := p.editBoth(p.lookup(typeLead, email), edits); err != nil {
 					t.Fatal(err)
 				}
-				contact := &expectedRecord{typ: typeContact, fields: fieldMap{"email": email, "last_name": "McNulty"}}
+				contact := &userRecord{typ: typeContact, fields: fieldMap{"email": email, "last_name": "McNulty"}}
 				converge := func() error {
 					return await(t.Context(), func() (err error) {
 						for side, s := range p.sides {

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"crypto/subtle"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,38 +12,41 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
 // maxJournaledBytes limits the body of a request, and so the size of an attachment.
 const maxJournaledBytes = 65 << 20
 
-// journal keeps a sandbox's tickets across restarts. It records each request that may change them,
-// and replays the requests at the next start. A sandbox is deterministic for a given clock, so the
-// tickets get the same keys and revisions again, and an agent's links stay valid.
+// journaled names the simulators that a journal can rebuild. Others issue random IDs or tokens, or are untested.
+var journaled = []string{"jira", "jira-datacenter", "servicenow"}
+
+// journal keeps a simulator's tickets across restarts. It records each request that has changed them,
+// and replays the requests at the next start, each at its original time. The tickets get the same
+// keys and revisions again, so an agent's links stay valid.
 type journal struct {
-	token connectors.Secret
-	next  http.Handler
+	server *simkit.Server
 
 	mu     sync.Mutex // keeps the file in the order of execution
 	file   *os.File
 	frozen atomic.Pointer[time.Time] // the time of the entry that is being applied
 }
 
-// journalEntry is one line of the file. It has no credentials.
+// journalEntry is one line of the file. Its only credentials are the simulator's, which are public.
 type journalEntry struct {
 	Time              time.Time
 	Method, Host, URL string
 	Header            http.Header
-	Authorized        bool
 	Body              []byte
 }
 
-// now is the sandbox's clock.
+// now is the simulator's clock.
 func (j *journal) now() time.Time {
 	if t := j.frozen.Load(); t != nil {
 		return *t
@@ -52,16 +54,23 @@ func (j *journal) now() time.Time {
 	return time.Now()
 }
 
-// open replays the file at path, which it creates if necessary. It drops an incomplete last line,
-// whose request never ran.
-func (j *journal) open(path string) (err error) {
+// openJournal starts a simulator and replays the file at path, which it creates if necessary. It drops an
+// incomplete last line, whose request got no response.
+func openJournal(path string, d simkit.Definition, config simkit.Config) (j *journal, err error) {
+	if !slices.Contains(journaled, d.Name) {
+		return nil, fmt.Errorf("%w: only %s can have a data file", ErrSystem, strings.Join(journaled, ", "))
+	}
+	j = &journal{}
 	if j.file, err = os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600); err != nil {
-		return err
+		return nil, err
 	}
+	config.Now = j.now
+	j.server = simkit.New(d, config)
 	if err := j.replay(); err != nil {
-		return errors.Join(fmt.Errorf("%s: %w", path, err), j.file.Close())
+		j.server.Close()
+		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), j.file.Close())
 	}
-	return nil
+	return j, nil
 }
 
 func (j *journal) replay() error {
@@ -75,7 +84,7 @@ func (j *journal) replay() error {
 		}
 		var e journalEntry
 		if err := json.Unmarshal(line, &e); err != nil {
-			return fmt.Errorf("is not the data of a demo system: %w", err)
+			return fmt.Errorf("is not the data of a simulator: %w", err)
 		}
 		j.apply(httptest.NewRecorder(), &e)
 		size += int64(len(line))
@@ -84,7 +93,7 @@ func (j *journal) replay() error {
 
 func (j *journal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
-		j.next.ServeHTTP(w, r)
+		j.server.ServeHTTP(w, r)
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxJournaledBytes))
@@ -92,20 +101,30 @@ func (j *journal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the request is too large or incomplete", http.StatusRequestEntityTooLarge)
 		return
 	}
-	e := journalEntry{
-		Method: r.Method, Host: r.Host, URL: r.URL.RequestURI(), Header: r.Header.Clone(), Body: body,
-		Authorized: subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+j.token.Reveal())) == 1,
-	}
-	e.Header.Del("Authorization")
+	e := journalEntry{Method: r.Method, Host: r.Host, URL: r.URL.RequestURI(), Header: r.Header.Clone(), Body: body}
 	e.Header.Del("Cookie")
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	e.Time = time.Now()
-	if err := j.append(&e); err != nil {
+	response := httptest.NewRecorder()
+	if err := j.record(response, &e); err != nil {
 		http.Error(w, "cannot store the change: "+err.Error(), http.StatusInsufficientStorage)
 		return
 	}
-	j.apply(w, &e)
+	maps.Copy(w.Header(), response.Header())
+	w.WriteHeader(response.Code)
+	_, _ = response.Body.WriteTo(w) // the client may be gone
+}
+
+// record applies a request, and stores it if it is a form of the web page or an accepted write. A search can be a POST too.
+func (j *journal) record(response *httptest.ResponseRecorder, e *journalEntry) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	e.Time = time.Now()
+	writes := j.server.Counts().ByKind[simkit.KindWrite]
+	j.apply(response, e)
+	isWrite := j.server.Counts().ByKind[simkit.KindWrite] > writes && response.Code < http.StatusBadRequest
+	if !isWrite && !strings.HasPrefix(e.URL, simkit.PagePath) {
+		return nil
+	}
+	return j.append(e)
 }
 
 // append writes e durably. After a failure, it removes what it has written.
@@ -132,10 +151,7 @@ func (j *journal) apply(w http.ResponseWriter, e *journalEntry) {
 	}
 	r.Host = e.Host
 	maps.Copy(r.Header, e.Header)
-	if e.Authorized {
-		r.Header.Set("Authorization", "Bearer "+j.token.Reveal())
-	}
 	j.frozen.Store(&e.Time)
 	defer j.frozen.Store(nil)
-	j.next.ServeHTTP(w, r)
+	j.server.ServeHTTP(w, r)
 }

@@ -41,7 +41,7 @@ func TestMailchimpRules(t *testing.T) {
 		rt, _ := p.recordType(side, typ)
 		return await(ctx, func() (err error) {
 			p.sides[side].server.Edit(func(e simkit.Editor) {
-				err = compareRecord(&expectedRecord{typ: typ, fields: fields}, rt, p.find(e, typ, fields["email"]))
+				err = compareRecord(&userRecord{typ: typ, fields: fields}, rt, p.find(e, typ, fields["email"]))
 			})
 			return errors.Join(err, p.checkIdle(ctx))
 		})

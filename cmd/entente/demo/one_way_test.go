@@ -1,8 +1,6 @@
 package demo
 
 import (
-	"context"
-	"errors"
 	"slices"
 	"testing"
 
@@ -12,19 +10,10 @@ import (
 func checkOneWay(t *testing.T, source string) {
 	t.Helper()
 	o, err := OpenOneWay(t.Context(), Config{Sockets: socketDir(t)}, [2]string{source, "slack"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(t.Context())
-	done := make(chan error, 1)
-	go func() { done <- o.Run(ctx) }()
-	if report := o.Check(ctx); !report.OK {
-		t.Errorf("%+v", report)
-	}
-	stop()
-	if err := errors.Join(<-done, o.Close()); err != nil {
-		t.Error(err)
-	}
+	must(t, err)
+	t.Cleanup(func() { must(t, o.Close()) })
+	run(t, o.host)
+	o.check(t)
 }
 
 func TestJiraToSlack(t *testing.T) {

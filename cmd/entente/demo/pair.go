@@ -12,10 +12,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/binding/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -25,8 +27,6 @@ import (
 type Pair struct {
 	*host
 	sides [2]*pairSide
-	// seeded are the tickets that existed before the agents started.
-	seeded []*expectedTicket
 }
 
 // pairSide is one company of a Pair or RecordPair.
@@ -48,7 +48,7 @@ func OpenPair(ctx context.Context, cfg Config, names [2]string) (*Pair, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := p.seed(); err != nil {
+	if err := p.seed(seedTickets); err != nil {
 		return nil, errors.Join(err, p.Close())
 	}
 	p.page.Comments = p.sides[0].binds("comments") && p.sides[1].binds("comments")
@@ -79,9 +79,12 @@ func openSides(ctx context.Context, cfg Config, names [2]string) (p *Pair, err e
 	if !p.sides[0].server.HasTracker() || !p.sides[1].server.HasTracker() {
 		return nil, fmt.Errorf("%w: %s and %s have no built-in pact in common", ErrSystem, names[0], names[1])
 	}
-	text, ticketPact, err := builtin.Pact(builtin.Ticket, builtin.Ticket, sites[:]...)
+	text, ticketPact, err := newTicketPact()
 	if err != nil {
 		return nil, err
+	}
+	if cfg.editPact != nil {
+		cfg.editPact(ticketPact)
 	}
 	if p.host, err = openHost(ctx, cfg, ticketPact); err != nil {
 		return nil, err
@@ -90,6 +93,17 @@ func openSides(ctx context.Context, cfg Config, names [2]string) (p *Pair, err e
 		return nil, errors.Join(err, p.Close())
 	}
 	return p, nil
+}
+
+// newTicketPact returns the built-in ticket pact with a grant to merge records, which the guides practice.
+func newTicketPact() ([]byte, *pact.Pact, error) {
+	text, _, err := builtin.Pact(builtin.Ticket, builtin.Ticket, sites[:]...)
+	if err != nil {
+		return nil, nil, err
+	}
+	text = bytes.Replace(text, []byte("\nfields:"), []byte("\nmerge: {grant: [globex]}  # sites that may run entente record merge\nfields:"), 1)
+	p, findings := pactfile.Load(pactFile, text)
+	return text, p, asError(findings)
 }
 
 // openSimulators serves the simulators, and opens an agent for each with its ready bindings.
@@ -107,6 +121,9 @@ const (
 	jiraPriorities        = "    map: {low: [Low, Lowest],"
 	jiraPrioritiesWithGap = "    # The demo starts without a mapping for Lowest, so that its tour can show a hold.\n    map: {low: Low,"
 )
+
+// lowBrake is in Acme's binding of tickets, so that a user of the demo can engage a brake.
+const lowBrake = "brakes: {create_out: 40}  # more than 40 new tickets in an hour need approval"
 
 func (h *host) openSimulator(s *pairSide, port int) (err error) {
 	d := s.server.Definition
@@ -137,6 +154,9 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		if h.page.Gap == nil && bytes.Contains(text, []byte(jiraPriorities)) {
 			text = bytes.Replace(text, []byte(jiraPriorities), []byte(jiraPrioritiesWithGap), 1)
 			h.page.Gap = &tourGap{Site: string(s.site), Value: "Lowest", MapsTo: "low"}
+		}
+		if s.site == sites[0] && p.Name == builtin.Ticket && h.cfg.OldTickets == 0 {
+			text = bytes.Replace(text, []byte("\nfields:"), []byte("\n"+lowBrake+"\nfields:"), 1)
 		}
 		if err := h.writeBinding(s.site, file, text); err != nil {
 			return err
@@ -170,30 +190,50 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 	return h.openSide(s.site, side, setUp)
 }
 
-// seed creates the tickets that the initial sync copies.
-func (p *Pair) seed() error {
-	for _, t := range []struct {
-		side    int
-		fields  fieldMap
-		comment string
-	}{
-		{0, fieldMap{"title": "Export times out for large accounts", "description": "It started after the update on Monday.", "status": "in_progress", "priority": "high", "labels": "bug"}, "It fails above 50,000 rows."},
-		{0, fieldMap{"title": "Add a dark theme", "priority": "low", "labels": "design,feature"}, ""},
-		{1, fieldMap{"title": "Login page is slow", "description": "It takes five seconds to load.", "status": "in_progress", "labels": "bug"}, "I can reproduce this."},
-		{1, fieldMap{"title": "Update the install guide", "status": "done", "labels": "docs"}, ""},
-	} {
-		ticket, err := p.create(t.side, t.fields)
+// fieldMap has the fields of a ticket or record as texts.
+type fieldMap map[string]string
+
+// seedTicket is a ticket that exists before the agents start. Its fields have the pact's names and values.
+type seedTicket struct {
+	side    int
+	fields  fieldMap
+	comment string
+}
+
+// seedTickets are the tickets that the initial sync of a Pair copies.
+var seedTickets = []seedTicket{
+	{0, fieldMap{"title": "Export times out for large accounts", "description": "It started after the update on Monday.", "status": "in_progress", "priority": "high", "labels": "bug"}, "It fails above 50,000 rows."},
+	{0, fieldMap{"title": "Add a dark theme", "priority": "low", "labels": "design,feature"}, ""},
+	{1, fieldMap{"title": "Login page is slow", "description": "It takes five seconds to load.", "status": "in_progress", "labels": "bug"}, "I can reproduce this."},
+	{1, fieldMap{"title": "Update the install guide", "status": "done", "labels": "docs"}, ""},
+}
+
+// seed creates tickets as the users of their sides.
+func (p *Pair) seed(tickets []seedTicket) (err error) {
+	for _, t := range tickets {
+		s := p.sides[t.side]
+		s.server.Use(func(tracker simkit.Tracker) {
+			var key connectors.Key
+			if key, err = tracker.Create(s.localFields(t.fields)); err == nil && t.comment != "" {
+				err = tracker.Comment(key, t.comment)
+			}
+		})
 		if err != nil {
 			return err
 		}
-		if t.comment != "" {
-			if err := p.comment(t.side, ticket, t.comment); err != nil {
-				return err
-			}
-		}
-		p.seeded = append(p.seeded, ticket)
 	}
 	return nil
+}
+
+// localFields returns the values that a user on this side enters to set fields of the pact. It omits unbound fields.
+func (s *pairSide) localFields(fields fieldMap) fieldMap {
+	local := fieldMap{}
+	for name, text := range fields {
+		if s.binds(name) {
+			local[name] = s.terms.Local(name, text)
+		}
+	}
+	return local
 }
 
 // String names the side in messages: "acme's jira".

@@ -15,7 +15,7 @@ func TestCommonPairs(t *testing.T) {
 		{"servicedeskplus", "jira"},
 		{"salesforce", "jira"},
 		{"servicedeskplus-onprem", "jira-datacenter"},
-		{"jsm-datacenter", "sandbox"},
+		{"jsm-datacenter", "servicenow"},
 		{"hubspot", "github"},
 	} {
 		t.Run(pair[0]+","+pair[1], func(t *testing.T) {
@@ -38,11 +38,4 @@ func TestWebhooksWithoutPolling(t *testing.T) {
 			checkPair(t, Config{Poll: time.Hour}, first, "github")
 		})
 	}
-}
-
-func TestTourOfJiraAndServiceNow(t *testing.T) {
-	t.Parallel()
-	p := openPair(t, Config{}, "jira", "servicenow")
-	startPair(t, p)
-	checkTour(t, p.host)
 }

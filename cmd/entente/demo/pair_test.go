@@ -2,12 +2,13 @@ package demo
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
@@ -28,12 +29,12 @@ func openPair(t *testing.T, cfg Config, first, second string) *Pair {
 	return p
 }
 
-// startPair runs the agents until the test ends.
-func startPair(t *testing.T, p *Pair) {
+// run runs the agents until the test ends.
+func run(t *testing.T, h *host) {
 	t.Helper()
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- p.Run(ctx) }()
+	go func() { done <- h.Run(ctx) }()
 	t.Cleanup(func() {
 		stop()
 		if err := <-done; err != nil {
@@ -42,25 +43,30 @@ func startPair(t *testing.T, p *Pair) {
 	})
 }
 
-func checkPair(t *testing.T, cfg Config, first, second string) Report {
+// startPair opens a Pair, and runs it until the test ends.
+func startPair(t *testing.T, cfg Config, first, second string) *Pair {
 	t.Helper()
 	p := openPair(t, cfg, first, second)
-	startPair(t, p)
-	report := p.Check(t.Context())
-	if !report.OK {
-		text, _ := json.MarshalIndent(report, "", "  ")
-		t.Fatalf("%s", text)
+	run(t, p.host)
+	return p
+}
+
+// checkPair returns the names of the steps that do not apply to the systems.
+func checkPair(t *testing.T, cfg Config, first, second string) (skipped []string) {
+	t.Helper()
+	return startPair(t, cfg, first, second).check(t)
+}
+
+func checkSkipped(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("the skipped steps are %q, want %q", got, want)
 	}
-	return report
 }
 
 func TestJiraWithServiceNow(t *testing.T) {
 	t.Parallel()
-	report := checkPair(t, Config{}, "jira", "servicenow")
-	if !strings.HasPrefix(report.Summary, "10 of 10 steps passed") || !strings.HasSuffix(report.Summary, ", 1 skipped") {
-		t.Errorf("the summary is %q, want 10 passed steps and 1 skipped", report.Summary)
-	}
-	checkSkipped(t, report, "labels")
+	checkSkipped(t, checkPair(t, Config{}, "jira", "servicenow"), "labels")
 }
 
 func TestStepsForMissingFeaturesAreSkipped(t *testing.T) {
@@ -73,19 +79,6 @@ func TestStepsForMissingFeaturesAreSkipped(t *testing.T) {
 			t.Parallel()
 			checkSkipped(t, checkPair(t, Config{}, system, system), want...)
 		})
-	}
-}
-
-func checkSkipped(t *testing.T, report Report, want ...string) {
-	t.Helper()
-	var got []string
-	for _, step := range report.Steps {
-		if step.Skipped {
-			got = append(got, step.Name)
-		}
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("the skipped steps are %q, want %q", got, want)
 	}
 }
 
@@ -121,10 +114,48 @@ func TestCompareFindsDifferences(t *testing.T) {
 		})
 		// Each side also has two seeded tickets. Only their number matters here, so they are
 		// represented twice by an entry without expected fields.
-		seeded := &expectedTicket{keys: [2]connectors.Key{p.seeded[1].keys[0], p.seeded[3].keys[1]}}
+		seeded := &expectedTicket{keys: [2]connectors.Key{p.seeded()[1].keys[0], p.seeded()[3].keys[1]}}
 		err := p.compare([]*expectedTicket{ticket, seeded, seeded})
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("compare = %v, want %q", err, want)
 		}
+	}
+}
+
+// awaitHold waits until Acme's only hold has the given code and field.
+func (p *Pair) awaitHold(ctx context.Context, code, field string) error {
+	return await(ctx, func() error {
+		holds, err := admin.NewClient(p.socket(sites[0])).Holds(ctx, nil)
+		if err != nil {
+			return err
+		}
+		if len(holds) != 1 || holds[0].Code != code || holds[0].Field != field {
+			return fmt.Errorf("the holds are %v, want one %s", holds, code)
+		}
+		return nil
+	})
+}
+
+// A value without a mapping holds only its field, and a deletion that the pact does not grant leaves the copy.
+func TestHolds(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
+	defer cancel()
+	p := startPair(t, Config{}, "jira", "servicenow")
+	c := &pairCheck{Pair: p, expected: p.seeded()}
+	ticket, jira := c.expected[1], p.sides[0].server
+	must(t, c.converge(ctx))
+
+	jira.Use(func(tracker simkit.Tracker) { must(t, tracker.Edit(ticket.keys[0], fieldMap{"priority": "Lowest"})) })
+	must(t, p.edit(ticket, [2]fieldMap{{"status": "in_progress"}}))
+	must(t, p.awaitHold(ctx, "value.unmapped", "priority"))
+	must(t, await(ctx, func() error { return p.sides[1].compareFields(c.ticketAt(1, ticket), ticket.fields) }))
+	must(t, c.editAndConverge(ctx, ticket, [2]fieldMap{{"priority": "high"}}))
+
+	jira.Use(func(tracker simkit.Tracker) { tracker.(simkit.Backdoor).Drop(ticket.keys[0]) })
+	must(t, p.awaitHold(ctx, "record.deleted_here", ""))
+	must(t, await(ctx, func() error { return p.checkIdle(ctx) }))
+	if c.ticketAt(1, ticket).Key == "" {
+		t.Error("Globex has lost its copy")
 	}
 }

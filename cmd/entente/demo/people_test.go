@@ -30,7 +30,7 @@ func (p *crmPair) awaitLee(side int, typ string, fields fieldMap) {
 	rt, _ := p.recordType(side, typ)
 	p.must(await(p.ctx, func() (err error) {
 		p.sides[side].server.Edit(func(e simkit.Editor) {
-			err = compareRecord(&expectedRecord{typ: typ, fields: fields}, rt, p.find(e, typ, lee))
+			err = compareRecord(&userRecord{typ: typ, fields: fields}, rt, p.find(e, typ, lee))
 		})
 		return errors.Join(err, p.checkIdle(p.ctx))
 	}))

@@ -29,8 +29,8 @@ const (
 type RecordPair struct {
 	*host
 	sides [2]*pairSide
-	// expected lists the records that users have created, with their current fields.
-	expected []*expectedRecord
+	// records lists what the method create has added.
+	records []*userRecord
 }
 
 // IsRecordPair reports whether the named simulators make a RecordPair rather than a Pair.

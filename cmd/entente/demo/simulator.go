@@ -3,11 +3,15 @@ package demo
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"net"
+	"net/http"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/connectors"
@@ -17,6 +21,12 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simulators"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
+
+// ErrSystem is wrapped if the requested system is unknown or unsuitable.
+var ErrSystem = errors.New("invalid system")
+
+// ErrNotLoopback is wrapped if a system's listen address is not on loopback.
+var ErrNotLoopback = errors.New("is not on loopback, and the system's page needs no password")
 
 // lookupSimulator returns a simulator and the connector that talks to it.
 func lookupSimulator(name string) (simkit.Definition, connectors.Spec, error) {
@@ -45,46 +55,80 @@ func connectionOf(d simkit.Definition, url string) tourConnection {
 
 var companyName = regexp.MustCompile(`^[a-z0-9-]*$`)
 
-// Simulator is one vendor simulator by itself, for agents in other processes. It
-// starts without records.
-type Simulator struct {
-	*System
-	server *simkit.Server
-	spec   connectors.Spec
+// SimulatorOptions configures OpenSimulator.
+type SimulatorOptions struct {
+	// Address must be on loopback unless AllowRemote is set, because the web page needs no password.
+	Address     string
+	AllowRemote bool
+	// Company and OldTickets are as in simkit.Config.
+	Company    string
+	OldTickets int
+	// NoLimits turns off the vendor's rate limits and delays.
+	NoLimits bool
+	// DataFile, if set, keeps the records across restarts. It cannot be combined with OldTickets.
+	DataFile string
 }
 
-// OpenSimulator listens at address, which must be on loopback. An unknown name is
-// an [ErrSystem]. The simulator has the vendor's default rate limits and delays,
-// unless noLimits is set. company and oldTickets are as in simkit.Config.
-func OpenSimulator(name, company, address string, noLimits bool, oldTickets int) (*Simulator, error) {
+// Simulator is one vendor simulator by itself, for agents in other processes.
+type Simulator struct {
+	listener net.Listener
+	server   *simkit.Server
+	spec     connectors.Spec
+	journal  *journal // nil without a data file
+}
+
+// OpenSimulator starts to listen for the named simulator. An unknown name is an [ErrSystem].
+func OpenSimulator(name string, o SimulatorOptions) (*Simulator, error) {
 	d, spec, err := lookupSimulator(name)
 	if err != nil {
 		return nil, err
 	}
-	if !companyName.MatchString(company) {
-		return nil, fmt.Errorf("%w: the company %q must have only lower-case letters, digits and hyphens", ErrSystem, company)
+	if !companyName.MatchString(o.Company) {
+		return nil, fmt.Errorf("%w: the company %q must have only lower-case letters, digits and hyphens", ErrSystem, o.Company)
 	}
-	config := simkit.Config{Company: company}
-	if noLimits {
+	config := simkit.Config{Company: o.Company, OldTickets: o.OldTickets}
+	if o.NoLimits {
 		config.Quota = -1
 	} else {
 		// Zendesk's export then withholds the last minute, and an agent that expects less would miss edits.
 		d.Options = maps.Clone(d.Options)
 		delete(d.Options, "export_lag")
 	}
-	config.OldTickets = oldTickets
-	server := simkit.New(d, config)
-	system, err := listenOnLoopback(address, server)
-	if err != nil {
+	s := &Simulator{spec: spec}
+	if s.listener, err = net.Listen("tcp", o.Address); err != nil {
 		return nil, err
 	}
-	return &Simulator{system, server, spec}, nil
+	if tcp, ok := s.listener.Addr().(*net.TCPAddr); !o.AllowRemote && (!ok || !tcp.IP.IsLoopback()) {
+		return nil, errors.Join(fmt.Errorf("%s %w", o.Address, ErrNotLoopback), s.listener.Close())
+	}
+	if o.DataFile == "" {
+		s.server = simkit.New(d, config)
+		return s, nil
+	}
+	if s.journal, err = openJournal(o.DataFile, d, config); err != nil {
+		return nil, errors.Join(err, s.listener.Close())
+	}
+	s.server = s.journal.server
+	return s, nil
 }
+
+// URL returns the simulator's base URL.
+func (s *Simulator) URL() string { return "http://" + s.listener.Addr().String() }
 
 // Run serves requests until ctx ends, which is not an error.
 func (s *Simulator) Run(ctx context.Context) error {
 	defer s.server.Close()
-	return s.System.Run(ctx)
+	server := &http.Server{Handler: s.server, ReadHeaderTimeout: 10 * time.Second}
+	if s.journal != nil {
+		server.Handler = s.journal
+		defer s.journal.file.Close() // every write was synced
+	}
+	stop := context.AfterFunc(ctx, func() { _ = server.Close() })
+	defer stop()
+	if err := server.Serve(s.listener); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
 }
 
 // Describe prints the simulator's addresses and credentials, and the configuration
@@ -115,7 +159,7 @@ func (s *Simulator) Describe(out io.Writer) error {
 			fmt.Fprintf(&invites, "  entente pact invite SITE --pact %s --from %s\n", name, d.Connector)
 		}
 	}
-	_, err := fmt.Fprintf(out, `This is a simulator of %s, not the real system. It forgets everything when it stops.
+	_, err := fmt.Fprintf(out, `This is a simulator of %s, not the real system. Without --data-file, it forgets everything when it stops.
 
   URL     %s
   page    %s

@@ -11,7 +11,7 @@ import (
 
 // A connection that lacks these keys would send the credentials to the real vendor.
 func TestSimulatorPrintsItsOwnTokenEndpoint(t *testing.T) {
-	s, err := OpenSimulator("servicedeskplus", "", "127.0.0.1:0", false, 0)
+	s, err := OpenSimulator("servicedeskplus", SimulatorOptions{Address: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func TestSimulatorSuggestsShortLagOnlyWithoutLimits(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, noLimits := range []bool{false, true} {
-		s, err := OpenSimulator("zendesk", "", "127.0.0.1:0", noLimits, 0)
+		s, err := OpenSimulator("zendesk", SimulatorOptions{Address: "127.0.0.1:0", NoLimits: noLimits})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestSimulatorSuggestsEachPactWithItsScope(t *testing.T) {
 		"salesforce": {"--pact ticket --from salesforce:Case\n", "--pact contact --from salesforce\n", "/_sim/records"},
 		"mailchimp":  {"--pact contact --from mailchimp:" + mailchimpsim.DefaultAudience},
 	} {
-		s, err := OpenSimulator(name, "", "127.0.0.1:0", false, 0)
+		s, err := OpenSimulator(name, SimulatorOptions{Address: "127.0.0.1:0"})
 		if err != nil {
 			t.Fatal(err)
 		}

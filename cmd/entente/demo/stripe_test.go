@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/stripesim"
 )
 
-// TestStripePrices runs the check of "entente dev --once", and then changes prices under faults.
+// TestStripePrices runs the check of a RecordPair, and then changes prices under faults.
 func TestStripePrices(t *testing.T) {
 	t.Parallel()
 	const shopify, stripe = 0, 1
@@ -31,9 +31,7 @@ func TestStripePrices(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- p.Run(ctx) }()
 	t.Cleanup(func() { must(<-done, p.Close()) })
-	if report := p.Check(ctx); !report.OK {
-		t.Fatalf("%+v", report)
-	}
+	p.check(t)
 	account := func(f func(*stripesim.Account) error) (err error) {
 		p.sides[stripe].server.Edit(func(e simkit.Editor) { err = f(e.(*stripesim.Account)) })
 		return err

@@ -59,7 +59,7 @@ var pairedRow = regexp.MustCompile(`(?s)class="tour-ticket">\s*<div class="tour-
 
 func TestTour(t *testing.T) {
 	t.Parallel()
-	checkTour(t, startDemo(t, 0).host)
+	checkTour(t, startPair(t, Config{}, "jira", "servicenow").host)
 }
 
 func TestPageOfRecords(t *testing.T) {
@@ -81,7 +81,7 @@ func TestPageOfRecords(t *testing.T) {
 
 func TestUnpaired(t *testing.T) {
 	t.Parallel()
-	demo := startDemoWith(t, Config{Unpaired: true})
+	demo := startPair(t, Config{Unpaired: true}, "jira", "servicenow")
 	if !demo.WaitForAgents(t.Context()) {
 		t.Fatal("the agents did not start")
 	}

@@ -50,12 +50,12 @@ func (s *tourSide) save(ctx context.Context, key connectors.Key, fields map[stri
 
 // commentAs adds a comment by any author to an existing ticket, if the system allows that.
 func (s *tourSide) commentAs(author string, key connectors.Key, text string) error {
-	err := errors.New("nothing was saved, because only a sandbox accepts a comment's author")
+	err := errors.New("nothing was saved, because only the simulator of Jira accepts a comment's author")
 	s.Use(func(t simkit.Tracker) {
 		if t, ok := t.(interface {
-			CommentAs(author string, key connectors.Key, text string) error
+			CommentAs(key connectors.Key, p simkit.Person, text string) error
 		}); ok {
-			err = t.CommentAs(author, key, text)
+			err = t.CommentAs(key, simkit.Person{Login: "guest", Name: author, Email: "guest@example.org"}, text)
 		}
 	})
 	return err

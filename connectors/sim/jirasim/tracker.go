@@ -100,11 +100,12 @@ func (s *Site) Comment(key connectors.Key, text string) error {
 	return s.newSession(s.person, "").addComment(key, text, object{})
 }
 
-// CommentAs adds an unrestricted comment as one of the staff.
+// CommentAs adds an unrestricted comment as a person, who gets an account if necessary.
 func (s *Site) CommentAs(key connectors.Key, p simkit.Person, text string) error {
 	u := find(s.users, func(u *user) bool { return u.email == p.Email })
 	if u == nil {
-		return fmt.Errorf("%s has no account", p.Name)
+		u = newUser(p, len(s.users))
+		s.users = append(s.users, u)
 	}
 	return s.newSession(u, "").addComment(key, text, object{})
 }

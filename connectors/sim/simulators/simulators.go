@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sim/mailchimpsim"
 	"github.com/entente-sync/entente/connectors/sim/salesforcesim"
-	"github.com/entente-sync/entente/connectors/sim/sandboxsim"
 	"github.com/entente-sync/entente/connectors/sim/servicedeskplussim"
 	"github.com/entente-sync/entente/connectors/sim/servicenowsim"
 	"github.com/entente-sync/entente/connectors/sim/shopifysim"
@@ -35,7 +34,6 @@ func All() []simkit.Definition {
 		jirasim.ServiceCloud(),
 		jirasim.ServiceDataCenter(),
 		salesforcesim.Definition(),
-		sandboxsim.Definition(),
 		servicedeskplussim.Cloud(),
 		servicedeskplussim.OnPremises(),
 		servicenowsim.Definition(),

@@ -10,9 +10,9 @@ console: {listen: ":7490", url: "http://127.0.0.1:7811", behind_proxy: true}
 bindings: [bindings]
 connections:
   tracker:
-    connector: sandbox
+    connector: jira
     url: http://acme-tracker:8080
-    auth: {method: token, secret_file: /etc/entente/demo-token}
+    auth: {method: basic, username: sync@example.com, secret_file: /etc/entente/agent/simulator-token}
     allow_private: true
     poll: 1s
     idle_poll: 1s

@@ -10,9 +10,9 @@ console: {listen: ":7490", url: "http://127.0.0.1:7812", behind_proxy: true}
 bindings: [bindings]
 connections:
   desk:
-    connector: sandbox
+    connector: servicenow
     url: http://globex-desk:8080
-    auth: {method: token, secret_file: /etc/entente/demo-token}
+    auth: {method: basic, username: entente, secret_file: /etc/entente/agent/simulator-password}
     allow_private: true
     poll: 1s
     idle_poll: 1s

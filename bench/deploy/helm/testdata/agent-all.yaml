@@ -23,8 +23,8 @@ bindings:
     kind: Binding
     metadata: {name: tracker}
     pact: ticket@1
-    system: {name: tracker, connector: sandbox}
-    fields: {title: title}
+    system: {name: tracker, connector: jira, scope: {project: OPS}}
+    fields: {title: summary}
 proxy: {url: "http://proxy.example:3128", noProxy: [.acme.example]}
 persistence: {storageClass: fast}
 webhooks:

@@ -6,7 +6,8 @@ config:
     addresses: ["hub.example:7443"]
   connections:
     tracker:
-      connector: sandbox
+      connector: jira
       url: https://tracker.acme.example
       auth:
+        method: token
         secret_file: {secretName: tracker, key: token}

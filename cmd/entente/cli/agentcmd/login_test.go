@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/connectors/hubspot"
 	"github.com/entente-sync/entente/connectors/kit/authtest"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
-	"github.com/entente-sync/entente/connectors/sandbox"
+	"github.com/entente-sync/entente/connectors/redmine"
 )
 
 // browser opens the URL in a login prompt. If pasted is set, it writes the redirect
@@ -48,9 +48,9 @@ func (b browser) Write(prompt []byte) (int, error) {
 func TestAuthLogin(t *testing.T) {
 	server := httptest.NewServer(authtest.New("entente", ""))
 	defer server.Close()
-	spec := sandbox.Spec()
+	spec := redmine.Spec()
 	spec.Auth, spec.OAuth = []connectors.AuthMethod{connectors.AuthAuthorizationCode}, connectors.OAuthEndpoint{AuthURL: "/authorize", TokenURL: "/token"}
-	specs := map[string]connectors.Spec{"sandbox": spec}
+	specs := map[string]connectors.Spec{"redmine": spec}
 
 	for _, paste := range []bool{false, true} {
 		file := filepath.Join(t.TempDir(), "agent.yaml")
@@ -61,7 +61,7 @@ dir: data
 hub: {addresses: ["hub:7443"]}
 bindings: [binding.yaml]
 connections:
-  desk: {connector: sandbox, url: "`+server.URL+`", auth: {client_id: entente}}
+  desk: {connector: redmine, url: "`+server.URL+`", auth: {client_id: entente}}
 `), 0o600); err != nil {
 			t.Fatal(err)
 		}

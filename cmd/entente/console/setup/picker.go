@@ -80,7 +80,7 @@ func (c *catalog) groups(withPartner bool) (all []group) {
 	}
 	rank := func(info *adminv1.ConnectorInfo) uint { return uint(slices.Index(groupOrder, info.Group)) } // -1 is last
 	for _, info := range slices.SortedStableFunc(slices.Values(c.connectors), func(a, b *adminv1.ConnectorInfo) int { return cmp.Compare(rank(a), rank(b)) }) {
-		if info.FileOnly == "" && info.Group != "" {
+		if info.FileOnly == "" {
 			add(info.Group, web.Option{Value: prefixNew + info.Name, Label: info.Title})
 		}
 	}

@@ -97,7 +97,6 @@ func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (
 	auth := []*adminv1.ConnectorAuth{{Method: "basic", Title: "Basic", SecretLabel: "Password"}, {Method: "app", Title: "App", SecretLabel: "Key", SecretIsKey: true}}
 	return &adminv1.ListConnectorsResponse{Connectors: []*adminv1.ConnectorInfo{
 		{Name: "jira", Title: "Jira", Group: "Issue trackers", Pacts: tickets, Settings: address, Auth: auth, Scope: []*adminv1.ConnectorSetting{{Key: "project", Label: "Project", Required: true}}},
-		{Name: "sandbox", Title: "Sandbox", Auth: auth},
 		{Name: "zendesk", Title: "Zendesk", Group: "Help desks", HelpDesk: true, Pacts: tickets, Settings: address, Auth: auth},
 	}}, nil
 }
@@ -168,7 +167,7 @@ func wantLocation(t *testing.T, r *webtest.Result, want string) {
 
 func TestSystems(t *testing.T) {
 	c, f := newClient(t)
-	c.Get("/setup").Want("Continue where you left off", "Zendesk ⇄ Jira", "Help desks", "a=use:jira", "b=partner").WantNot("Sandbox", "a=partner")
+	c.Get("/setup").Want("Continue where you left off", "Zendesk ⇄ Jira", "Help desks", "a=use:jira", "b=partner").WantNot("a=partner")
 	c.Post("/setup").Want("Choose a system.")
 	c.Post("/setup", "a", "new:zendesk", "a.url", "https://old.example", "pick", "a=new:jira").Want("Password").WantNot("old.example")
 	c.Post("/setup", "a", "new:jira", "a.url", "https://kept.example", "pick", "a.method=app").Want("<textarea", "kept.example")

@@ -2,20 +2,18 @@ apiVersion: entente/v1
 kind: Binding
 metadata: {name: acme-tracker}
 pact: ticket@1
-system: {connection: tracker, connector: sandbox}
+system: {connection: tracker, connector: jira, scope: {project: OPS}}
 fields:
-  title: title
+  title: summary
   description: description
   status:
     field: status
-    map:                                # all values of a list are read; the first is written
-      open: New
-      in_progress: [In Progress, On Hold]
-      done: [Resolved, Closed]
+    via: transition
+    map: {open: To Do, in_progress: In Progress, done: Done}
   priority:
     field: priority
-    map: {low: Low, normal: Normal, high: High, urgent: Urgent}
+    map: {low: [Low, Lowest], normal: Medium, high: High, urgent: Highest}
   assignee: {field: assignee, match_by: email, unmapped: keep}
   labels: labels
-  comments: {field: comments}           # internal comments are not shared
-  attachments: {field: attachments, max: 64 MiB}
+  comments: comments                    # restricted comments are not shared
+  attachments: attachments

@@ -393,7 +393,7 @@ type ConnectorInfo struct {
 	// True if the columns have no types of their own, as in a CSV file. A scope may then have the
 	// setting "types/COLUMN" for each, and "key" lists those that identify a row.
 	UntypedColumns bool `protobuf:"varint,11,opt,name=untyped_columns,json=untypedColumns,proto3" json:"untyped_columns,omitempty"`
-	// The kind of product, such as "Help desks". It is empty for a connector that only tests use.
+	// The kind of product, such as "Help desks".
 	Group string `protobuf:"bytes,12,opt,name=group,proto3" json:"group,omitempty"`
 	// True if the system is a database, whose scope may be empty or list several tables.
 	Database bool `protobuf:"varint,13,opt,name=database,proto3" json:"database,omitempty"`

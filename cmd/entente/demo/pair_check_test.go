@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"testing"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/simkit"
@@ -20,11 +21,12 @@ type pairCheck struct {
 	created [2]*expectedTicket
 }
 
-// Check edits tickets as a user on both sides. After each edit it waits until both
+// check edits tickets as a user on both sides. After each edit it waits until both
 // systems show exactly the expected tickets, fields and comments. The Pair must be
-// running, and must not be used otherwise. Check stops at the first failed step.
-func (p *Pair) Check(ctx context.Context) Report {
-	report := runSteps(ctx, &pairCheck{Pair: p, expected: slices.Clone(p.seeded)}, []step[*pairCheck]{
+// running, and must not be used otherwise. It returns the names of the skipped steps.
+func (p *Pair) check(t *testing.T) (skipped []string) {
+	t.Helper()
+	return runSteps(t, &pairCheck{Pair: p, expected: p.seeded()}, []step[*pairCheck]{
 		{"initial sync", (*pairCheck).initialSync},
 		{"webhook registration", (*pairCheck).awaitRegistration},
 		{"create", (*pairCheck).createTickets},
@@ -37,8 +39,6 @@ func (p *Pair) Check(ctx context.Context) Report {
 		{"webhook delivery", (*pairCheck).awaitDeliveries},
 		{"idle", (*pairCheck).checkQuiet},
 	})
-	report.Simulators = []string{p.sides[0].server.Definition.Name, p.sides[1].server.Definition.Name}
-	return report
 }
 
 // converge waits until both systems show the expected tickets and the agents are idle.
@@ -202,9 +202,7 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 	capable := 0
 	for side, s := range c.sides {
 		object := c.agents[side].Initial.Config.Systems[0].Object
-		// A native link may need a URL, which the sandbox's tickets do not have.
 		_, native := object.(connectors.Linker)
-		native = native && c.sides[1-side].spec.Name != "sandbox"
 		if !native && !object.Capabilities().Collections[connectors.Comments].Internal {
 			continue
 		}

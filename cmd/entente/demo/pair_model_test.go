@@ -24,11 +24,9 @@ type expectedTicket struct {
 // meaning in the pact. It omits unbound fields. A status that the system cannot distinguish from
 // open means open.
 func (s *pairSide) translate(fields fieldMap) (local, shared fieldMap) {
-	local, shared = fieldMap{}, fieldMap{}
-	for name, text := range fields {
-		if s.binds(name) {
-			local[name], shared[name] = s.terms.Local(name, text), text
-		}
+	local, shared = s.localFields(fields), fieldMap{}
+	for name := range local {
+		shared[name] = fields[name]
 	}
 	if local["status"] == s.terms.Local("status", "open") {
 		shared["status"] = "open"
@@ -39,11 +37,31 @@ func (s *pairSide) translate(fields fieldMap) (local, shared fieldMap) {
 	return local, shared
 }
 
+func newExpectedTicket(fields fieldMap) *expectedTicket {
+	t := &expectedTicket{fields: fieldMap{"description": "", "status": "open", "labels": ""}}
+	maps.Copy(t.fields, fields)
+	return t
+}
+
+// seeded returns what both systems must show of seedTickets.
+func (p *Pair) seeded() (all []*expectedTicket) {
+	for _, seed := range seedTickets {
+		s := p.sides[seed.side]
+		_, shared := s.translate(seed.fields)
+		t := newExpectedTicket(shared)
+		t.keys[seed.side] = s.ticket(seed.fields["title"]).Key
+		if seed.comment != "" && s.isPublic(seed.comment) {
+			t.comments[seed.side] = []string{seed.comment}
+		}
+		all = append(all, t)
+	}
+	return all
+}
+
 // create adds a ticket as a user on one side.
 func (p *Pair) create(side int, fields fieldMap) (*expectedTicket, error) {
 	local, shared := p.sides[side].translate(fields)
-	t := &expectedTicket{fields: fieldMap{"description": "", "status": "open", "labels": ""}}
-	maps.Copy(t.fields, shared)
+	t := newExpectedTicket(shared)
 	var err error
 	p.sides[side].server.Use(func(tracker simkit.Tracker) { t.keys[side], err = tracker.Create(local) })
 	return t, err
@@ -82,20 +100,36 @@ func (p *Pair) comment(side int, t *expectedTicket, text string) error {
 
 // comment adds a comment as a user. public is false if the system has only internal comments.
 func (s *pairSide) comment(key connectors.Key, text string) (public bool, err error) {
+	s.server.Use(func(tracker simkit.Tracker) { err = tracker.Comment(key, text) })
+	return s.isPublic(text), err
+}
+
+// isPublic reports whether no ticket has text as an internal comment.
+func (s *pairSide) isPublic(text string) bool {
 	isNote := func(c simkit.Comment) bool { return c.Internal && c.Text == text }
-	s.server.Use(func(tracker simkit.Tracker) {
-		err = tracker.Comment(key, text)
-		public = !slices.ContainsFunc(tracker.Tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) })
-	})
-	return public, err
+	return !slices.ContainsFunc(s.tickets(), func(shown simkit.Ticket) bool { return slices.ContainsFunc(shown.Comments, isNote) })
+}
+
+func (s *pairSide) tickets() (all []simkit.Ticket) {
+	s.server.Use(func(tracker simkit.Tracker) { all = tracker.Tickets() })
+	return all
+}
+
+// ticket returns the first ticket with a title, or one without a key.
+func (s *pairSide) ticket(title string) simkit.Ticket {
+	for _, t := range s.tickets() {
+		if t.Fields["title"] == title {
+			return t
+		}
+	}
+	return simkit.Ticket{}
 }
 
 // compare returns the first difference between the systems and the expected
 // tickets, whose titles are unique. It fills in their missing keys.
 func (p *Pair) compare(expected []*expectedTicket) error {
 	for side, s := range p.sides {
-		var shown []simkit.Ticket
-		s.server.Use(func(tracker simkit.Tracker) { shown = tracker.Tickets() })
+		shown := s.tickets()
 		if len(shown) != len(expected) {
 			return fmt.Errorf("%s has %d tickets, want %d", s, len(shown), len(expected))
 		}

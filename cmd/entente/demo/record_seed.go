@@ -1,7 +1,6 @@
 package demo
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,21 +28,21 @@ const (
 	typeCustomer   = orderPact + ".customer"
 )
 
-// identifyingField names the field by which the check recognizes a record in both systems.
+// identifyingField names the field that identifies a record in both systems.
 var identifyingField = map[string]string{
 	typeContact: "email", typeCompany: "name", typeLead: "email", typeCampaign: "name", typeMembership: "contact",
 	typeProduct: "handle", typeVariant: "sku", typeStock: "sku", typeOrder: "note", typeCustomer: "email",
 }
 
-// expectedRecord is a record as both systems should show it. Fields are as in simkit.FormatField. A
+// userRecord is a record as a user has entered it. Fields are as in simkit.FormatField. A
 // reference is the identifying field of its target.
-type expectedRecord struct {
+type userRecord struct {
 	typ    string
 	fields fieldMap
 	origin int // the side that created it
 }
 
-func (r *expectedRecord) id() string { return r.fields[identifyingField[r.typ]] }
+func (r *userRecord) id() string { return r.fields[identifyingField[r.typ]] }
 
 // recordType returns a side's description of a record type. ok is false if the side lacks it or
 // the pair does not sync its pact.
@@ -75,13 +74,6 @@ func (p *RecordPair) syncs(typ string) bool {
 	return first && second
 }
 
-// syncsField reports whether both sides have a field of a record type.
-func (p *RecordPair) syncsField(typ, field string) bool {
-	first, _ := p.recordType(0, typ)
-	second, _ := p.recordType(1, typ)
-	return slices.Contains(first.Fields, field) && slices.Contains(second.Fields, field)
-}
-
 // mapRefs returns the fields of a record with each reference, also within items, replaced by f.
 func (p *RecordPair) mapRefs(typ string, fields map[string]value.Value, f func(target, ref string) string) map[string]value.Value {
 	view := p.view(typ)
@@ -111,7 +103,7 @@ func (p *RecordPair) mapRefs(typ string, fields map[string]value.Value, f func(t
 	return walk(view.Fields, fields)
 }
 
-// rows returns the records of one type, with references as in expectedRecord.
+// rows returns the records of one type, with references as in userRecord.
 func (p *RecordPair) rows(e simkit.Editor, typ string) []simkit.Row {
 	rows := slices.Clone(rawRows(e, typ))
 	for i := range rows {
@@ -173,13 +165,13 @@ func (p *RecordPair) create(side int, typ string, fields fieldMap) (err error) {
 	if other, _ := p.recordType(1-side, typ); !ok || other.ReadOnly {
 		return nil
 	}
-	r := &expectedRecord{typ: typ, fields: fields, origin: side}
+	r := &userRecord{typ: typ, fields: fields, origin: side}
 	maps.DeleteFunc(fields, func(name, _ string) bool { return !slices.Contains(t.Fields, name) })
 	p.sides[side].server.Edit(func(e simkit.Editor) { err = p.put(e, t, r.id(), fields) })
 	if err != nil {
 		return fmt.Errorf("%s: create %s %s: %w", p.sides[side], typ, r.id(), err)
 	}
-	p.expected = append(p.expected, r)
+	p.records = append(p.records, r)
 	return nil
 }
 
@@ -200,97 +192,4 @@ func (p *RecordPair) createProduct(side int, title, price string, stock int) err
 		p.create(side, typeVariant, fieldMap{"sku": sku, "product": handle, "title": "Blue " + handle, "price": price}),
 		p.create(side, typeStock, fieldMap{"sku": sku, "location": "default", "variant": sku, "available": strconv.Itoa(stock)}),
 	)
-}
-
-// lookup returns the expected record with the given identifying field. There must be one.
-func (p *RecordPair) lookup(typ, id string) *expectedRecord {
-	return p.expected[slices.IndexFunc(p.expected, func(r *expectedRecord) bool { return r.typ == typ && r.id() == id })]
-}
-
-// editBoth edits a record on both sides while neither agent can reach its system, so the edits are
-// concurrent. If both set a field, the second side's value is expected.
-func (p *RecordPair) editBoth(r *expectedRecord, edits [2]fieldMap) (err error) {
-	var types [2]simkit.RecordType
-	for side := range types {
-		types[side], _ = p.recordType(side, r.typ)
-	}
-	p.sides[0].server.Edit(func(first simkit.Editor) {
-		p.sides[1].server.Edit(func(second simkit.Editor) {
-			for side, e := range []simkit.Editor{first, second} {
-				if len(edits[side]) > 0 {
-					err = errors.Join(err, p.put(e, types[side], r.id(), edits[side]))
-				}
-			}
-		})
-	})
-	maps.Copy(r.fields, edits[0])
-	maps.Copy(r.fields, edits[1])
-	return err
-}
-
-// compare returns an error unless both systems show each expected record once, and no others.
-func (p *RecordPair) compare() (err error) {
-	for side, s := range p.sides {
-		counts := map[string]int{}
-		for _, r := range p.expected {
-			t, ok := p.recordType(side, r.typ)
-			if !ok || r.origin != side && !p.syncs(r.typ) {
-				continue
-			}
-			counts[r.typ]++
-			s.server.Edit(func(e simkit.Editor) { err = cmp.Or(err, compareRecord(r, t, p.find(e, r.typ, r.id()))) })
-		}
-		delete(counts, typeProduct) // a variant without a product gets one of its own
-		delete(counts, typeStock)
-		for typ, want := range counts {
-			s.server.Edit(func(e simkit.Editor) {
-				if got := len(rawRows(e, typ)); got != want && err == nil {
-					err = fmt.Errorf("%d records of type %s, want %d", got, typ, want)
-				}
-			})
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", s, err)
-		}
-	}
-	return nil
-}
-
-func compareRecord(r *expectedRecord, t simkit.RecordType, rows []simkit.Row) error {
-	if len(rows) != 1 {
-		return fmt.Errorf("%d copies of %s %s", len(rows), r.typ, r.id())
-	}
-	for _, name := range t.Fields {
-		text, set := r.fields[name]
-		want, err := simkit.ParseField(name, text)
-		if got := rows[0].Fields[name]; set && (err != nil || !includes(got, want)) {
-			return fmt.Errorf("%s %s has %s %q, want %q", r.typ, r.id(), name, simkit.FormatField(name, got), text)
-		}
-	}
-	return nil
-}
-
-// includes reports whether got equals want, except for the order of lists and for additional parts,
-// such as the title that a store adds to a line item.
-func includes(got, want value.Value) bool {
-	switch want.Kind() {
-	case value.KindMap:
-		return !slices.ContainsFunc(want.Keys(), func(key string) bool {
-			g, _ := got.Get(key)
-			w, _ := want.Get(key)
-			return !includes(g, w)
-		})
-	case value.KindList:
-		for i := range want.Len() {
-			found := false
-			for j := range got.Len() {
-				found = found || includes(got.At(j), want.At(i))
-			}
-			if !found {
-				return false
-			}
-		}
-		return got.Len() == want.Len()
-	}
-	return got.Equal(want)
 }

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"testing"
 )
 
-// Check edits records as a user on both sides. After each step it waits until both systems show
+// check edits records as a user on both sides. After each step it waits until both systems show
 // exactly the expected records. It runs the steps whose record types both systems have. The
-// RecordPair must be running, and must not be used otherwise. Check stops at the first failed step.
-func (p *RecordPair) Check(ctx context.Context) Report {
+// RecordPair must be running, and must not be used otherwise.
+func (p *RecordPair) check(t *testing.T) {
+	t.Helper()
 	steps := []step[*RecordPair]{{"initial sync", (*RecordPair).initialSync}, {"create", (*RecordPair).createRecords}}
 	for _, s := range []struct {
 		typ string
@@ -30,11 +32,9 @@ func (p *RecordPair) Check(ctx context.Context) Report {
 			steps = append(steps, s.step)
 		}
 	}
-	report := runSteps(ctx, p, append(steps, step[*RecordPair]{"idle", func(p *RecordPair, ctx context.Context) (string, error) {
+	runSteps(t, p, append(steps, step[*RecordPair]{"idle", func(p *RecordPair, ctx context.Context) (string, error) {
 		return checkQuiet(ctx, p.sides, p.converge)
 	}}))
-	report.Simulators = []string{p.sides[0].server.Definition.Name, p.sides[1].server.Definition.Name}
-	return report
 }
 
 // converge waits until both systems show the expected records and the agents are idle.
@@ -56,7 +56,7 @@ func (p *RecordPair) convergeAfter(ctx context.Context, edits ...error) error {
 }
 
 func (p *RecordPair) initialSync(ctx context.Context) (string, error) {
-	synced := slices.DeleteFunc(slices.Clone(p.expected), func(r *expectedRecord) bool { return !p.syncs(r.typ) })
+	synced := slices.DeleteFunc(slices.Clone(p.records), func(r *userRecord) bool { return !p.syncs(r.typ) })
 	return fmt.Sprintf("%d existing records are on both sides, with their references", len(synced)), p.converge(ctx)
 }
 
@@ -131,7 +131,7 @@ func (p *RecordPair) placeOrders(ctx context.Context) (string, error) {
 			return "", err
 		}
 		err = p.create(side, typeOrder, fieldMap{
-			"note": "Ordered at " + string(sites[side]), "customer": p.expected[len(p.expected)-1].id(), "payment": "paid", "status": "open",
+			"note": "Ordered at " + string(sites[side]), "customer": p.records[len(p.records)-1].id(), "payment": "paid", "status": "open",
 			"lines": "sku=MUG, product=MUG, quantity=2, price=13.37 USD; sku=BAG, product=BAG, quantity=1, price=1234.56 USD",
 		})
 		if err != nil {
