@@ -152,13 +152,14 @@ type Site struct {
 	webhooks      []*webhook
 	counts        map[string]int // of the IDs handed out, by kind
 	usage         map[string]*usage
+	plainTexts    map[string]string // by wiki markup, which is too slow to convert at each call of Tickets
 }
 
 func newSite(server *simkit.Server, cloud bool) *Site {
 	s := &Site{
 		server: server, cloud: cloud, apiPath: "/rest/api/2", fields: fields, projects: newProjects(),
 		byRef: map[string]*issue{}, commentIssues: map[int]*issue{}, attachments: map[string]*attachment{},
-		links: map[string]*link{}, counts: map[string]int{}, usage: map[string]*usage{},
+		links: map[string]*link{}, counts: map[string]int{}, usage: map[string]*usage{}, plainTexts: map[string]string{},
 	}
 	s.users = []*user{syncUser}
 	for i, p := range server.People().Staff {

@@ -211,12 +211,17 @@ func (s *Site) formatText(text string) (any, error) {
 
 // plainText returns the words of a text without its markup.
 func (s *Site) plainText(text richText) string {
-	if !s.cloud {
-		if plain, err := convertMarkup(text.source, markup.Wiki, markup.Plain); err == nil {
-			return strings.TrimSpace(plain)
-		}
+	if s.cloud {
+		return text.plain
 	}
-	return text.plain
+	if _, ok := s.plainTexts[text.source]; !ok {
+		plain, err := convertMarkup(text.source, markup.Wiki, markup.Plain)
+		if err != nil {
+			return text.plain
+		}
+		s.plainTexts[text.source] = strings.TrimSpace(plain)
+	}
+	return s.plainTexts[text.source]
 }
 
 func convertMarkup(text string, from, to markup.Format) (string, error) {
