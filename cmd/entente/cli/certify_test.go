@@ -77,6 +77,7 @@ func certifyWith(t *testing.T, files map[string]string) certifyFunc {
 }
 
 func TestCertifyPasses(t *testing.T) {
+	t.Parallel()
 	sim, certify := startCertifyJira(t)
 	if code, _, plan := certify("jira:ENTCERT", "--dry-run"); code != render.ExitDone || !strings.Contains(plan, "summary, description, priority") {
 		t.Fatalf("dry run: exit code %d, plan %q", code, plan)
@@ -104,6 +105,7 @@ func TestCertifyPasses(t *testing.T) {
 }
 
 func TestCertifyFails(t *testing.T) {
+	t.Parallel()
 	_, certify := startCertifyJira(t, "😀", "?")
 	code, stdout, stderr := certify("jira:ENTCERT")
 	for _, want := range []string{"failed text-unicode", "skipped history-actors it needs a second account", "passed scan-complete", "1 failed"} {

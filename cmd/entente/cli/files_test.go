@@ -40,7 +40,7 @@ hub:
   addresses: ["%[2]s"]
 bindings: [%[1]s-binding.yaml]
 connections:
-  jira: {connector: jira, url: "%[3]s", auth: {method: token, secret_file: token}, options: {deployment: datacenter}, poll: 50ms, rate: 200}
+  jira: {connector: jira, url: "%[3]s", auth: {method: token, secret_file: token}, options: {deployment: datacenter, search_lag: 1s}, poll: 50ms, rate: 200}
 `
 	pactText = `apiVersion: entente/v1
 kind: Pact

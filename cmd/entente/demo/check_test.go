@@ -3,6 +3,7 @@ package demo
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,15 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 )
+
+// TestMain runs more tests at once than there are cores, because they mostly wait.
+func TestMain(m *testing.M) {
+	flag.Parse()
+	if err := flag.Set("test.parallel", "6"); err != nil {
+		panic(err)
+	}
+	m.Run()
+}
 
 const (
 	stepTimeout = 60 * time.Second
