@@ -157,9 +157,7 @@ type setup struct {
 	brakes   string // a line of each binding
 }
 
-var (
-	hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
-)
+var hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
 
 // newWorld starts everything, with empty tables.
 func newWorld(t *testing.T, c setup) *world {

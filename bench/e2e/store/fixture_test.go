@@ -173,9 +173,7 @@ func agree(t *testing.T, store *rig.Server, connector string, partner *rig.Serve
 	partner.Entente("agent", "reload")
 }
 
-var (
-	hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
-)
+var hubSection = regexp.MustCompile(`(?m)^hub:.*\n(?: .*\n)*`)
 
 // ServeHTTP serves the store's API, and counts the adjustments whose idempotency key was used before.
 func (w *world) ServeHTTP(rw http.ResponseWriter, r *http.Request) {

@@ -1,6 +1,6 @@
 //go:build servers
 
-package sql
+package postgres
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 //go:build servers && long
 
-package sql
+package postgres
 
 import (
 	"context"

@@ -1,6 +1,6 @@
 //go:build long
 
-package sql
+package postgres
 
 import (
 	"fmt"
