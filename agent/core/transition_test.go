@@ -153,3 +153,40 @@ func TestLateTransitionIsNotAnEdit(t *testing.T) {
 		w.wantNoStatusFromGlobex(a)
 	})
 }
+
+// A create leaves the status out, so the copy shows the system's initial one. If that is the shared status, a user who
+// changes it before the agent has read the copy back has seen that version, whatever the clocks say.
+func TestStatusEditOfAFreshCopyIsNoConflict(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, shared string
+		behind       time.Duration // of the edit's time in the history
+		conflicts    int
+	}{
+		{"initial status", "new", 0, 0},
+		{"clock is behind", "new", time.Second, 0},
+		{"status that the user has not seen", "waiting", 0, 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			w, acme, globex := newWorkflowWorld(t, 1, memory.All())
+			globex.loadBinding("title: title, status: {field: status, via: transition}}\non_create: {status: new")
+			globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Share: 1, Calls: []memory.Call{memory.CallCreate}})
+			a := acme.sys.Create("jane", textFields("title", "printer", "status", c.shared), time.Time{})
+			acme.sendChanges()
+			globex.workUntil(func() bool { return len(globex.sys.Keys()) > 0 })
+			b := globex.sys.Keys()[0]
+			if err := globex.sys.Edit("bob", b, textFields("status", "open"), time.UnixMilli(w.now).Add(-c.behind)); err != nil {
+				t.Fatal(err)
+			}
+			globex.sys.SetFaults()
+			w.now += 60_000
+			w.runUntilIdle()
+			acme.wantField(a, "status", "open")
+			globex.wantField(b, "status", "open")
+			if losers := w.losers(); len(losers) != c.conflicts {
+				t.Errorf("losing values: %v, want %d", losers, c.conflicts)
+			}
+		})
+	}
+}

@@ -210,6 +210,10 @@ func confirmUnsetFields(p *planner, in *Intent) {
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
 			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
+			if r := p.register(f); mapsTo(p, f, observed, r) { // the user has seen that version, as after a prompt read
+				adoptRegister(p, f, observed, r)
+				continue
+			}
 		case (trace.Complete || confirmed) && setBySystem(p, f) && past == 0 && sharesAutomations(p):
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 			shareIfUnset(p, f, observed)
