@@ -11,7 +11,7 @@ import (
 )
 
 // Load is a steady stream of user edits in two synced systems. Each ticket is created, described
-// and commented at one site, and its copy is prioritized and commented at the other. No field is edited
+// and commented at one site, and its copy is resolved and commented at the other. No field is edited
 // twice, so a later edit cannot hide a lost one.
 type Load struct {
 	tb      testing.TB
@@ -78,7 +78,7 @@ func (l *Load) edit() {
 			t.described = true
 		}
 		if copies := tickets[1-t.origin][t.title]; !t.answered && len(copies) > 0 {
-			l.systems[1-t.origin].Edit(copies[0].Key, "priority", "High")
+			l.systems[1-t.origin].Edit(copies[0].Key, "status", "Done")
 			l.systems[1-t.origin].Comment(copies[0].Key, "answer")
 			t.answered, l.slowest = true, max(l.slowest, time.Since(t.created))
 			l.synced.Add(1)
@@ -123,10 +123,10 @@ func (l *Load) compare() (report Report, problems []string) {
 	for side, system := range l.systems {
 		tickets := system.Tickets()
 		for _, t := range l.tickets {
-			counts := map[string]int{"ticket": len(tickets[t.title]), "description": 0, "priority": 0, "question": 0, "answer": 0}
+			counts := map[string]int{"ticket": len(tickets[t.title]), "description": 0, "status": 0, "question": 0, "answer": 0}
 			for _, ticket := range tickets[t.title][:min(1, counts["ticket"])] {
 				counts["description"] = strings.Count(ticket.Fields.Description, "details of "+t.title)
-				counts["priority"] = strings.Count(ticket.Fields.Priority, "High")
+				counts["status"] = strings.Count(ticket.Fields.Status, "Done")
 				for _, comment := range ticket.Comments {
 					counts["question"] += strings.Count(comment.Body, "question")
 					counts["answer"] += strings.Count(comment.Body, "answer")

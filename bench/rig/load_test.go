@@ -21,7 +21,7 @@ func TestCompareFindsLostAndDuplicatedEdits(t *testing.T) {
 	want(4, 0)
 	b.Edit(copied, "description", "details of T")
 	b.Comment(copied, "question")
-	a.Edit(key, "priority", "High")
+	a.Edit(key, "status", "Done")
 	a.Comment(key, "answer")
 	want(0, 0)
 	a.Comment(key, "answer")
