@@ -153,7 +153,7 @@ func (s *BindingService) loadCandidate(req *adminv1.StartPlanRequest, draft *bin
 	}
 	system := s.env.System(candidate.System())
 	if system == nil {
-		return nil, nil, unknownSystem(candidate.System())
+		return nil, nil, notFound("system", candidate.System())
 	}
 	if part := candidate.Differs(&system.Binding().Header, system.Pact); part != "" {
 		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "config.file_only", "a change of the %s of a binding cannot be planned", part).
@@ -175,7 +175,7 @@ func (s *BindingService) candidateSource(req *adminv1.StartPlanRequest, draft *b
 	case req.System == "":
 		return req.File, []byte(req.Source), nil
 	case system == nil:
-		return "", nil, unknownSystem(req.System)
+		return "", nil, notFound("system", req.System)
 	case draft != nil:
 		h, findings := draft.Header()
 		if h == nil {
@@ -197,10 +197,6 @@ func (s *BindingService) candidateSource(req *adminv1.StartPlanRequest, draft *b
 		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
 	}
 	return v.GetFile(), v.GetSource(), err
-}
-
-func unknownSystem(name string) error {
-	return adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no system %q", name).WithHint("use a name from: entente status")
 }
 
 // GetPlan returns the current state of a plan.

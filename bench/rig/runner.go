@@ -3,6 +3,7 @@ package rig
 import (
 	"context"
 	"errors"
+	"testing"
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/admin"
@@ -54,3 +55,17 @@ func (r *runner) CheckExit() (ended bool, err error) {
 
 // Admin returns the admin API of the running agent.
 func (r *runner) Admin() *admin.API { return r.running.Admin() }
+
+// RunAgent runs an agent with a configuration that the test has built, until stop is called or the test ends.
+func RunAgent(tb testing.TB, c agent.Config) (_ *agent.Agent, stop func()) {
+	tb.Helper()
+	var r runner
+	must(tb, r.open(c))
+	stop = func() {
+		if err := r.stop(); err != nil {
+			tb.Errorf("agent of %s: %v", c.Site, err)
+		}
+	}
+	tb.Cleanup(stop)
+	return r.running, stop
+}

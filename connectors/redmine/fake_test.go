@@ -17,7 +17,7 @@ import (
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// fake is a transport with canned responses. The tests with the system build tag
+// fake is a transport with canned responses. The tests with the build tag servers
 // use a real Redmine.
 type fake struct {
 	// bodies holds the responses by method and last path segment: "GET 12.json".

@@ -16,7 +16,7 @@ import (
 
 var noon = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
 
-// fake is a transport with canned responses. The tests with the system build tag
+// fake is a transport with canned responses. The tests with the build tag servers
 // use a real RT.
 type fake struct {
 	// bodies holds the responses to reads by last path segment, the ticket as "ticket",

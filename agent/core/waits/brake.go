@@ -140,12 +140,6 @@ func engage(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) 
 	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// IsEngaged reports whether a brake is engaged.
-func IsEngaged(t *txn.Txn, system string, kind model.BrakeKind) (bool, error) {
-	st, err := brakeRow(system, kind).Load(t.Tx)
-	return st.GetEngaged(), err
-}
-
 // ResetBrake disengages a brake and clears its count.
 func ResetBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
 	return brakeRow(system, kind).Delete(t.Tx)

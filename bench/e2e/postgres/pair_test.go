@@ -82,8 +82,7 @@ type site struct {
 	state   connectors.MemoryState
 	config  agent.Config
 	agent   *agent.Agent // nil while it is stopped
-	cancel  context.CancelFunc
-	ended   chan error
+	stop    func()
 }
 
 // pair is acme on PostgreSQL 15 and globex on PostgreSQL 17.
@@ -140,7 +139,6 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, version int, br
 		s.config.Systems = append(s.config.Systems, agent.System{Name: bound.System(), Connection: "db", Binding: bound, Poll: 250 * time.Millisecond})
 	}
 	s.config.Keyring = rig.Keyring(hub, &s.config)
-	t.Cleanup(s.stop)
 	return s
 }
 
@@ -161,22 +159,7 @@ func (s *site) open() connectors.Connection {
 
 func (s *site) start() {
 	s.config.Connections = []agent.Connection{{Name: "db", Connection: s.open()}}
-	a, err := agent.Open(s.config)
-	must(s.T, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	s.agent, s.cancel, s.ended = a, cancel, make(chan error, 1)
-	go func() { s.ended <- a.Run(ctx) }()
-}
-
-func (s *site) stop() {
-	if s.agent == nil {
-		return
-	}
-	s.cancel()
-	if err := errors.Join(<-s.ended, s.agent.Close()); err != nil {
-		s.Error(err)
-	}
-	s.agent = nil
+	s.agent, s.stop = rig.RunAgent(s.T, s.config)
 }
 
 func (s *site) exec(sql string, args ...any) {

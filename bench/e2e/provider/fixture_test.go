@@ -200,17 +200,7 @@ func (w *fixture) startAgent(c agent.Config) *agent.Agent {
 	peer := w.hub.TLS(identity.Agent{Site: c.Site, Name: "main"})
 	c.Name, c.Dir, c.Hub, c.Dial = "main", filepath.Join(w.dir, string(c.Site)), w.hub.Addresses(), config.Dialer(peer)
 	c.Keyring = rig.Keyring(w.hub, &c)
-	a, err := agent.Open(c)
-	w.check(err)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- a.Run(ctx) }()
-	w.Cleanup(func() {
-		cancel()
-		if runErr, closeErr := <-done, a.Close(); runErr != nil || closeErr != nil {
-			w.Errorf("agent of %s: run: %v; close: %v", c.Site, runErr, closeErr)
-		}
-	})
+	a, _ := rig.RunAgent(w.T, c)
 	return a
 }
 

@@ -3,7 +3,6 @@
 package sqlpages
 
 import (
-	"context"
 	"database/sql"
 	"errors"
 	"log/slog"
@@ -12,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -91,7 +89,6 @@ func newSite(t *testing.T, hub *hubtest.Cluster, name crdt.Site, spec connectors
 	}
 	s.config.Keyring = rig.Keyring(hub, &s.config)
 	s.start()
-	t.Cleanup(func() { s.stop() })
 	return s
 }
 
@@ -110,17 +107,7 @@ func (s *site) start() {
 			s.Fatal(findings, problems)
 		}
 	}
-	a, err := agent.Open(s.config)
-	must(s.T, err)
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- a.Run(ctx) }()
-	s.agent, s.stop = a, sync.OnceFunc(func() {
-		cancel()
-		if err := errors.Join(<-ended, a.Close()); err != nil {
-			s.Error(err)
-		}
-	})
+	s.agent, s.stop = rig.RunAgent(s.T, s.config)
 }
 
 func (s *site) exec(statements string) {

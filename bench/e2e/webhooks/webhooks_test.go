@@ -116,11 +116,7 @@ func (w *fixture) startAgent(site crdt.Site, titleField string, c agent.Config) 
 	c.Site, c.Name, c.Dir, c.Hub, c.Pacts = site, "main", w.TempDir(), w.hub.Addresses(), []*pact.Pact{w.pact}
 	c.Dial = config.Dialer(w.hub.TLS(identity.Agent{Site: site, Name: c.Name}))
 	c.Keyring = rig.Keyring(w.hub, &c)
-	a, err := agent.Open(c)
-	check(w.T, err)
-	done := make(chan error)
-	go func() { done <- a.Run(w.Context()) }()
-	w.Cleanup(func() { check(w.T, errors.Join(<-done, a.Close())) })
+	a, _ := rig.RunAgent(w.T, c)
 	return a
 }
 

@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 // TestScripts runs the scripts in testdata/script that start no server.
-// TestServerScripts runs the others in the integration tier.
+// TestServerScripts runs the others, and has the tag servers.
 func TestScripts(t *testing.T) { runScripts(t, false) }
 
 // backgroundCommand matches a script line that ends in "&" or "&name&".

@@ -4,19 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // pactFile is the ticket pact in the state directory.
 const pactFile = "pact.yaml"
-
-func asError(findings []yamlfile.Finding) error {
-	if len(findings) == 0 {
-		return nil
-	}
-	return yamlfile.Err(findings)
-}
 
 // stateDir returns the state directory and a cleanup function. A given directory must be empty and
 // is kept. Otherwise a temporary one is created.

@@ -103,7 +103,7 @@ func newTicketPact() ([]byte, *pact.Pact, error) {
 	}
 	text = bytes.Replace(text, []byte("\nfields:"), []byte("\nmerge: {grant: [globex]}  # sites that may run entente record merge\nfields:"), 1)
 	p, findings := pactfile.Load(pactFile, text)
-	return text, p, asError(findings)
+	return text, p, yamlfile.Err(findings)
 }
 
 // openSimulators serves the simulators, and opens an agent for each with its ready bindings.
@@ -164,7 +164,7 @@ func (h *host) openSimulator(s *pairSide, port int) (err error) {
 		for _, document := range yamlfile.Split(text) {
 			b, findings := binding.Load(file, document, p)
 			if len(findings) > 0 {
-				return asError(findings)
+				return yamlfile.Err(findings)
 			}
 			s.bindings = append(s.bindings, b)
 		}

@@ -37,6 +37,7 @@ func (p *Pair) check(t *testing.T) (skipped []string) {
 		{"internal comments", (*pairCheck).addInternalComments},
 		{"partner links", (*pairCheck).checkLinks},
 		{"webhook delivery", (*pairCheck).awaitDeliveries},
+		{"no echo", (*pairCheck).checkNoEcho},
 		{"idle", (*pairCheck).checkQuiet},
 	})
 }
@@ -272,6 +273,22 @@ func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
 		}
 		return nil
 	})
+}
+
+// checkNoEcho counts writes, because the systems would look the same if an edit were written back to its origin.
+func (c *pairCheck) checkNoEcho(ctx context.Context) (string, error) {
+	for side, s := range c.sides {
+		before := countCalls(c.sides, simkit.KindWrite)
+		var edits [2]fieldMap
+		edits[side] = fieldMap{"title": "Last edit at " + string(s.site)}
+		if err := c.editAndConverge(ctx, c.created[0], edits); err != nil {
+			return "", err
+		}
+		if after := countCalls(c.sides, simkit.KindWrite); after[side] != before[side] || after[1-side] != before[1-side]+1 {
+			return "", fmt.Errorf("an edit at %s changed the counts of writes from %v to %v", s, before, after)
+		}
+	}
+	return "an edit causes one write at the other side, and none at its own", nil
 }
 
 func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {

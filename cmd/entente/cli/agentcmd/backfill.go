@@ -43,7 +43,7 @@ func (j *jobStarter) addFlags(c *cobra.Command, kind adminv1.Job_Kind) {
 }
 
 func (j *jobStarter) run(c *cobra.Command, args []string) error {
-	j.req.Name, j.req.Record = args[0], optionalArg(args, 1)
+	j.req.Name, j.req.Record = args[0], cmdutil.OptionalArg(args, 1)
 	agent, err := j.agents.client()
 	if err != nil {
 		return err
@@ -219,6 +219,6 @@ func newSetJobState(name, short string, state adminv1.Job_State, nextCommand str
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }

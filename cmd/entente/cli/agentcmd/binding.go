@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -94,7 +95,7 @@ func newBindingRollback() *cobra.Command {
 		},
 	}
 	p.addFlags(c)
-	addReasonFlag(c, &p.req.Reason)
+	cmdutil.AddReasonFlag(c, &p.req.Reason)
 	c.Flags().Uint32Var(&p.req.Version, "to", 0, "version to activate (default: the previous one)")
 	c.Flags().StringVar(&p.req.Hash, "confirm", "", "roll back only if the effect matches the plan with this hash")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")

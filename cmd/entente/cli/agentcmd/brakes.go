@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -144,7 +145,7 @@ func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().StringVar(&req.Hash, "confirm", "", "proceed only if the stopped changes match this hash from --dry-run or entente brakes show")
 	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
 	c.Flags().BoolVar(&all, "all", false, "in place of SYSTEM: every system in which the brake is engaged, such as all tables of a restored database")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -142,7 +143,7 @@ func queryOne[T any](ctx context.Context, f *selector, get func(*admin.API, cont
 
 // querySystem is like query, but keeps only the items of the system that args[0] names, if any.
 func querySystem[T interface{ GetSystem() string }](ctx context.Context, f *selector, args []string, list func(*admin.API, context.Context) ([]T, error)) (listing[T], error) {
-	system := optionalArg(args, 0)
+	system := cmdutil.OptionalArg(args, 0)
 	if err := f.checkName(ctx, "system", system); err != nil {
 		return listing[T]{}, err
 	}

@@ -31,7 +31,7 @@ func CompleteNames(c *cobra.Command) {
 	placeholders := strings.Fields(c.Use)[1:]
 	if c.ValidArgsFunction == nil && len(placeholders) > 0 {
 		c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			return completions(c, optionalArg(placeholders, len(args))), cobra.ShellCompDirectiveNoFileComp
+			return completions(c, cmdutil.OptionalArg(placeholders, len(args))), cobra.ShellCompDirectiveNoFileComp
 		}
 	}
 }

@@ -78,7 +78,7 @@ func newConflictsShow() *cobra.Command {
 			recordHelp,
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
-			conflicts, err := queryConflicts(c.Context(), &agents, &adminv1.ListConflictsRequest{Record: args[0], Field: optionalArg(args, 1), IncludeResolved: true})
+			conflicts, err := queryConflicts(c.Context(), &agents, &adminv1.ListConflictsRequest{Record: args[0], Field: cmdutil.OptionalArg(args, 1), IncludeResolved: true})
 			if err != nil {
 				return err
 			}
@@ -165,7 +165,7 @@ func newConflictsRestore() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
 	cmdutil.RequireFlag(c, "op")
@@ -195,7 +195,7 @@ func newConflictsKeep() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	addPactFlag(c, &req.Pact)
 	c.Flags().StringVar(&req.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
 	cmdutil.RequireFlag(c, "op")

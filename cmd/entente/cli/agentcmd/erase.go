@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/proto/adminrpc"
@@ -60,7 +61,7 @@ func newErase() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &f.reason)
+	cmdutil.AddReasonFlag(c, &f.reason)
 	c.Flags().StringVar(&f.search.Email, "email", "", "erase the records that contain this e-mail address, which is not logged")
 	c.Flags().StringVar(&f.search.Pact, "pact", "", "only records of this pact")
 	c.Flags().BoolVar(&f.search.SkipSystems, "skip-systems", false, "with --email, do not read your systems; misses addresses that are not shared")

@@ -28,10 +28,6 @@ const (
 	previewHelp = "The command first shows only a preview. To make the change, rerun it with --confirm and the hash that the preview prints."
 )
 
-func addReasonFlag(c *cobra.Command, reason *string) {
-	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log")
-}
-
 func addPactFlag(c *cobra.Command, pact *string) {
 	c.Flags().StringVar(pact, "pact", "", "the record's pact, if RECORD is ambiguous")
 }
@@ -109,12 +105,4 @@ func parseDuration(text string) (time.Duration, bool) {
 	}
 	d, err := time.ParseDuration(text)
 	return d, err == nil && d > 0
-}
-
-// optionalArg returns args[i], or "" if there is no such argument.
-func optionalArg(args []string, i int) string {
-	if i < len(args) {
-		return args[i]
-	}
-	return ""
 }

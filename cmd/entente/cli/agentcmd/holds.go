@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -73,7 +74,7 @@ func newHoldsChoose() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	addHoldFilterFlags(c, req.Filter)
 	c.Flags().StringSliceVar(&req.LinkBy, "link-by", nil, "with link: pact fields that must be equal")
 	c.Flags().BoolVar(&all, "all", false, "select all holds that offer the choice")
@@ -252,7 +253,7 @@ func newResolveHolds(action adminv1.HoldAction, pastTense, short, long string) *
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	addHoldFilterFlags(c, req.Filter)
 	c.Flags().BoolVar(&all, "all", false, "select all holds of the agent")
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "count the selected holds without changing them")

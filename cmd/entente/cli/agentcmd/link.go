@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -31,7 +32,7 @@ func (l *linker) addFlags(c *cobra.Command) {
 	l.agents.addFlags(c)
 	addPactFlag(c, &l.req.Pact)
 	addConfirmFlag(c, &l.req.Hash)
-	addReasonFlag(c, &l.req.Reason)
+	cmdutil.AddReasonFlag(c, &l.req.Reason)
 	c.Flags().StringVar(&l.req.System, "system", "", "the local system, if the pact has several")
 }
 
@@ -92,7 +93,7 @@ func newMerge() *cobra.Command {
 }
 
 func (l *linker) run(c *cobra.Command, args []string) error {
-	l.req.Record, l.req.Other = args[0], optionalArg(args, 1)
+	l.req.Record, l.req.Other = args[0], cmdutil.OptionalArg(args, 1)
 	agent, err := l.agents.client()
 	if err != nil {
 		return err

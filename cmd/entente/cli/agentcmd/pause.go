@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -16,10 +17,10 @@ const pauseNameHelp = "NAME is a system, a binding, or a pact, which selects all
 // addPauseFlags adds the flags and the argument check that pause and resume share.
 func addPauseFlags(c *cobra.Command, agents *selector, reason *string) {
 	agents.addFlags(c)
-	addReasonFlag(c, reason)
+	cmdutil.AddReasonFlag(c, reason)
 	all := c.Flags().Bool("all", false, "select all systems of the agent")
 	c.Args = cobra.MatchAll(cobra.MaximumNArgs(1), func(_ *cobra.Command, args []string) error {
-		if *all == (optionalArg(args, 0) != "") {
+		if *all == (cmdutil.OptionalArg(args, 0) != "") {
 			return errors.New("name a system, a binding or a pact, or add --all for the whole agent")
 		}
 		return nil
@@ -35,7 +36,7 @@ func newPause() *cobra.Command {
 		Long: "Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n" +
 			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n" + pauseNameHelp,
 		RunE: func(c *cobra.Command, args []string) error {
-			req.Name = optionalArg(args, 0)
+			req.Name = cmdutil.OptionalArg(args, 0)
 			agent, err := agents.client()
 			if err != nil {
 				return err
@@ -61,7 +62,7 @@ func newResume() *cobra.Command {
 		Short: "Resume syncing",
 		Long:  "Resume syncing a paused system. Changes made on either side during the pause are synced.\n" + pauseNameHelp,
 		RunE: func(c *cobra.Command, args []string) error {
-			req.Name = optionalArg(args, 0)
+			req.Name = cmdutil.OptionalArg(args, 0)
 			agent, err := agents.client()
 			if err != nil {
 				return err

@@ -66,7 +66,7 @@ func newApply() *cobra.Command {
 	}
 	p.addFileFlag(c)
 	p.addFlags(c)
-	addReasonFlag(c, &p.req.Reason)
+	cmdutil.AddReasonFlag(c, &p.req.Reason)
 	c.Flags().StringVar(&p.req.System, "system", "", "select this system's binding in a file that has several")
 	c.Flags().StringVar(&p.req.Hash, "confirm", "", "hash printed by entente binding plan")
 	cmdutil.RequireFlag(c, "confirm")

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"google.golang.org/protobuf/types/known/durationpb"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -54,7 +55,7 @@ func newSync() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().BoolVar(&req.ShareErased, "share-erased", false, "share the copy of an erased record again, as a new record")
 	c.Flags().StringVar(&req.System, "system", "", "the record's system; required if several could have it")
 	c.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait for the outcome; the sync continues afterward")

@@ -289,7 +289,7 @@ func newSyncRemove() *cobra.Command {
 		},
 	}
 	agents.addFlags(c)
-	addReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	c.Flags().BoolP("yes", "y", false, "do not ask for confirmation")
 	return c
 }

@@ -154,7 +154,7 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 	var printed []string
 	if len(resp.GetPreparations()) > 0 {
 		printed = resp.Notes // those about new tables do not come again once the tables exist
-		printNotes(c, printed)
+		render.PrintNotes(c, printed)
 		if err := confirmStatements(c, resp.Preparations, systems); err != nil {
 			return nil, err
 		}
@@ -167,14 +167,8 @@ func (f *syncCreation) create(c *cobra.Command, agent *client, systems []*system
 	if len(resp.Problems) > 0 {
 		return nil, settingError(c, req.Sides[resp.Problems[0].Side].Connection, resp.Problems[0])
 	}
-	printNotes(c, slices.DeleteFunc(resp.Notes, func(note string) bool { return slices.Contains(printed, note) }))
+	render.PrintNotes(c, slices.DeleteFunc(resp.Notes, func(note string) bool { return slices.Contains(printed, note) }))
 	return display.FindSync(c.Context(), agent.API, resp.Pact)
-}
-
-func printNotes(c *cobra.Command, notes []string) {
-	for _, note := range notes {
-		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))
-	}
 }
 
 // confirmStatements shows the statements and asks, unless they only fill empty SQLite files.

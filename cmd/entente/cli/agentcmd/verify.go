@@ -14,6 +14,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -60,7 +61,7 @@ func newVerify() *cobra.Command {
 }
 
 func (v *verifier) run(c *cobra.Command, args []string) error {
-	v.req.Name = optionalArg(args, 0)
+	v.req.Name = cmdutil.OptionalArg(args, 0)
 	if v.cancel {
 		return v.runCancel(c)
 	}

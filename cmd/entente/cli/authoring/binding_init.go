@@ -233,7 +233,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	printNotes(c, out.Notes)
+	render.PrintNotes(c, out.Notes)
 	if printWarnings(c, out.Warnings) && f.file != "-" {
 		if err := render.Confirm(c, "Write the binding?"); err != nil {
 			return err
@@ -277,13 +277,6 @@ func printWarnings(c *cobra.Command, warnings []string) bool {
 		fmt.Fprintf(c.ErrOrStderr(), "WARNING: %s\n", render.Printable(w))
 	}
 	return len(warnings) > 0
-}
-
-// printNotes prints remarks about a database or a file to standard error.
-func printNotes(c *cobra.Command, notes []string) {
-	for _, note := range notes {
-		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(note))
-	}
 }
 
 // summary describes a written binding and what the user must review.

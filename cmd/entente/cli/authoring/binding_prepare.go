@@ -81,7 +81,7 @@ func (f *prepareFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return withExitCode(err)
 	}
-	printNotes(c, plan.Remarks)
+	render.PrintNotes(c, plan.Remarks)
 	out := prepareResult{Statements: append([]string{}, plan.Statements...), Notes: plan.Remarks, Applied: f.apply}
 	summary := fmt.Sprintf("the database needs %s for pact %s", render.Count(len(plan.Statements), "statement"), p.Name)
 	switch {

@@ -87,6 +87,6 @@ func (f *updateFlags) run(c *cobra.Command) error {
 	if len(lines) == 0 {
 		lines = []string{"nothing was changed"}
 	}
-	printNotes(c, update.Notes)
+	render.PrintNotes(c, update.Notes)
 	return render.Done(c, strings.Join(lines, "\n"), next, update)
 }

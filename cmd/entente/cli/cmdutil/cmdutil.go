@@ -97,3 +97,19 @@ func CheckDir(setting, dir string) error {
 	}
 	return nil
 }
+
+// AddYesFlag adds --yes.
+func AddYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
+
+// AddReasonFlag adds --reason, for the site's own audit log.
+func AddReasonFlag(c *cobra.Command, reason *string) {
+	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log")
+}
+
+// OptionalArg returns args[i], or "" if there are fewer.
+func OptionalArg(args []string, i int) string {
+	if i < len(args) {
+		return args[i]
+	}
+	return ""
+}

@@ -3,14 +3,13 @@ package hubcmd
 import (
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const membersCommand = "entente hub members"
-
-func addYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
 
 func newRemove() *cobra.Command {
 	req := &adminv1.RemoveMemberRequest{}
@@ -23,7 +22,7 @@ The hub refuses if the remaining nodes could not survive another failure. A fail
 removal: a new node with the same cluster.name and an empty directory replaces it.`,
 		Args: cobra.ExactArgs(1),
 	}
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	c.Flags().BoolVar(&req.Force, "force", false, "override the safety checks, unless the hub would lose its majority; needs --reason")
 	c.Flags().StringVar(&req.Reason, "reason", "", "reason for the removal, which the hub logs and stores")
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -49,7 +50,7 @@ Each node removes the data from its files within about two minutes; until then, 
 shows the state "erasing" on that node. Backups keep the data until you delete them.`,
 		Args: cobra.ExactArgs(1),
 	}
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
 		if err := render.Confirm(c, "Permanently erase the data of pact "+args[0]+"?"); err != nil {
 			return err

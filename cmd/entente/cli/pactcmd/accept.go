@@ -61,8 +61,8 @@ func newAccept() *cobra.Command {
 	c.Flags().StringVar(&f.codeFile, "code-file", "", "file with the invitation code, instead of the argument")
 	cmdutil.AddIfNeededFlag(c, "this agent has joined with the code already")
 	f.binding.add(c)
-	addYesFlag(c)
-	addPrivateReasonFlag(c, &f.reason)
+	cmdutil.AddYesFlag(c)
+	cmdutil.AddReasonFlag(c, &f.reason)
 	return c
 }
 

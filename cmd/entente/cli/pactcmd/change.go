@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -63,7 +64,7 @@ func newPropose() *cobra.Command {
 		return render.Done(s.cmd, describeOutcome(resp.Pact, self, resp.Proposal.Number), "", resp)
 	})
 	c.Flags().BoolVarP(&req.DryRun, "dry-run", "n", false, "only check the file and show what it changes")
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
@@ -99,7 +100,7 @@ func newMove() *cobra.Command {
 		return s.reportProposal(before, resp.Proposal, describeOutcome(resp.Pact, self, resp.Proposal.Number), resp)
 	})
 	c.Flags().StringVar(&req.Hub, "hub", "", "name of the new hub in the agent's file, or "+admin.FirstHub+" for the first hub (required)")
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
@@ -129,7 +130,7 @@ func newReject() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		proposal, err := selectProposal(info, optionalArg(args, 1), "HASH", func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
+		proposal, err := selectProposal(info, cmdutil.OptionalArg(args, 1), "HASH", func(v *adminv1.PactVersion) bool { return v.Rejection == nil })
 		if err != nil {
 			return err
 		}
@@ -158,7 +159,7 @@ func newLeave() *cobra.Command {
 		req.Pact = args[0]
 		return s.leave(req)
 	})
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
@@ -249,7 +250,7 @@ func newRemove() *cobra.Command {
 		}
 		return s.reportProposal(before, resp.Proposal, summary, resp)
 	})
-	addYesFlag(c)
+	cmdutil.AddYesFlag(c)
 	addSharedReasonFlag(c, &req.Reason)
 	return c
 }
@@ -270,7 +271,7 @@ func newRotate() *cobra.Command {
 		}
 		return render.Done(s.cmd, "replaced this agent's keys in pact "+resp.Pact.Name+uploadNote(resp.Pact), "", resp.Pact)
 	})
-	addPrivateReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
 
@@ -291,7 +292,7 @@ func newTrust() *cobra.Command {
 		}
 		return render.Done(s.cmd, "the agent with this fingerprint is trusted again, and can read your edits in pact "+resp.Pact.Name, "", resp.Pact)
 	})
-	addPrivateReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
 
@@ -322,7 +323,7 @@ func newErase() *cobra.Command {
 		return render.Done(s.cmd, fmt.Sprintf("erased pact %s %s%s", req.Pact, where, uploadNote(resp.Pact)+s.webhookNote(req.Pact, false)), "", resp.Pact)
 	})
 	c.Flags().BoolVar(&localOnly, "local", false, "erase only this agent's copy")
-	addYesFlag(c)
-	addPrivateReasonFlag(c, &req.Reason)
+	cmdutil.AddYesFlag(c)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }

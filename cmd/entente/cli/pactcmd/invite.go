@@ -65,8 +65,8 @@ func newInvite() *cobra.Command {
 	f.binding.add(c)
 	f.save.Add(c, "code")
 	f.save.Wrap(c)
-	addYesFlag(c)
-	addPrivateReasonFlag(c, &f.request.Reason)
+	cmdutil.AddYesFlag(c)
+	cmdutil.AddReasonFlag(c, &f.request.Reason)
 	return c
 }
 
@@ -305,10 +305,10 @@ func newCancel() *cobra.Command {
 			"dismisses the notice. If the site has accepted and waits for other members, this site's signature is withdrawn.",
 		Args: cobra.RangeArgs(1, 2),
 	}, func(s *session, args []string) error {
-		req.Pact, req.Id = args[0], optionalArg(args, 1)
+		req.Pact, req.Id = args[0], cmdutil.OptionalArg(args, 1)
 		return s.cancel(req)
 	})
-	addPrivateReasonFlag(c, &req.Reason)
+	cmdutil.AddReasonFlag(c, &req.Reason)
 	return c
 }
 

@@ -57,15 +57,9 @@ func withAgent(c *cobra.Command, run func(s *session, args []string) error, name
 	return c
 }
 
-func addPrivateReasonFlag(c *cobra.Command, reason *string) {
-	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log")
-}
-
 func addSharedReasonFlag(c *cobra.Command, reason *string) {
 	c.Flags().StringVar(reason, "reason", "", "reason to record in the audit log; the other members and the hub can read it too")
 }
-
-func addYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
 
 // command returns the shell command line that runs "entente NAME ARGS..." on this agent.
 func (s *session) command(name string, args ...string) string {
@@ -122,12 +116,4 @@ func loadFile(file string) (*pact.Pact, error) {
 		return nil, render.UsageError(yamlfile.Err(findings))
 	}
 	return p, nil
-}
-
-// optionalArg returns args[i], or "" if there is no such argument.
-func optionalArg(args []string, i int) string {
-	if i < len(args) {
-		return args[i]
-	}
-	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt"
@@ -95,7 +96,7 @@ func newShow() *cobra.Command {
 			"pass to entente pact propose.\n" + optionalPactHelp,
 		Args: cobra.MaximumNArgs(1),
 	}, func(s *session, args []string) error {
-		info, self, err := s.get(optionalArg(args, 0))
+		info, self, err := s.get(cmdutil.OptionalArg(args, 0))
 		if err != nil {
 			return err
 		}
@@ -185,7 +186,7 @@ func newDiff() *cobra.Command {
 		if len(args) == 1 && isFile(args[0]) {
 			return s.diffFile(args[0])
 		}
-		info, _, err := s.get(optionalArg(args, 0))
+		info, _, err := s.get(cmdutil.OptionalArg(args, 0))
 		if err != nil {
 			return err
 		}

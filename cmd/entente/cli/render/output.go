@@ -295,3 +295,10 @@ func nameLines(text []byte, keys []string) (out []byte, err error) {
 	}
 	return out, nil
 }
+
+// PrintNotes writes each note as a warning to standard error.
+func PrintNotes(c *cobra.Command, notes []string) {
+	for _, note := range notes {
+		fmt.Fprintf(c.ErrOrStderr(), "! %s\n", Printable(note))
+	}
+}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Each simulator is in one pair. The long tier checks all pairs.
+// Each simulator is in one pair. The tag long checks all pairs.
 func TestCommonPairs(t *testing.T) {
 	for _, pair := range [][2]string{
 		{"zendesk", "azuredevops"},
