@@ -100,6 +100,24 @@ func TestEditUnderTheAgentsAccountThatAWriteOverwritesIsAConflict(t *testing.T) 
 	}
 }
 
+// A transition is a single call, so the change before it is no step of that write.
+func TestStatusUnderTheAgentsAccountThatATransitionOverwritesIsKept(t *testing.T) {
+	t.Parallel()
+	caps := memory.All()
+	caps.Conditional = false
+	w, acme, globex := newWorkflowWorld(t, 1, caps)
+	globex.sys.SetWorkflows(nil)
+	a, b := w.share("status", "new")
+	acme.edit(a, "status", "open")
+	acme.readAndPublish(a)
+	globex.runUntilWrite(b)
+	w.now += 500
+	globex.editAsAgent(b, "status", "waiting")
+	w.runUntilIdle()
+	acme.wantField(a, "status", "waiting")
+	globex.wantField(b, "status", "waiting")
+}
+
 // A store that is a restored copy would see the same history.
 func TestConcurrentEditUnderTheAgentsAccountWhileStoppedCanBeRestored(t *testing.T) {
 	t.Parallel()

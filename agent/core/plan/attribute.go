@@ -123,9 +123,10 @@ func setsWrittenValue(p *planner, f crdt.Field, c *connectors.Change, w FieldWri
 }
 
 // isStepOfWrite reports whether c is an intermediate value of a write that a connector makes with
-// several calls, of which the last one made the change written.
+// several calls, of which the last one made the change written. Each transition is a write of its own.
 func isStepOfWrite(p *planner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
-	return in.Kind == connectors.WriteCreate || !isFreeText(p, f) && written.At.Sub(c.At) <= MinClockCorrection
+	return in.Kind == connectors.WriteCreate ||
+		!isFreeText(p, f) && !p.Sys.Binding.UsesTransitions(f) && written.At.Sub(c.At) <= MinClockCorrection
 }
 
 // isEarlierWrite reports whether c is a transition or an unconfirmed update that took effect late.
