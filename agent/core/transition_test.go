@@ -190,3 +190,28 @@ func TestStatusEditOfAFreshCopyIsNoConflict(t *testing.T) {
 		})
 	}
 }
+
+// The same holds without a history, and after the copy was read back, while the agent still writes its comments.
+func TestStatusEditWhileACopyGetsItsCommentsIsNoConflict(t *testing.T) {
+	t.Parallel()
+	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+		const rules = "title: title, comments: comments, status: {field: status, via: transition}}\non_create: {status: new"
+		for written := range 3 {
+			if written > 0 && !caps.History {
+				break // a change at the time of the agent's comment then looks like a rule's reaction to it
+			}
+			w, acme, globex := newYAMLWorld(t, 1, caps, `status: {type: enum, values: [new, open]}, comments: {type: "collection<comment>"}`, rules, rules)
+			a := acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
+			acme.addComment(a, "first")
+			acme.addComment(a, "second")
+			acme.sendChanges()
+			globex.workUntil(func() bool {
+				copied, exists := globex.sys.Get("1")
+				return exists && len(copied.Comments()) == written
+			})
+			globex.edit("1", "status", "open")
+			w.runUntilIdle()
+			w.wantEverywhere(a, "1", "status", "open")
+		}
+	})
+}

@@ -210,10 +210,6 @@ func confirmUnsetFields(p *planner, in *Intent) {
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
 			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
-			if r := p.register(f); mapsTo(p, f, observed, r) { // the user has seen that version, as after a prompt read
-				adoptRegister(p, f, observed, r)
-				continue
-			}
 		case (trace.Complete || confirmed) && setBySystem(p, f) && past == 0 && sharesAutomations(p):
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 			shareIfUnset(p, f, observed)
@@ -242,9 +238,13 @@ func confirmUnsetFields(p *planner, in *Intent) {
 }
 
 // baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
-// a column, so filling it is no conflict. Other systems may have shown a default.
+// a column, so filling it is no conflict. Nor is replacing a value of on_create that the pact has too. Other fields may have
+// shown a default.
 func baseOfUnsetField(p *planner, f crdt.Field) editBase {
 	r := p.register(f)
+	if initial, ok := model.TupleOf(p.Sys.Binding.OnCreate(), p.Sys.Binding.Locals(f)); ok && mapsTo(p, f, initial, r) {
+		return editBase{version: p.versionOf(r)}
+	}
 	if v, ok := r.readable(); ok && v.IsNull() && !r.IsZero() && p.Sys.Capabilities.Table {
 		return editBase{version: p.versionOf(r)}
 	}
