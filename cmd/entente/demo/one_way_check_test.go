@@ -109,16 +109,25 @@ func (o *oneWayCheck) checkComments(ctx context.Context) (string, error) {
 	return "each public comment has one reply in its thread", o.converge(ctx)
 }
 
+// checkQuiet looks for a period without any call to the sink. The agent asks a write-only system once a minute
+// whether it is up. That read can fall into one period, but not into two in a row.
 func (o *oneWayCheck) checkQuiet(ctx context.Context) (string, error) {
-	o.source.server.ResetCounts()
-	o.sink.server.ResetCounts()
-	if !retry.Sleep(ctx, quietPeriod) {
-		return "", ctx.Err()
+	var calls map[string]int
+	for range 2 {
+		o.source.server.ResetCounts()
+		o.sink.server.ResetCounts()
+		if !retry.Sleep(ctx, quietPeriod) {
+			return "", ctx.Err()
+		}
+		source, sink := o.source.server.Counts(), o.sink.server.Counts()
+		if source.ByKind[simkit.KindWrite]+sink.ByKind[simkit.KindWrite] > 0 {
+			return "", fmt.Errorf("writes while idle: %s got the calls %v, and %s %v", o.source, source.ByPattern, o.sink, sink.ByPattern)
+		}
+		if calls = sink.ByPattern; len(calls) == 0 {
+			return fmt.Sprintf("no duplicates, no holds, and no call to %s within %s", o.sink, quietPeriod), o.converge(ctx)
+		}
 	}
-	if writes, calls := o.source.server.Counts().ByKind[simkit.KindWrite], o.sink.server.Counts().ByPattern; writes > 0 || len(calls) > 0 {
-		return "", fmt.Errorf("while idle, %s got %d writes and %s the calls %v", o.source, writes, o.sink, calls)
-	}
-	return fmt.Sprintf("no duplicates, no holds, and no call to %s within %s", o.sink, quietPeriod), o.converge(ctx)
+	return "", fmt.Errorf("while idle, %s keeps getting calls: %v", o.sink, calls)
 }
 
 // converge waits until the sink shows the expected threads and the agents are idle.
