@@ -197,9 +197,6 @@ func TestStatusEditWhileACopyGetsItsCommentsIsNoConflict(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		const rules = "title: title, comments: comments, status: {field: status, via: transition}}\non_create: {status: new"
 		for written := range 3 {
-			if written > 0 && !caps.History {
-				break // a change at the time of the agent's comment then looks like a rule's reaction to it
-			}
 			w, acme, globex := newYAMLWorld(t, 1, caps, `status: {type: enum, values: [new, open]}, comments: {type: "collection<comment>"}`, rules, rules)
 			a := acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
 			acme.addComment(a, "first")

@@ -285,11 +285,6 @@ func checkAndEmitEdit(p *planner, f crdt.Field, observed model.Tuple, c *change)
 		emitEditOver(p, f, observed, val, c.want, when)
 		return
 	}
-	// A new copy can show the pact's value before Update has adopted its version, as with a status that the create left out.
-	if sh.Version.ID.IsZero() && sh.Observed != "" && mapsTo(p, f, sh.Observed.Tuple(), c.want) {
-		emitEditOver(p, f, observed, val, c.want, when)
-		return
-	}
 	emitEdit(p, f, observed, val, editBase{version: sh.Version}, when)
 }
 

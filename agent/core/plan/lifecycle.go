@@ -229,11 +229,14 @@ func confirmUnsetFields(p *planner, in *Intent) {
 				continue
 			}
 		}
-		why := shadow.UnsharedDefault
-		if isStatus(p, f) {
-			why = "" // most copies pass through the initial status
+		switch r := p.register(f); {
+		case !r.IsZero() && mapsTo(p, f, observed, r): // Update would adopt it only after the comments, and a user may be quicker
+			adoptRegister(p, f, observed, r)
+		case isStatus(p, f): // most copies pass through the initial status
+			setFirstValue(p, f, observed, "")
+		default:
+			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		}
-		setFirstValue(p, f, observed, why)
 	}
 }
 
