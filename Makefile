@@ -18,8 +18,9 @@ run-real:
 	.ci/setup-real
 	go run ./bench/e2e/realpair
 
+# Less frequent garbage collection saves a tenth of the time, much of it in the linker.
 test: ## the tests that need only Go
-	go test -short $(ARGS) ./...
+	GOGC=400 go test -short $(ARGS) ./...
 
 verify: ## what every change must pass: lint, budget, test, and the short pass with real servers (Debian, root)
 	.ci/run
