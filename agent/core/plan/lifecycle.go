@@ -229,8 +229,9 @@ func confirmUnsetFields(p *planner, in *Intent) {
 				continue
 			}
 		}
-		switch r := p.register(f); {
-		case !r.IsZero() && mapsTo(p, f, observed, r): // Update would adopt it only after the comments, and a user may be quicker
+		r := p.register(f)
+		switch wanted, readable := r.readable(); {
+		case !r.IsZero() && readable && convertsTo(p, f, observed, wanted): // Update would adopt it only after the comments, and a user may be quicker
 			adoptRegister(p, f, observed, r)
 		case isStatus(p, f): // most copies pass through the initial status
 			setFirstValue(p, f, observed, "")
