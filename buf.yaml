@@ -10,3 +10,8 @@ breaking:
   use:
     # Stricter than WIRE_JSON: scripts read the admin messages as JSON, so no field or call may be removed.
     - PACKAGE
+  # The stored formats and the sync protocol are free until 0.2 is released.
+  ignore:
+    - proto/entente/agent
+    - proto/entente/storage
+    - proto/entente/sync

@@ -12,6 +12,8 @@ const OpFormat = 1
 var (
 	ErrMalformed = errors.New("malformed bytes")
 	ErrNewer     = errors.New("format is newer than this version of Entente supports")
+	// ErrOlder is the error for the data of version 0.1, which no later version reads.
+	ErrOlder = errors.New("the data was written by Entente 0.1, whose formats this version cannot read")
 )
 
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op

@@ -18,13 +18,14 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/entente-sync/entente/agent/store/rowlog"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // Format is the version of the directory layout and row encodings, and of those files in an agent's data
-// directory that have no version of their own. Open refuses a store with a higher version without modifying it.
-const Format = 1
+// directory that have no version of their own. Open refuses a store with another version without modifying it.
+const Format = 2
 
 // ErrNewer means that the directory was written by a newer program.
 var ErrNewer = errors.New("agent store was written by a newer version of Entente")
@@ -331,7 +332,7 @@ func checkFormat(dir string) error {
 }
 
 // FormatOf returns the format version of the store in dir. It modifies nothing, so the store may be
-// open in another process. The error wraps os.ErrNotExist if there is no store, and ErrNewer if
+// open in another process. The error wraps os.ErrNotExist if there is no store, and ErrNewer or crdt.ErrOlder if
 // this program cannot read it.
 func FormatOf(dir string) (int, error) {
 	text, err := os.ReadFile(filepath.Join(dir, formatFile))
@@ -342,6 +343,8 @@ func FormatOf(dir string) (int, error) {
 	switch {
 	case err != nil || n < 1:
 		return 0, fmt.Errorf("%w: %s does not contain a positive integer", ErrDamaged, formatFile)
+	case n < Format:
+		return n, fmt.Errorf("%s: %w", dir, crdt.ErrOlder)
 	case n > Format:
 		return n, fmt.Errorf("%s: %w: format %d, but this version supports %d", dir, ErrNewer, n, Format)
 	}

@@ -29,7 +29,7 @@ import (
 )
 
 // Format is the format version of a backup. The snapshot inside has its own.
-const Format = 1
+const Format = 2
 
 const (
 	magic          = "entente hub backup\n"
@@ -111,6 +111,8 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	switch format := head[len(magic)]; {
 	case format > Format:
 		return h, nil, newError(CodeNewer, fmt.Errorf("backup format %d, but this version supports %d", format, Format))
+	case format == 1:
+		return h, nil, newError(CodeOlder, fmt.Errorf("%w; see docs/compatibility.md#move-from-01", crdt.ErrOlder))
 	case format == 0:
 		return h, nil, newError(CodeDamaged, errors.New("invalid backup format 0"))
 	}

@@ -206,7 +206,7 @@ func TestGoldenBackups(t *testing.T) {
 	}
 	m := newState(t, 6)
 	for name, recipients := range map[string][]age.Recipient{"plain": nil, "encrypted": {id.Recipient()}} {
-		file := filepath.Join("testdata", "backup-v1-"+name+".hex")
+		file := filepath.Join("testdata", "backup-"+name+".hex")
 		if *update {
 			text := hex.EncodeToString(encode(t, m, recipients...))
 			if err := os.WriteFile(file, []byte(text+"\n"), 0o600); err != nil {

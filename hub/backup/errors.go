@@ -17,6 +17,7 @@ const (
 	CodeNotBackup     Code = "backup.not_a_backup"
 	CodeDamaged       Code = "backup.damaged"
 	CodeNewer         Code = "backup.newer"
+	CodeOlder         Code = "data.older"
 	CodeEncrypted     Code = "backup.encrypted"
 	CodeWrongIdentity Code = "backup.wrong_identity"
 	CodeOtherHub      Code = "backup.other_hub"

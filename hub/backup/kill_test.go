@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 func goldenBackup() ([]byte, error) {
-	text, err := os.ReadFile(filepath.Join("testdata", "backup-v1-plain.hex"))
+	text, err := os.ReadFile(filepath.Join("testdata", "backup-plain.hex"))
 	if err != nil {
 		return nil, err
 	}

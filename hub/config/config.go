@@ -103,7 +103,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 		return nil, err
 	}
 	if err := recovery.CheckFormat(out.Config.Dir); err != nil {
-		return nil, configfile.Newer(r.Doc, err)
+		return nil, configfile.OtherFormat(r.Doc, err)
 	}
 	out.issue = func() (*tls.Config, error) { return selfIssue(r, issuer, log) }
 	return out, nil

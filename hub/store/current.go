@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -39,6 +40,9 @@ func readCurrent(dir string) (manifest, error) {
 		return manifest{}, fmt.Errorf("%w: file %s is empty", ErrDamaged, currentFile)
 	}
 	format, err := strconv.ParseUint(fields[0], 10, 32)
+	if err == nil && format == 1 {
+		return manifest{}, fmt.Errorf("%s: %w", dir, crdt.ErrOlder)
+	}
 	if err == nil && format > Format {
 		return manifest{}, fmt.Errorf("%w: format %d, but this version supports %d", ErrNewer, format, Format)
 	}
@@ -57,10 +61,10 @@ func readCurrent(dir string) (manifest, error) {
 	return manifest{generation, index, ts}, nil
 }
 
-// CheckFormat returns an error that wraps ErrNewer if the store in dir has a newer format. It changes
+// CheckFormat returns an error that wraps ErrNewer if the store in dir has a newer format, or crdt.ErrOlder. It changes
 // nothing. Open reports all other problems.
 func CheckFormat(dir string) error {
-	if _, err := readCurrent(dir); errors.Is(err, ErrNewer) {
+	if _, err := readCurrent(dir); errors.Is(err, ErrNewer) || errors.Is(err, crdt.ErrOlder) {
 		return err
 	}
 	return nil

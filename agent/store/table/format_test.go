@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// schemaHashes has the hash of the row messages of each released format.
-var schemaHashes = map[int]string{1: "fa6962da3069571f"}
+// schemaHashes has the hash of the row messages of each format. That of the newest may change until it is released.
+var schemaHashes = map[int]string{1: "fa6962da3069571f", 2: "96d6bf4092713f9f"}
 
 // An agent drops unknown fields when it rewrites a row. It must therefore refuse the whole store of a version that has more.
 func TestNewFieldRaisesTheFormat(t *testing.T) {

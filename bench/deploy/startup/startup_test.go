@@ -33,7 +33,7 @@ type badStart struct {
 const (
 	inUse      = `: cannot listen on 127.0.0.1:\d+: .*in use \(stop the process`
 	unwritable = `: cannot write to .*(not a directory|permission denied).*give the process's user write access`
-	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format 2, but this version supports 1.*nothing was changed; run the newer version`
+	newer      = `data.newer: /dir: \S*data\S*: .*newer.*format \d, but this version supports \d.*nothing was changed; run the newer version`
 	unreadable = `: cannot be read: open \S+: no such file.*create the file`
 	addresses  = " --nodes 127.0.0.1:1 --agents 127.0.0.1:2"
 )
@@ -59,10 +59,10 @@ var badHubStarts = []badStart{
 		exit: 2, want: "/backup/s3/secret_key/file" + unreadable,
 	},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "hub.yaml:1:.*/apiVersion"},
-	{name: "newer store", file: "data/data/state/CURRENT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "newer store", file: "data/data/state/CURRENT", pattern: "^2", text: "3", exit: 2, want: newer},
 	{name: "newer log", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
 	{name: "recover a newer log", command: "hub recover --dry-run", file: "data/data/log/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
-	{name: "newer backup", command: "hub backup restore saved", remove: "data/data", file: "saved", pattern: "backup\n\x01", text: "backup\n\x02", exit: 2, want: "newer"},
+	{name: "newer backup", command: "hub backup restore saved", remove: "data/data", file: "saved", pattern: "backup\n\x02", text: "backup\n\x03", exit: 2, want: "newer"},
 	{name: "init", command: "hub init n2 --dir ca/ca.crt/n2" + addresses, exit: 3, want: "start.directory: --dir" + unwritable},
 }
 
@@ -77,12 +77,12 @@ var badAgentStarts = []badStart{
 	{name: "empty secret", file: "secret", pattern: ".+", exit: 2, want: "config.file: /connections/tracker/auth/secret_file: .*put the credential into"},
 	{name: "key", remove: "data/credentials/agent.key", exit: 2, want: "agent.credentials: /dir: .*agent.key.*restore the directory"},
 	{name: "newer file", pattern: "entente/v1", text: "entente/v2", exit: 2, want: "agent.yaml:1:.*/apiVersion"},
-	{name: "newer store", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "newer store", file: "data/store/FORMAT", pattern: "^2", text: "3", exit: 2, want: newer},
 	{name: "newer pact", file: "data/pacts/tickets.json", pattern: `"format":1`, text: `"format":2`, exit: 2, want: newer},
 	{name: "newer credentials", file: "data/credentials/identity.key", pattern: "identity-1", text: "identity-2", exit: 2, want: newer},
-	{name: "rejoin with a newer store", command: "agent init TOKEN --rejoin", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
-	{name: "encrypt a newer store", command: "agent encrypt --key-from file:key", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
-	{name: "log in with a newer store", command: "agent login tracker", file: "data/store/FORMAT", pattern: "^1", text: "2", exit: 2, want: newer},
+	{name: "rejoin with a newer store", command: "agent init TOKEN --rejoin", file: "data/store/FORMAT", pattern: "^2", text: "3", exit: 2, want: newer},
+	{name: "encrypt a newer store", command: "agent encrypt --key-from file:key", file: "data/store/FORMAT", pattern: "^2", text: "3", exit: 2, want: newer},
+	{name: "log in with a newer store", command: "agent login tracker", file: "data/store/FORMAT", pattern: "^2", text: "3", exit: 2, want: newer},
 	{name: "newer token", command: "agent init entente-agent-2.AAAA --dir new", exit: 2, want: "format 2, but .* supports 1; upgrade"},
 	{name: "newer invitation", command: "up entente-invite-2.aaaa --dir new", exit: 2, want: "format 2, but .* supports 1.*upgrade"},
 	{name: "init", command: "agent init TOKEN --dir secret/new", exit: 3, want: "start.directory: --dir" + unwritable},

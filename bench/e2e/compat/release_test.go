@@ -23,6 +23,9 @@ var freeze = flag.String("freeze", "", "first write the data of this new release
 
 const releasesDir = "testdata/releases"
 
+// refusedRelease has data that no later version reads. Its YAML files stay valid.
+var refusedRelease = filepath.Join(releasesDir, "0.1.0")
+
 // keysNotice is in every archive, for those who find its keys with a scanner.
 const keysNotice = "All keys, tokens and passwords in this archive were made for tests. They are public, and protect nothing.\n"
 
@@ -35,8 +38,10 @@ func TestReleases(t *testing.T) {
 		writeRelease(t, release{filepath.Join(releasesDir, *freeze), binary})
 	}
 	dirs, _ := filepath.Glob(filepath.Join(releasesDir, "[0-9]*"))
-	if len(dirs) == 0 {
-		t.Fatalf("%s has no release", releasesDir)
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool { return dir == refusedRelease })
+	if len(dirs) == 0 && !testing.Short() { // this build stands in for the next release
+		dirs = []string{filepath.Join(t.TempDir(), "unreleased")}
+		writeRelease(t, release{dirs[0], binary})
 	}
 	for _, dir := range dirs {
 		for name, test := range map[string]func(*testing.T, release){
@@ -53,6 +58,30 @@ func TestReleases(t *testing.T) {
 				test(t, release{dir, binary})
 			})
 		}
+	}
+}
+
+func TestDataOfTheFirstReleaseIsRefusedUntouched(t *testing.T) {
+	r := release{refusedRelease, rig.Binary(t)}
+	testYAMLLoads(t, r)
+	up, pair := filepath.Join(r.unpack(t, "up"), "up"), r.unpack(t, "pair")
+	for _, c := range []struct {
+		dir  string
+		args []string
+	}{
+		{up, []string{"up", "--dir", up}},
+		{filepath.Join(pair, "acme"), []string{"agent", "run"}},
+		{filepath.Join(pair, "hub"), []string{"hub", "run"}},
+		{filepath.Join(pair, "hub"), []string{"hub", "backup", "verify", plainBackup}},
+		{rig.Dir(t), []string{"up", "--restore", filepath.Join(up, "backups"), "--recovery-key-file", filepath.Join(up, recoveryFile)}},
+	} {
+		checkUp, checkPair := rig.WatchFiles(t, up), rig.WatchFiles(t, pair)
+		out, err := rig.Try(t, c.dir, r.binary, c.args...)
+		if err == nil || !strings.Contains(out, "data.older") || !strings.Contains(out, "compatibility.md#move-from-01") {
+			t.Errorf("entente %s: got %v: %s", strings.Join(c.args, " "), err, out)
+		}
+		checkUp()
+		checkPair()
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"reflect"
 
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
@@ -86,11 +87,14 @@ func (f *File) Err() error {
 	return Invalid(findings)
 }
 
-// Newer returns the error for a file whose data directory has a newer format. It wraps ErrInvalid, because a service
-// manager must not start the process again.
-func Newer(doc *yamlfile.Document, cause error) error {
-	const advice = "nothing was changed; run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
-	return Invalid([]yamlfile.Finding{doc.Finding("data.newer", "/dir", advice, "%v", cause)})
+// OtherFormat returns the error for a file whose data directory has a newer format, or one that crdt.ErrOlder describes. It wraps
+// ErrInvalid, because a service manager must not start the process again.
+func OtherFormat(doc *yamlfile.Document, cause error) error {
+	code, advice := "data.newer", "run the newer version, or see docs/compatibility.md#go-back-to-an-older-version"
+	if errors.Is(cause, crdt.ErrOlder) {
+		code, advice = "data.older", "set the syncs up again in a new directory, where they link to the existing copies; see docs/compatibility.md#move-from-01"
+	}
+	return Invalid([]yamlfile.Finding{doc.Finding(code, "/dir", "nothing was changed; "+advice, "%v", cause)})
 }
 
 // Invalid returns an error that wraps ErrInvalid and lists the findings, of which there must be some.
