@@ -31,7 +31,6 @@ func (f Field) IsErasure() bool {
 	return f.IsTombstone() || strings.HasPrefix(string(f), erasureReportPrefix)
 }
 
-// SurvivesErasure reports whether an erased record keeps its register f. The private registers stay,
-// because an agent that has lost its store needs its link to find the local copy, and amendments
-// concern other records. Only their author can read them, and it overwrites the link.
+// SurvivesErasure reports whether an erased record keeps its register f. The links stay, because an agent that has lost
+// its store needs its own to find the local copy. Only their author can read them, and it overwrites them.
 func (f Field) SurvivesErasure() bool { return f.IsErasure() || f.IsPrivate() }

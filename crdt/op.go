@@ -36,7 +36,7 @@ const (
 	EvidenceWebhook EvidenceClass = 3 // the arrival of a webhook
 	EvidencePoll    EvidenceClass = 4 // the time of the poll, an upper bound
 
-	// EvidenceCheckpoint marks an op that is no edit, and only replaces or amends its agent's checkpoints.
+	// EvidenceCheckpoint marks an op that is no edit, and only replaces a checkpoint of its agent.
 	EvidenceCheckpoint EvidenceClass = 5
 )
 

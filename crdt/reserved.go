@@ -12,7 +12,6 @@ const FieldMergedInto Field = "~same"
 // Prefixes of the registers that belong to one system or agent of one site.
 const (
 	linkPrefix     = "~link/"
-	amendPrefix    = "~amend/"
 	numberPrefix   = "~number/"
 	cutoffPrefix   = "~cutoff/"
 	absentPrefix   = "~absent/"
@@ -35,20 +34,8 @@ func LinkField(site Site, system string) Field {
 // LinkOf returns the site and system whose link register is f.
 func (f Field) LinkOf() (site Site, system string, ok bool) { return f.systemAfter(linkPrefix) }
 
-// AmendmentsField returns the register in which a record carries changes to the checkpoints in the
-// link registers of several records. It is sealed like them.
-func AmendmentsField(site Site, system string) Field {
-	return amendPrefix + Field(site) + "/" + Field(system)
-}
-
-// AmendmentsOf returns the site and system whose amendments f holds.
-func (f Field) AmendmentsOf() (site Site, system string, ok bool) { return f.systemAfter(amendPrefix) }
-
-// IsPrivate reports whether f is a register for links or for their amendments, whose values only their
-// author needs.
-func (f Field) IsPrivate() bool {
-	return strings.HasPrefix(string(f), linkPrefix) || strings.HasPrefix(string(f), amendPrefix)
-}
+// IsPrivate reports whether f is a link register, whose value only its author needs.
+func (f Field) IsPrivate() bool { return strings.HasPrefix(string(f), linkPrefix) }
 
 // NumberField returns the register in which a system publishes its number and URL of a record, as a
 // list of two texts. Every member can read it.
@@ -140,7 +127,7 @@ func (f Field) Owner() (Site, bool) {
 	if !f.Reserved() {
 		return "", false
 	}
-	for _, prefix := range [...]string{linkPrefix, amendPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, headPrefix, loadPrefix} {
+	for _, prefix := range [...]string{linkPrefix, tombstonePrefix, erasureReportPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix, unsharedPrefix, headPrefix, loadPrefix} {
 		if site, _, ok := f.systemAfter(prefix); ok {
 			return site, true
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/operator"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -67,17 +66,10 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 		return nil, err
 	}
 	if t.Self.Superseded != 0 { // store the state, but discard all other effects
-		_, err := finish(t)
+		_, err := t.Finish()
 		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
 	}
 	if err := schedule(t, ev); err != nil {
-		return nil, err
-	}
-	return finish(t)
-}
-
-func finish(t *txn.Txn) ([]effect.Effect, error) {
-	if err := record.PublishAmendments(t); err != nil {
 		return nil, err
 	}
 	return t.Finish()

@@ -111,9 +111,6 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 	}
 	for i, name := range []crdt.Site{"acme", "globex"} {
 		s := w.addSite(name, seed+uint64(i), caps, faults...)
-		if seed%4 < 2 { // few steps have several records
-			s.cfg.UnbatchedCheckpoints = -1
-		}
 		s.restart()
 	}
 	return w

@@ -57,9 +57,6 @@ func newAgent(w *world, site crdt.Site, systems []*system, skew time.Duration) *
 		Site: site, Agent: agentName, Pacts: map[crdt.Pact]*pact.Pact{scenario.PactName: w.config.Pact},
 		Systems: map[string]model.System{}, BackoffMax: 4 * time.Second, HeadInterval: headInterval,
 	}}
-	if w.seed%2 == 0 { // few steps have enough records for a batch
-		a.cfg.UnbatchedCheckpoints = -1
-	}
 	a.setKeys(0)
 	for _, sys := range systems {
 		sys.agent = a

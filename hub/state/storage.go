@@ -158,9 +158,7 @@ func (mg *merger) checkStorage(rec *record, op *crdt.Op) Reason {
 	reg := mg.register(rec, op.Key.Field)
 	orphan := !rec.exists() || !rec.created && !mg.isComplete(rec, op.Key.Field)
 	privileged := op.Key.Record == crdt.LeaseRecord() || reg != nil && isDelete(rec, op) || rec.exists() && op.Key.Field.IsTombstone() || rec.erased
-	// A smaller batch of amendments omits those that moved to earlier ops, which a full site has not stored.
-	_, _, amends := op.Key.Field.AmendmentsOf()
-	if reg != nil && (!amends || u.Code == "") && !rec.erased && mg.replacesWithoutConflict(rec, reg, op) {
+	if reg != nil && !rec.erased && mg.replacesWithoutConflict(rec, reg, op) {
 		privileged = privileged || size < reg.size
 		if p.owner(reg) == u && !rec.keepsHistory(&op.Key) {
 			size -= reg.size

@@ -216,16 +216,6 @@ func TestHostileMemberIsLimitedAndRecovers(t *testing.T) {
 	l.reload()
 }
 
-// An op that shrinks a batch of amendments relies on earlier ops, which have the amendments that it omits.
-func TestFullMemberKeepsItsAmendments(t *testing.T) {
-	l := newStorageLog(t, pact.Limits{MemberStoredBytes: 100_000})
-	batch := key(1, crdt.AmendmentsField("acme", "desk"))
-	l.want(l.setLife("acme", 1, crdt.Lifecycle{}), "", "a create")
-	l.want(l.write("acme", batch, 1000), "", "a batch")
-	l.fillWithTickets("acme", 2, quota.CodeMember)
-	l.want(l.write("acme", batch, 1), quota.CodeMember, "an emptied batch")
-}
-
 func TestHostileOverwritesAndConflictsAreLimited(t *testing.T) {
 	const limit = 100_000
 	for name, c := range map[string]struct {

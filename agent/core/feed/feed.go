@@ -156,9 +156,6 @@ func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, usage *i
 	if err != nil || !received.Erased() {
 		return err
 	}
-	if _, _, amends := key.Field.AmendmentsOf(); amends { // it carries the checkpoints of other records
-		return processOwnedRegister(t, r, arrival{})
-	}
 	if !changed {
 		return nil
 	}
@@ -300,9 +297,6 @@ func processOwnedRegister(t *txn.Txn, r *crdt.Register, a arrival) error {
 	}
 	if links.IsAbsence(key.Field) {
 		return links.ReceiveAbsence(t, key)
-	}
-	if site, system, ok := key.Field.AmendmentsOf(); ok && isOfEarlierRun(t, r, site, system) {
-		return record.ReceiveAmendments(t, system, key.Record)
 	}
 	if _, _, numbers := key.Field.NumberOf(); numbers && a.changed {
 		if err := links.RetryUnmatched(t, key); err != nil {

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -54,13 +53,7 @@ type Config struct {
 	// HeadInterval is the time from a change of a pact's state to the head that reports it, and so
 	// the least time between two heads. If it is 0, the agent emits no heads.
 	HeadInterval time.Duration
-	// UnbatchedCheckpoints is how many checkpoints of a system get an op of their own before a step puts
-	// the others into a batch. The default is 2. Tests with few records set it to -1, for none.
-	UnbatchedCheckpoints int
 }
-
-// UnbatchedCheckpointsOrDefault returns the effective value of UnbatchedCheckpoints.
-func (c *Config) UnbatchedCheckpointsOrDefault() int { return cmp.Or(c.UnbatchedCheckpoints, 2) }
 
 // System is the configuration of one business system that the agent syncs.
 type System struct {

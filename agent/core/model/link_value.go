@@ -11,7 +11,7 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// checkpointVersion is the format of checkpoints and of batches of amendments.
+// checkpointVersion is the format of checkpoints.
 const checkpointVersion = 1
 
 // Link is the value of a link register without its checkpoint.
@@ -133,7 +133,7 @@ func IsNullLink(keys *keyring.Keyring, r *crdt.Register) bool {
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// IsCheckpointOp reports whether an op only replaces or amends checkpoints. Other sites cannot
+// IsCheckpointOp reports whether an op only replaces a checkpoint. Other sites cannot
 // open its value, so it carries a mark.
 func IsCheckpointOp(op *crdt.Op) bool {
 	return op.Evidence.Class == crdt.EvidenceCheckpoint && op.Key.Field.IsPrivate()

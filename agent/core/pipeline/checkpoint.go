@@ -77,7 +77,7 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 		return nil
 	}
 	published, err := record.LoadCheckpoint(t, rc)
-	saved := published.Current
+	saved := published.Checkpoint
 	if err != nil || saved == nil || unchanged && !saved.IsMissing() {
 		return err
 	}
@@ -112,23 +112,10 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 	if current.Copies, err = keylessCopies(t, rc); err != nil {
 		return err
 	}
-	return publishCheckpoint(t, rc, &published, current)
-}
-
-// publishCheckpoint publishes c as an amendment or in the link register.
-func publishCheckpoint(t *txn.Txn, rc *record.Context, old *record.Published, c *model.Checkpoint) error {
-	link := &old.Link
-	// An amendment names the op of the link, whose ID may change until the hub has accepted it.
-	if a, ok := c.AmendmentTo(old.InLink, link.Op.ID()); ok && !link.Origin.IsZero() && old.Exempt == rc.Shadow.Exempt {
-		if added, err := record.AddAmendment(t, rc.System, rc.Shadow, a); err != nil || added {
-			return err
-		}
-	}
-	rc.Shadow.Carrier = crdt.RecordID{}
-	t.MarkShadowDirty(rc.System, rc.Shadow)
+	link := &published.Link
 	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
-	_, err := record.Overwrite(t, link, record.OpSpec{
-		Key: link.Op.Key, Value: c.LinkValue(model.LinkOf(rc.Shadow)), Private: true, System: rc.System,
+	_, err = record.Overwrite(t, link, record.OpSpec{
+		Key: link.Op.Key, Value: current.LinkValue(model.LinkOf(rc.Shadow)), Private: true, System: rc.System,
 		When: plan.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCheckpoint},
 	})
 	return err

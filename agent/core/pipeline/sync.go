@@ -41,9 +41,6 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if revoked, err := lifecycle.RevokeIfUpserted(t, rc); err != nil || revoked {
 		return err
 	}
-	if err := record.RecoverAmendments(t, rc.System, rc.Shadow); err != nil {
-		return err
-	}
 	if usable, err := screenRead(t, rc); err != nil {
 		return err
 	} else if !usable {

@@ -132,11 +132,8 @@ func SetRegister(t *txn.Txn, rc *Context, f crdt.Field, val value.Value) error {
 // Published is what the pact has about a record's link.
 type Published struct {
 	Link crdt.Register
-	// InLink is the checkpoint in Link, and Current is that checkpoint with its amendment. Both are nil if
-	// Link does not name this local record.
-	InLink, Current *model.Checkpoint
-	// Exempt is the flag of that name in Link.
-	Exempt bool
+	// Checkpoint is nil if Link does not name this local record.
+	Checkpoint *model.Checkpoint
 }
 
 // LoadCheckpoint returns the record's link register and its checkpoint.
@@ -146,8 +143,7 @@ func LoadCheckpoint(t *txn.Txn, rc *Context) (p Published, err error) {
 	}
 	link, unreadable := t.LinkKey().Open(&p.Link.Op)
 	if l := model.ParseLink(link); unreadable == nil && !l.Unlinked && l.Key == rc.Shadow.Key {
-		p.InLink, p.Exempt = model.DecodeCheckpoint(link), l.Exempt
-		p.Current, err = ApplyAmendment(t, rc.System, rc.Shadow, p.InLink, p.Link.Op.ID())
+		p.Checkpoint = model.DecodeCheckpoint(link)
 	}
 	return p, err
 }
@@ -161,6 +157,6 @@ func SavedCheckpoint(t *txn.Txn, rc *Context) (*model.Checkpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	rc.checkpoint = cmp.Or(p.Current, &model.Checkpoint{})
+	rc.checkpoint = cmp.Or(p.Checkpoint, &model.Checkpoint{})
 	return rc.checkpoint, nil
 }

@@ -12,7 +12,6 @@ package txn
 import (
 	"cmp"
 	"errors"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -56,7 +55,6 @@ type Txn struct {
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	journal journal.Batch
 	offers  []Offer
-	batches map[string]*model.AmendmentBatch // by system
 
 	bound struct { // the last result of SystemsOf
 		pact    crdt.Pact
@@ -119,28 +117,6 @@ func (t *Txn) RequestPublish(name crdt.Pact, rewind bool) {
 	}
 	if _, requested := t.publish[name]; rewind || !requested {
 		t.publish[name] = rewind
-	}
-}
-
-// AmendmentBatch returns the step's batch for a system. Package record fills and publishes it.
-func (t *Txn) AmendmentBatch(system string) *model.AmendmentBatch {
-	if t.batches == nil {
-		t.batches = map[string]*model.AmendmentBatch{}
-	}
-	if t.batches[system] == nil {
-		t.batches[system] = new(model.AmendmentBatch)
-	}
-	return t.batches[system]
-}
-
-// AmendmentBatches returns the results of AmendmentBatch, ordered by system.
-func (t *Txn) AmendmentBatches() iter.Seq2[string, *model.AmendmentBatch] {
-	return func(yield func(string, *model.AmendmentBatch) bool) {
-		for _, system := range slices.Sorted(maps.Keys(t.batches)) {
-			if !yield(system, t.batches[system]) {
-				return
-			}
-		}
 	}
 }
 

@@ -23,9 +23,6 @@ func encodeRecord(r *Record) *agentv1.Shadow {
 		Binding: r.Binding, Rules: r.Rules, KeySpace: r.KeySpace, FieldSerial: int64(r.FieldSerial),
 		Fields: make([]*agentv1.ShadowField, 0, r.Fields.Len()),
 	}
-	if !r.Carrier.IsZero() {
-		m.Carrier = r.Carrier[:]
-	}
 	if r.IsFollower() {
 		m.Followed, m.FollowedSystem = r.Follows.Record[:], r.Follows.System
 	}
@@ -61,9 +58,6 @@ func decodeRecord(d *table.Decoder, m *agentv1.Shadow) *Record {
 	}
 	if m.State >= uint32(numStates) {
 		d.Fail("unknown lifecycle state")
-	}
-	if len(m.Carrier) > 0 {
-		r.Carrier = d.ID(m.Carrier)
 	}
 	if len(m.Followed) > 0 {
 		r.Follows = Followed{d.ID(m.Followed), m.FollowedSystem}

@@ -134,8 +134,6 @@ type Record struct {
 	// FieldSerial is the highest of connectors.Record.FieldSerials as last read, or 0 if unknown. A
 	// field with a higher serial was added to the system since.
 	FieldSerial int
-	// Carrier is the record whose register has the amendment to this record's checkpoint, or zero.
-	Carrier crdt.RecordID
 	// Follows is set for a follower. Its ID then is a placeholder, which has no register but the link.
 	Follows Followed
 	Fields  SortedMap[crdt.Field, Field]

@@ -45,7 +45,7 @@ func TestRowsRoundTrip(t *testing.T) {
 		Unshared:   UnsharedOneWay,
 		Reverting:  "r",
 	})
-	r.Rules, r.Carrier, r.Partial = "\xff", crdt.RecordID{3}, true
+	r.Rules, r.Partial = "\xff", true
 	r.Fields.Set("owner", Field{Observed: "\x01\xff", Person: PersonKept, PartnerHasOwn: true})
 	r.Fields.Set("with another source", Field{Version: Version{Origin: crdt.Position{Epoch: 6}}})
 	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})

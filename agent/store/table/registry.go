@@ -91,9 +91,6 @@ var (
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
 
-	// agent/core/record
-	RecoveredCarriers = defineRefs('3', "recovered carriers", system, record)
-
 	// agent/core/refs
 	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), text("referring system"), text("referring record"))
 	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)

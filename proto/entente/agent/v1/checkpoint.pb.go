@@ -110,67 +110,6 @@ func (x *Checkpoint) GetFormat() uint32 {
 	return 0
 }
 
-// Amendment has the fields in which a record's checkpoint differs from the one in its link register.
-type Amendment struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Link          uint64                 `protobuf:"fixed64,1,opt,name=link" json:"link,omitempty"`            // hash of the ID of that register's op
-	Hashes        []uint64               `protobuf:"fixed64,2,rep,packed,name=hashes" json:"hashes,omitempty"` // as in Checkpoint
-	Stamps        []int64                `protobuf:"zigzag64,3,rep,packed,name=stamps" json:"stamps,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Amendment) Reset() {
-	*x = Amendment{}
-	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[1]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Amendment) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Amendment) ProtoMessage() {}
-
-func (x *Amendment) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[1]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Amendment.ProtoReflect.Descriptor instead.
-func (*Amendment) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_checkpoint_proto_rawDescGZIP(), []int{1}
-}
-
-func (x *Amendment) GetLink() uint64 {
-	if x != nil {
-		return x.Link
-	}
-	return 0
-}
-
-func (x *Amendment) GetHashes() []uint64 {
-	if x != nil {
-		return x.Hashes
-	}
-	return nil
-}
-
-func (x *Amendment) GetStamps() []int64 {
-	if x != nil {
-		return x.Stamps
-	}
-	return nil
-}
-
 // Respelling pairs a local set element with the pact's element that it represents.
 type Checkpoint_Respelling struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -182,7 +121,7 @@ type Checkpoint_Respelling struct {
 
 func (x *Checkpoint_Respelling) Reset() {
 	*x = Checkpoint_Respelling{}
-	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[1]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -194,7 +133,7 @@ func (x *Checkpoint_Respelling) String() string {
 func (*Checkpoint_Respelling) ProtoMessage() {}
 
 func (x *Checkpoint_Respelling) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_checkpoint_proto_msgTypes[1]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -241,11 +180,7 @@ const file_entente_agent_v1_checkpoint_proto_rawDesc = "" +
 	"\n" +
 	"Respelling\x12\x14\n" +
 	"\x05local\x18\x01 \x01(\tR\x05local\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"O\n" +
-	"\tAmendment\x12\x12\n" +
-	"\x04link\x18\x01 \x01(\x06R\x04link\x12\x16\n" +
-	"\x06hashes\x18\x02 \x03(\x06R\x06hashes\x12\x16\n" +
-	"\x06stamps\x18\x03 \x03(\x12R\x06stampsBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x04text\x18\x02 \x01(\tR\x04textBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_checkpoint_proto_rawDescOnce sync.Once
@@ -259,14 +194,13 @@ func file_entente_agent_v1_checkpoint_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_checkpoint_proto_rawDescData
 }
 
-var file_entente_agent_v1_checkpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_entente_agent_v1_checkpoint_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
 var file_entente_agent_v1_checkpoint_proto_goTypes = []any{
 	(*Checkpoint)(nil),            // 0: entente.agent.v1.Checkpoint
-	(*Amendment)(nil),             // 1: entente.agent.v1.Amendment
-	(*Checkpoint_Respelling)(nil), // 2: entente.agent.v1.Checkpoint.Respelling
+	(*Checkpoint_Respelling)(nil), // 1: entente.agent.v1.Checkpoint.Respelling
 }
 var file_entente_agent_v1_checkpoint_proto_depIdxs = []int32{
-	2, // 0: entente.agent.v1.Checkpoint.respelled:type_name -> entente.agent.v1.Checkpoint.Respelling
+	1, // 0: entente.agent.v1.Checkpoint.respelled:type_name -> entente.agent.v1.Checkpoint.Respelling
 	1, // [1:1] is the sub-list for method output_type
 	1, // [1:1] is the sub-list for method input_type
 	1, // [1:1] is the sub-list for extension type_name
@@ -285,7 +219,7 @@ func file_entente_agent_v1_checkpoint_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_checkpoint_proto_rawDesc), len(file_entente_agent_v1_checkpoint_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   3,
+			NumMessages:   2,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1369,7 +1369,6 @@ type Shadow struct {
 	FieldSerial    int64                  `protobuf:"varint,14,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`         // highest field serial as last read
 	Fields         []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                       // sorted by name
 	Partial        bool                   `protobuf:"varint,16,opt,name=partial" json:"partial,omitempty"`                                    // the last read lacked a field that was synced before
-	Carrier        []byte                 `protobuf:"bytes,17,opt,name=carrier" json:"carrier,omitempty"`                                     // the record whose register has the amendment to this record's checkpoint
 	Rules          string                 `protobuf:"bytes,18,opt,name=rules" json:"rules,omitempty"`                                         // digests of the rules of that binding revision
 	Sources        []*Shadow_Source       `protobuf:"bytes,19,rep,name=sources" json:"sources,omitempty"`                                     // of the fields' versions
 	Followed       []byte                 `protobuf:"bytes,30,opt,name=followed" json:"followed,omitempty"`                                   // the shared record that a follower follows
@@ -1518,13 +1517,6 @@ func (x *Shadow) GetPartial() bool {
 		return x.Partial
 	}
 	return false
-}
-
-func (x *Shadow) GetCarrier() []byte {
-	if x != nil {
-		return x.Carrier
-	}
-	return nil
 }
 
 func (x *Shadow) GetRules() string {
@@ -3444,7 +3436,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\fOutboxAuthor\x12%\n" +
 	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
 	"\fOutboxRecord\x12\x1c\n" +
-	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\x8b\x06\n" +
+	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xf1\x05\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -3465,8 +3457,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
 	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
 	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\x12\x18\n" +
-	"\apartial\x18\x10 \x01(\bR\apartial\x12\x18\n" +
-	"\acarrier\x18\x11 \x01(\fR\acarrier\x12\x14\n" +
+	"\apartial\x18\x10 \x01(\bR\apartial\x12\x14\n" +
 	"\x05rules\x18\x12 \x01(\tR\x05rules\x129\n" +
 	"\asources\x18\x13 \x03(\v2\x1f.entente.agent.v1.Shadow.SourceR\asources\x12\x1a\n" +
 	"\bfollowed\x18\x1e \x01(\fR\bfollowed\x12'\n" +
