@@ -17,6 +17,9 @@ type Record struct {
 	// KeysKept means that most records are unchanged under their keys in this KeySpace, as after a table was
 	// rebuilt, so that no key counts as reused. The agent fills it in; a connector leaves it unset.
 	KeysKept bool
+	// Unchanged means that a row is as it was at the position from which a lost store is being rebuilt; see Capabilities.Log.
+	// The agent fills it in too.
+	Unchanged bool
 	// Number is the id that users see ("OPS-12"), or "" if that is Key.
 	Number string
 	// URL is the record's web page, or "".

@@ -44,6 +44,9 @@ type Write struct {
 	// For a Sink that is not a Source, every write has one, and a retry has the same.
 	// So does an update that adds to numbers, with Capabilities.IdempotentDeltas.
 	Correlation string
+	// ImpliedKey is set in a create if the agent needs Correlation only briefly, provided that the row gets this key. See
+	// Capabilities.Log.
+	ImpliedKey Key
 	// IfRevision makes the write fail with ClassConflict if the record has another
 	// revision. It is ignored unless Capabilities.Conditional is set.
 	IfRevision string

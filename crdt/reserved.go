@@ -156,6 +156,10 @@ func (f Field) systemAfter(prefix string) (site Site, system string, ok bool) {
 // older one sees the newer lease and stops.
 func LeaseRecord() RecordID { return RecordID([]byte("entente-lease-01")) }
 
+// TableRecord returns the ID of a pseudo-record of each record type. A link register of it stands for the links of all rows of a table
+// whose keys follow from those of their records.
+func TableRecord() RecordID { return RecordID([]byte("entente-table-01")) }
+
 // HeadField returns the register of [LeaseRecord] in which an agent publishes its head: a summary of
 // the state that it has received from the hub.
 func HeadField(site Site, agent AgentName) Field {

@@ -126,31 +126,6 @@ func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
 	globex.wantCommentsStillSync(b, manyEntries+2)
 }
 
-// newBulkWorld returns a world without histories in which acme has shared n records. They have the
-// same keys at both sites.
-func newBulkWorld(t *testing.T, seed uint64, n int) (w *world, keys []connectors.Key) {
-	caps := memory.All()
-	caps.History = false
-	w = newWorld(t, seed, caps)
-	for i := range n {
-		keys = append(keys, w.sites[0].createRecord("", fmt.Sprint("record ", i)))
-		w.runUntilIdle()
-	}
-	return w, keys
-}
-
-// editAtOnce sets a field of several records, and syncs them in one step.
-func (s *site) editAtOnce(keys []connectors.Key, field, text string) {
-	var items []connectors.Item
-	for _, key := range keys {
-		s.edit(key, field, text)
-		rec, err := s.conn.ReadOne(s.w.t.Context(), key)
-		s.w.must(err)
-		items = append(items, connectors.Item{Key: key, Revision: rec.Revision, Record: &rec})
-	}
-	s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: items, Current: true})
-}
-
 // Only the newest checkpoint distinguishes a value that the partner has replaced from one that a user has
 // set back. An older one would cause a conflict in the first case, and lose the edit in the second.
 func TestRebuiltStoreFindsNewestCheckpoints(t *testing.T) {

@@ -2,11 +2,15 @@ package core_test
 
 import (
 	"bytes"
+	"fmt"
 	"iter"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // prefetchSpy collects the keys of the stored shadows and registers that updates read without a Prefetch.
@@ -62,4 +66,29 @@ func TestBulkEditPrefetchesTheRowsOfItsRecords(t *testing.T) {
 			t.Errorf("%s: %d rows were prefetched for %d records, and %d others were read", name, len(spy.hinted), len(keys), len(spy.unhinted))
 		}
 	}
+}
+
+// newBulkWorld returns a world without histories in which acme has shared n records. They have the
+// same keys at both sites.
+func newBulkWorld(t *testing.T, seed uint64, n int) (w *world, keys []connectors.Key) {
+	caps := memory.All()
+	caps.History = false
+	w = newWorld(t, seed, caps)
+	for i := range n {
+		keys = append(keys, w.sites[0].createRecord("", fmt.Sprint("record ", i)))
+		w.runUntilIdle()
+	}
+	return w, keys
+}
+
+// editAtOnce sets a field of several records, and syncs them in one step.
+func (s *site) editAtOnce(keys []connectors.Key, field, text string) {
+	var items []connectors.Item
+	for _, key := range keys {
+		s.edit(key, field, text)
+		rec, err := s.conn.ReadOne(s.w.t.Context(), key)
+		s.w.must(err)
+		items = append(items, connectors.Item{Key: key, Revision: rec.Revision, Record: &rec})
+	}
+	s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: items, Current: true})
 }

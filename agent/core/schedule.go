@@ -47,6 +47,8 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		}
 	case event.Listed:
 		systems = []string{e.System}
+	case event.PositionLoaded:
+		systems = []string{e.System}
 	case event.Hinted:
 		systems = []string{e.System}
 	case event.Vanished:
@@ -102,6 +104,9 @@ func isReady(t *txn.Txn, system string) (bool, error) {
 // scheduleWork starts a system's due items, up to its capacity.
 func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
+		return err
+	}
+	if ready, err := links.AdvanceRecovery(t, system); err != nil || !ready {
 		return err
 	}
 	if err := links.AdvanceExisting(t, system, func() (bool, error) { return scan.IsBackfilling(t, system) }); err != nil {

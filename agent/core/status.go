@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -224,4 +225,13 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 		return false, err
 	}
 	return waits.IsWaiting(tx, system, waits.KeyItem(sh.Key), nowMillis)
+}
+
+// Query calls fn for a system outside of a step. What fn writes is discarded.
+func Query[T any](tx store.Tx, cfg *model.Config, system string, fn func(*txn.Txn, string) (T, error)) (out T, err error) {
+	t := txn.New(table.BufferOf(tx), cfg, 0)
+	if _, err := t.LoadIdentity(); err != nil {
+		return out, err
+	}
+	return fn(t, system)
 }

@@ -121,6 +121,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return waits.StartRestoreCheck(t, e.System)
 	case event.RestoreChecked:
 		return handleRestoreChecked(t, e)
+	case event.PositionLoaded:
+		return links.HandlePositionLoaded(t, e)
 	case event.Sampled:
 		return waits.HandleSampled(t, e)
 	case event.SyncRequested:

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -14,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handleVanished treats absent records as listed deletions. After a failover they may have been lost instead, so a
-// brake holds them, unless the check of a restored table does.
+// handleVanished treats absent records as listed deletions. After a failover they may have been lost instead, and after a
+// lost store never have been created, so a brake holds them, unless the check of a restored table does.
 func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if t.PactOf(e.System) == nil {
 		return nil
@@ -24,7 +25,13 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	if err != nil {
 		return err
 	}
-	if e.Restored && !checking {
+	doubtful := e.Restored
+	for i := 0; i < len(e.Keys) && !doubtful && !e.Logged; i++ {
+		if doubtful, err = links.IsPresumed(t, e.System, e.Keys[i]); err != nil {
+			return err
+		}
+	}
+	if doubtful && !checking {
 		if err := waits.EngageOutgoing(t, e.System, model.BrakeDeleteOut); err != nil {
 			return err
 		}
@@ -37,8 +44,11 @@ func handleVanished(t *txn.Txn, e event.Vanished) error {
 	return nil
 }
 
-// handleRestoreChecked ends the check of a restored table once every listed or absent row has been read.
+// handleRestoreChecked ends the check of a restored table, or its recovery, once every listed or absent row has been read.
 func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
+	if err := links.EndRecovery(t, e.System, e.BeganMillis); err != nil {
+		return err
+	}
 	since, err := waits.RestoreCheckStart(t.Tx, e.System)
 	if err != nil || since == 0 {
 		return err

@@ -110,7 +110,7 @@ func addLocalCopy(t *txn.Txn, p plan, system *System, deleteLocal bool) error {
 }
 
 func addRemoteCopies(t *txn.Txn, p plan) error {
-	registers, err := inbox.OfRecord(t.Tx, p.key)
+	linked, err := inbox.LinksOf(t.Tx, p.key)
 	if err != nil {
 		return err
 	}
@@ -119,9 +119,13 @@ func addRemoteCopies(t *txn.Txn, p plan) error {
 		return err
 	}
 	terms := t.Config.Pacts[p.key.Pact]
-	for _, r := range registers {
-		site, system, ok := r.Op.Key.Field.LinkOf()
-		if !ok || t.IsOwnAuthor(r.Op.Author) || !terms.IsMember(site) {
+	for _, f := range linked {
+		r, err := inbox.Register(t.Tx, p.key.Sibling(f))
+		if err != nil {
+			return err
+		}
+		site, system, ok := f.LinkOf()
+		if !ok || t.IsOwnAuthor(r.Op.Author) || site == t.Config.Site && t.PactOf(system) != nil && r.IsZero() || !terms.IsMember(site) {
 			continue
 		}
 		c := &adminv1.PlannedCopy{Site: string(site), System: system, Action: adminv1.PlannedCopy_ACTION_TASK}

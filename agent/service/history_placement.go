@@ -27,7 +27,7 @@ func (s *HistoryService) systemsToShow(tx store.Tx, key crdt.Key) ([]*System, er
 	if len(systems) == len(linked) {
 		return systems, nil
 	}
-	links, err := inbox.FieldsOf(tx, key, func(f crdt.Field) bool { _, _, ok := f.LinkOf(); return ok })
+	links, err := inbox.LinksOf(tx, key)
 	if err != nil {
 		return nil, err
 	}

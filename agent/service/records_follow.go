@@ -110,15 +110,16 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 	if _, err := t.LoadIdentity(); err != nil || len(o.to.Pact.Members) > 2 {
 		return false, err
 	}
-	fields, err := inbox.FieldsOf(tx, record, func(f crdt.Field) bool { _, _, ok := f.LinkOf(); return ok })
+	fields, err := inbox.LinksOf(tx, record)
 	if err != nil {
 		return false, err
 	}
+	published := len(fields)
 	for _, own := range s.env.SystemsFor(record) { // their links may not have reached the hub
 		fields = append(fields, crdt.LinkField(s.env.Site, own.Name))
 	}
 	unclaimed := o.to.Binding().Role() != model.RoleDesk
-	for _, f := range fields {
+	for i, f := range fields {
 		r, err := t.DesiredRegister(record.Sibling(f))
 		if err != nil {
 			return false, err
@@ -126,7 +127,7 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 		site, system, _ := f.LinkOf()
 		link, _ := links.Open(t, &r)
 		former := site == s.env.Site && system == o.to.Name && link.Key == key
-		if !r.IsZero() && !former && shadow.SystemName(site, system) != o.System {
+		if (i < published || !r.IsZero()) && !former && shadow.SystemName(site, system) != o.System {
 			return false, nil
 		}
 		unclaimed = unclaimed || former

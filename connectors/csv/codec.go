@@ -83,7 +83,7 @@ func parseInteger(s string) (value.Value, bool) {
 }
 
 func parseRef(s string) (value.Value, bool) {
-	return value.Text(string(sqlkit.JoinKey([]string{s}))), true
+	return value.Text(string(connectors.JoinKey([]string{s}))), true
 }
 
 func formatRef(v value.Value) (string, bool) {

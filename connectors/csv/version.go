@@ -340,7 +340,7 @@ func (v *version) keyOf(row *sheet.Row, cells []string) (connectors.Key, bool) {
 }
 
 func joinKey(parts []string) (connectors.Key, bool) {
-	key := sqlkit.JoinKey(parts)
+	key := connectors.JoinKey(parts)
 	return key, len(key) <= maxKeyBytes && !slices.ContainsFunc(parts, func(p string) bool { return strings.TrimSpace(p) == "" })
 }
 

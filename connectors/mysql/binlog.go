@@ -28,6 +28,7 @@ type binlogTable struct {
 	conn   *connection
 	signal chan struct{} // wakes Watch
 	drops  dropSearch
+	replay replay
 
 	mu           sync.Mutex // held during Changes
 	subscription *subscription
@@ -53,7 +54,7 @@ type binlogCursor struct {
 // Capabilities implements connectors.Object.
 func (t *binlogTable) Capabilities() connectors.Capabilities {
 	c := t.Table.Capabilities()
-	c.DeleteEvidence = true
+	c.Log, c.DeleteEvidence = true, true
 	return c
 }
 

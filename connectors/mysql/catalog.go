@@ -25,7 +25,7 @@ type dialect struct {
 
 // An index has at most 3072 bytes.
 const createCorrelations = "CREATE TABLE IF NOT EXISTS " + sqltable.CorrelationsTable + ` (owner varbinary(128), row_key varbinary(2800),
-	correlation varbinary(1024) NOT NULL, PRIMARY KEY (owner, row_key), KEY (correlation(32))) ENGINE = InnoDB ROW_FORMAT = DYNAMIC`
+	correlation mediumblob NOT NULL, PRIMARY KEY (owner, row_key), KEY (correlation(32))) ENGINE = InnoDB ROW_FORMAT = DYNAMIC`
 
 func (dialect) Syntax() sqltable.Syntax {
 	return sqltable.Syntax{

@@ -164,7 +164,7 @@ func (r row) key(first, n int) connectors.Key {
 	for _, v := range r[first : first+n] {
 		parts = append(parts, string(v))
 	}
-	return sqlkit.JoinKey(parts)
+	return connectors.JoinKey(parts)
 }
 
 // query runs one statement with arguments in text format.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -59,8 +60,17 @@ func (tx *transaction) Correlated(ctx context.Context, owner string, correlation
 func (tx *transaction) Entries(ctx context.Context, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
 	// A subquery per key uses the index even before the table has statistics.
 	sql := "SELECT k, (SELECT correlation FROM " + tx.table.correlations + " WHERE owner = $1 AND row_key = k) FROM unnest($2::text[]) k"
-	entries := make(sqlkit.Entries, len(keys))
-	err := tx.forEach(ctx, sql, []string{owner, textArray(keys)}, func(r row) error {
+	return tx.queryEntries(ctx, sql, owner, textArray(keys))
+}
+
+func (tx *transaction) ListEntries(ctx context.Context, owner string, limit int) (sqlkit.Entries, error) {
+	return tx.queryEntries(ctx, "SELECT row_key, correlation FROM "+tx.table.correlations+" WHERE owner = $1 LIMIT $2", owner, strconv.Itoa(limit))
+}
+
+// queryEntries runs a query for row keys and their correlations, which may be NULL.
+func (tx *transaction) queryEntries(ctx context.Context, sql string, params ...string) (sqlkit.Entries, error) {
+	entries := sqlkit.Entries{}
+	err := tx.forEach(ctx, sql, params, func(r row) error {
 		if r[1] != nil {
 			entries[connectors.Key(r[0])] = r.text(1)
 		}

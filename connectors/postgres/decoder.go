@@ -229,7 +229,7 @@ func tupleKey(indexes []int, t, old tuple) connectors.Key {
 		}
 		parts = append(parts, string(c.data))
 	}
-	return sqlkit.JoinKey(parts)
+	return connectors.JoinKey(parts)
 }
 
 // maxCommitDelay limits how long a transaction is assumed to take from reading the clock to logging its commit.

@@ -89,6 +89,8 @@ type logicalPosition struct {
 	// Publication identifies the table's membership in the publication.
 	Publication string `json:"publication"`
 	Timeline    string `json:"timeline"`
+	// Horizon is a transaction ID, with its epoch, before which all changes were listed. It is 0 until the stream was read to its end.
+	Horizon uint64 `json:"horizon,omitempty"`
 }
 
 // Changes implements connectors.Source.
@@ -112,7 +114,7 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 			at.Scanning, at.After, page.More, page.UnlistedDeletes = false, "", true, true
 		}
 	} else {
-		page, at.position, err = t.follow(ctx, q, at)
+		page, at, err = t.follow(ctx, q, at)
 	}
 	if err == nil {
 		err = t.saveIdentity(ctx)
@@ -151,31 +153,59 @@ func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (a
 }
 
 // follow lists the next changes in the stream and returns the position after them.
-func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logicalPosition) (page connectors.Page, next position, err error) {
+func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logicalPosition) (page connectors.Page, _ logicalPosition, err error) {
 	if err := t.subscribe(ctx, at, q.Select); err != nil {
-		return page, next, err
+		return page, at, err
 	}
 	now, err := t.takeSnapshot(ctx)
 	if err != nil {
-		return page, next, err
+		return page, at, err
 	}
 	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, sqlkit.PageLimit(q))
 	if err != nil {
-		return page, next, err
+		return page, at, err
 	}
 	gap := slices.IndexFunc(logged, func(c loggedChange) bool { return c.Change.gap != "" && c.Position.LSN >= at.Scanned })
 	if gap > 0 { // list the changes before the gap first; the next call expires the cursor
 		logged, next, more = logged[:gap], logged[gap-1].Position, true
 	}
 	if err := t.awaitVisible(ctx, logged, now); err != nil {
-		return page, next, err
+		return page, at, err
 	}
 	if gap == 0 {
-		return page, next, sqlkit.ErrRewritten(logged[0].Change.gap)
+		return page, at, sqlkit.ErrRewritten(logged[0].Change.gap)
 	}
 	page.Items, err = t.items(ctx, q, t.echoes.remove(logged))
-	page.More = more
-	return page, next, err
+	if page.More, at.position = more, next; !more && next.LSN >= now.flushed {
+		at.Horizon = now.xmin
+	}
+	return page, at, err
+}
+
+// Unchanged reports, for each row, whether its last transaction precedes a cursor. That is also true of a missing row, because
+// Changes lists the deletes that the slot has.
+func (t *logicalTable) Unchanged(ctx context.Context, since connectors.Cursor, rows []connectors.Item) ([]bool, error) {
+	const op = "compare the transactions of"
+	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, since)
+	if err != nil {
+		return nil, err
+	}
+	l, err := t.Layout(ctx, nil)
+	if err != nil {
+		return nil, t.Fail(op, err)
+	}
+	now, err := t.takeSnapshot(ctx)
+	if err != nil {
+		return nil, t.Fail(op, err)
+	}
+	// A row's transaction ID has no epoch, so it is ordered only within 2^31 transactions. A frozen row may look newer than it is.
+	comparable := len(t.children) == 0 && l.timeline == at.Timeline && at.Horizon != 0 && now.xmin-at.Horizon < 1<<30
+	unchanged := make([]bool, len(rows))
+	for i, row := range rows {
+		xmin, _, _ := strings.Cut(row.Revision, ".")
+		unchanged[i] = row.Revision == "" || comparable && (parseUint([]byte(xmin))-at.Horizon)&(1<<31) != 0
+	}
+	return unchanged, nil
 }
 
 // subscribe makes t.subscription continue at a cursor's position.
@@ -225,17 +255,18 @@ func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel co
 // snapshot is the progress of the server at one moment.
 type snapshot struct {
 	flushed pglogrepl.LSN // the end of the WAL on disk
+	xmin    uint64        // all earlier transactions have ended; it includes the epoch
 	xmax    uint32        // this transaction and all later ones have not ended
 	running []uint32      // the earlier transactions that have not ended
 }
 
 func (t *logicalTable) takeSnapshot(ctx context.Context) (snapshot, error) {
-	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_flush_lsn(), pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)) FROM pg_current_snapshot() s")
+	rows, err := t.conn.query(ctx, "SELECT pg_current_wal_flush_lsn(), pg_snapshot_xmax(s), ARRAY(SELECT pg_snapshot_xip(s)), pg_snapshot_xmin(s) FROM pg_current_snapshot() s")
 	if err != nil {
 		return snapshot{}, err
 	}
 	xid := func(text []byte) uint32 { return uint32(parseUint(text)) } //nolint:gosec // drops the epoch
-	s := snapshot{flushed: parseLSN(rows[0][0]), xmax: xid(rows[0][1])}
+	s := snapshot{flushed: parseLSN(rows[0][0]), xmin: parseUint(rows[0][3]), xmax: xid(rows[0][1])}
 	for _, text := range parseTextArray(rows[0][2]) {
 		s.running = append(s.running, xid([]byte(text)))
 	}

@@ -59,7 +59,7 @@ func (t *table) Capabilities() connectors.Capabilities {
 	c.UniqueRevisions = true // transaction IDs are not reused
 	if t.logical() {
 		// An asynchronous commit reaches the WAL within three times wal_writer_delay.
-		c.DeleteEvidence, c.MaxStaleness = true, time.Second
+		c.Log, c.DeleteEvidence, c.MaxStaleness = true, true, time.Second
 	}
 	return c
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -108,6 +109,9 @@ func (e *erasure) advanceRecord(t *txn.Txn, reread bool) (waits bool, err error)
 		return false, err
 	}
 	for _, system := range systems {
+		if recovering, err := links.IsRecovering(t, system); err != nil || recovering && t.PactOf(system) != nil { // a row may turn out to be a copy
+			return true, err
+		}
 		if err := e.publishCopies(t, system); err != nil {
 			return false, err
 		}

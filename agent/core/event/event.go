@@ -95,10 +95,22 @@ type Vanished struct {
 	Keys      []connectors.Key
 	// Restored means that they were found after a connectors.Error with Restored, so they may be lost and not deleted.
 	Restored bool
+	// Logged means that the table is recovering, and that its log has changes of all of them since its position.
+	Logged bool
 }
 
 // Now implements Event.
 func (e Vanished) Now() int64 { return e.NowMillis }
+
+// PositionLoaded has the position that the database of a recovering table keeps. It is nil if there is none.
+type PositionLoaded struct {
+	NowMillis int64
+	System    string
+	Position  []byte
+}
+
+// Now implements Event.
+func (e PositionLoaded) Now() int64 { return e.NowMillis }
 
 // Restored reports that a table may have gone back in time, as when a dump is restored. It precedes all rows that
 // were read from the restored table. A listing of all rows and RestoreChecked follow.
@@ -110,7 +122,7 @@ type Restored struct {
 // Now implements Event.
 func (e Restored) Now() int64 { return e.NowMillis }
 
-// RestoreChecked reports that all rows of a restored table were listed, and that a search for absent rows has ended.
+// RestoreChecked reports that all rows of a restored or recovering table were listed, and that a search for absent rows has ended.
 // It is repeated while the core is still comparing them.
 type RestoreChecked struct {
 	NowMillis int64

@@ -233,6 +233,9 @@ func StartCreate(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 	if rc.Sys.Capabilities.Correlation {
 		w.Correlation = t.Correlation(rc.Pact, in.Record)
 	}
+	if w.ImpliedKey, err = links.ImpliedKey(t, rc.System, in.Record); err != nil {
+		return err
+	}
 	return intents.StartWrite(t, rc.System, rc.Attempts, in, w)
 }
 

@@ -150,16 +150,18 @@ func outOfScopeHold(t *txn.Txn, rc *record.Context, id crdt.RecordID, sibling st
 // all its systems, or its values would move rc.Rec out of this binding too, as those of a converted
 // lead do.
 func isRetired(t *txn.Txn, rc *record.Context, id crdt.RecordID, sibling string) (bool, error) {
-	registers, err := inbox.OfRecord(t.Tx, record.Key(rc.Pact, id, ""))
+	all, err := inbox.LinksOf(t.Tx, record.Key(rc.Pact, id, ""))
 	if err != nil {
 		return false, err
 	}
 	var left, linked bool
-	for i := range registers {
-		if _, _, ok := registers[i].Op.Key.Field.LinkOf(); ok {
-			null := model.IsNullLink(txn.Keys(t), &registers[i])
-			left, linked = left || null, linked || !null
+	for _, f := range all {
+		r, err := inbox.Register(t.Tx, record.Key(rc.Pact, id, f))
+		if err != nil {
+			return false, err
 		}
+		null := model.IsNullLink(txn.Keys(t), &r)
+		left, linked = left || null, linked || !null && (!r.IsZero() || f != crdt.LinkField(t.Config.Site, rc.System))
 	}
 	if abandoned := left && !linked; abandoned || sibling == "" {
 		return abandoned, nil

@@ -136,6 +136,11 @@ func pause(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
 	if err := waits.DropPass(t, rc.System, rc.Shadow.ID, ""); err != nil {
 		return err
 	}
+	if trigger == shadow.OnRemoteDelete { // nothing else shows a rebuilt store that the row was kept
+		if err := links.EmitIfMissing(t, rc.System, rc.Shadow); err != nil {
+			return err
+		}
+	}
 	return links.StopSyncing(t, rc.System, rc.Shadow.ID)
 }
 

@@ -276,15 +276,15 @@ func HoldWriteNotFound(t *txn.Txn, e event.Written, in *plan.Intent) error {
 // AbsentSince returns the time of the last report if the members' systems all report that they lack key's
 // record, other than by a merge. Otherwise it returns 0.
 func AbsentSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
-	all, err := inbox.FieldsOf(t.Tx, key, func(f crdt.Field) bool {
-		site, _, ok := f.LinkOf()
-		return ok && t.Config.Pacts[key.Pact].IsMember(site)
-	})
+	all, err := inbox.LinksOf(t.Tx, key)
 	if err != nil {
 		return 0, err
 	}
 	for _, link := range all {
 		site, system, _ := link.LinkOf()
+		if !t.Config.Pacts[key.Pact].IsMember(site) {
+			continue
+		}
 		r, err := t.DesiredRegister(key.Sibling(crdt.AbsenceField(site, system)))
 		if err != nil {
 			return 0, err

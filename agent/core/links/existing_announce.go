@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -147,8 +148,13 @@ func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
 	return true, update(t, system, func(st *state) { st.Finished = true })
 }
 
-// MayRead reports whether a system may process its records. Only a table whose turn has not come may not.
+// MayRead reports whether a system may process its records. Only a table may not, until its links are restored and its turn has come.
 func MayRead(t *txn.Txn, system string) (bool, error) {
+	if t.Config.Systems[system].Capabilities.Table {
+		if st, err := waits.LoadSystemState(t.Tx, system); err != nil || st.Generation != t.Self.Generation {
+			return false, err
+		}
+	}
 	if !t.PactOf(system).PrimaryKey {
 		return true, nil
 	}

@@ -73,8 +73,11 @@ func load(t *txn.Txn, system string, id crdt.RecordID) (model.Link, error) {
 	return l, err
 }
 
-// Emit publishes a record's local key in its sealed link register.
+// Emit publishes a record's local key in its sealed link register, unless the link is implied.
 func Emit(t *txn.Txn, system string, sh *shadow.Record) error {
+	if implied, err := isImplied(t, system, sh); err != nil || implied {
+		return err
+	}
 	return EmitLinkValue(t, system, sh.ID, model.LinkOf(sh).Value())
 }
 

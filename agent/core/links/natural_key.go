@@ -50,22 +50,27 @@ func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.
 
 // naturalKeyIn is sharedNaturalKey for the registers that load returns.
 func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (crdt.Register, error)) (natural crdt.RecordID, ok bool, err error) {
-	if len(p.Key) == 0 {
-		return natural, false, nil
+	values, ok, err := keyValues(t, p, id, load)
+	if err != nil || !ok {
+		return natural, false, err
 	}
-	values := make([]value.Value, 0, len(p.Key))
+	return t.NaturalID(p, values), true, nil
+}
+
+// keyValues is naturalKeyIn for the values of the key.
+func keyValues(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (crdt.Register, error)) (values []value.Value, ok bool, err error) {
 	for _, f := range p.Key {
 		r, err := load(record.Key(p, id, f))
 		if err != nil {
-			return natural, false, err
+			return nil, false, err
 		}
 		val, ok := txn.ReadableValue(t, p, &r)
 		if !ok || val.IsNull() {
-			return natural, false, nil
+			return nil, false, nil
 		}
 		values = append(values, val)
 	}
-	return t.NaturalID(p, values), true, nil
+	return values, len(values) > 0, nil
 }
 
 // IndexNaturalKey indexes a record by its natural key if r is part of that key. Most records

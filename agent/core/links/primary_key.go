@@ -78,12 +78,17 @@ func matchByPrimaryKey(t *txn.Txn, rc *record.Context, natural crdt.RecordID) (i
 		}
 	}
 	for n := int64(0); ; n++ {
-		id = t.NaturalID(rc.Pact, []value.Value{value.Bytes(natural[:]), value.Text(string(t.Config.Site)), value.Text(rc.System), value.Int(n)})
+		id = rowID(t, rc.Pact, natural, t.Config.Site, rc.System, n)
 		life, err := txn.DesiredID(t, record.Key(rc.Pact, id, crdt.FieldLifecycle))
 		if err != nil || life.IsZero() {
 			return id, false, err
 		}
 	}
+}
+
+// rowID returns the ID of the row with a primary key that a table shares after n others with that key.
+func rowID(t *txn.Txn, p *pact.Pact, natural crdt.RecordID, site crdt.Site, system string, n int64) crdt.RecordID {
+	return t.NaturalID(p, []value.Value{value.Bytes(natural[:]), value.Text(string(site)), value.Text(system), value.Int(n)})
 }
 
 // LocalKeyID returns the natural ID of a local record's key. ok is false if the pact has no key or the record

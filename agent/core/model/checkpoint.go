@@ -29,6 +29,8 @@ type Checkpoint struct {
 	Copies []string
 	// Respelled lists the set elements that the system spells differently from the pact.
 	Respelled []Respelling
+	// Positional means that the checkpoint was not published, but follows from the position of a table.
+	Positional bool
 }
 
 // Respelling pairs a local set element with the pact's element that it represents.

@@ -38,14 +38,17 @@ func currentCheckpoint(t *txn.Txn, rc *record.Context) (*model.Checkpoint, error
 	return c, nil
 }
 
-// emitFirstCheckpoint emits a record's link, with the checkpoint of its shadow.
+// emitFirstCheckpoint emits a record's link, with the checkpoint of its shadow if the system needs one.
 func emitFirstCheckpoint(t *txn.Txn, rc *record.Context) error {
+	rc.LinkDue, rc.Checkpointed = false, true
+	if t.KeepsPosition(rc.System) {
+		return links.Emit(t, rc.System, rc.Shadow)
+	}
 	first, err := currentCheckpoint(t, rc)
 	if err != nil {
 		return err
 	}
 	first.Respelled = listRespellings(rc)
-	rc.LinkDue, rc.Checkpointed = false, true
 	return links.EmitLinkValue(t, rc.System, rc.Shadow.ID, first.LinkValue(model.LinkOf(rc.Shadow)))
 }
 
@@ -76,7 +79,13 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 	if unchanged && rc.Checkpointed {
 		return nil
 	}
+	if t.KeepsPosition(rc.System) {
+		return updateLink(t, rc, before, force)
+	}
 	published, err := record.LoadCheckpoint(t, rc)
+	if err == nil && published.Link.IsZero() && rc.Sys.Capabilities.Table { // the link was implied under an earlier setup
+		return emitFirstCheckpoint(t, rc)
+	}
 	saved := published.Checkpoint
 	if err != nil || saved == nil || unchanged && !saved.IsMissing() {
 		return err
@@ -119,6 +128,24 @@ func saveCheckpoint(t *txn.Txn, rc *record.Context, before []fieldState, force b
 		When: plan.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCheckpoint},
 	})
 	return err
+}
+
+// updateLink is saveCheckpoint for a table that keeps a position. Only a change of the key or of the exemption concerns its link.
+func updateLink(t *txn.Txn, rc *record.Context, before []fieldState, force bool) error {
+	for _, was := range before {
+		if force || rc.Checkpointed || !slices.Contains(rc.Pact.Key, was.field) {
+			continue
+		}
+		current, err := txn.DesiredID(t, rc.Key(was.field))
+		if err != nil {
+			return err
+		}
+		force = current != was.version
+	}
+	if !force {
+		return nil
+	}
+	return links.Emit(t, rc.System, rc.Shadow)
 }
 
 // listRespellings returns the value of [model.Checkpoint.Respelled].

@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"cmp"
+
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/fields"
@@ -189,6 +191,14 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	if admitted {
+		former, certain, err := links.FormerRecord(t, rc)
+		if err != nil {
+			return err
+		}
+		if certain {
+			return linkLostRecord(t, rc, former)
+		}
+		id = cmp.Or(former, id)
 		if id, err = erasure.AdmitAs(t, rc, id); err != nil || id.IsZero() {
 			return err
 		}
@@ -462,6 +472,14 @@ func linkExistingRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, exempt
 	}
 	if exempt {
 		links.Exempt(t, rc.System, rc.Shadow)
+	}
+	return emitLinkAndSync(t, rc)
+}
+
+// linkLostRecord restores a link that was lost with the store, and syncs the record.
+func linkLostRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error) {
+	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, 0); err != nil {
+		return err
 	}
 	return emitLinkAndSync(t, rc)
 }

@@ -46,6 +46,10 @@ func recoverField(p *planner, f crdt.Field, observed model.Tuple, val value.Valu
 			known, edited = true, true
 		}
 	}
+	if !known && saved.Positional && !want.IsZero() && !prevails(p, f, observed) { // it is an older version or an edit of one
+		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
+		return true
+	}
 	if !known {
 		return false
 	}

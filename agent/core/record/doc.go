@@ -8,4 +8,8 @@
 //
 // The package turns a local change into an op. [EmitOp] stamps the op, appends it to the outbox, and
 // adds its journal line, except for a checkpoint or head.
+//
+// # Positions
+//
+// The package owns the table TableRecoveries, and derives from it the checkpoints of a table that publishes none.
 package record

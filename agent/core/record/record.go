@@ -157,6 +157,8 @@ func SavedCheckpoint(t *txn.Txn, rc *Context) (*model.Checkpoint, error) {
 	if err != nil {
 		return nil, err
 	}
-	rc.checkpoint = cmp.Or(p.Checkpoint, &model.Checkpoint{})
-	return rc.checkpoint, nil
+	if rc.checkpoint = cmp.Or(p.Checkpoint, &model.Checkpoint{}); t.KeepsPosition(rc.System) || p.Link.IsZero() && rc.Sys.Capabilities.Table {
+		rc.checkpoint, err = checkpointAtPosition(t, rc)
+	}
+	return rc.checkpoint, err
 }

@@ -60,6 +60,10 @@ type Txn struct {
 		pact    crdt.Pact
 		systems []string
 	}
+	positioned struct { // the last result of KeepsPosition
+		system string
+		keeps  bool
+	}
 	unscheduled []string // sorted; see RequestScheduling
 
 	parent  *Txn                 // set by ForkDryRun

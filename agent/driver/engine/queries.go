@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -230,6 +231,24 @@ func (r Shadows) Compare(keys []connectors.Key, results []connectors.ReadResult)
 		return err
 	})
 	return s, err
+}
+
+// Recovery implements systemio.Shadows.
+func (r Shadows) Recovery() (out model.Recovery, err error) {
+	err = r.Engine.View(func(tx store.Tx) (err error) {
+		out, err = core.Query(tx, r.Engine.Core(), r.System, links.RecoveryOf)
+		return err
+	})
+	return out, err
+}
+
+// Position implements systemio.Shadows.
+func (r Shadows) Position() (out model.Position, err error) {
+	err = r.Engine.View(func(tx store.Tx) (err error) {
+		out, err = core.Query(tx, r.Engine.Core(), r.System, links.CurrentPosition)
+		return err
+	})
+	return out, err
 }
 
 // IsCheckingRestore implements systemio.Shadows.

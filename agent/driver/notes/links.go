@@ -75,7 +75,7 @@ func (p *planner) sideOf(tx store.Tx, id crdt.RecordID, site crdt.Site) (string,
 	if site != p.config.Site && site != model.UnnamedSite {
 		return string(site), nil
 	}
-	fields, err := inbox.FieldsOf(tx, p.keyOf(id), isLinkOrAbsence)
+	fields, err := inbox.LinksOf(tx, p.keyOf(id))
 	if err != nil {
 		return "", err
 	}

@@ -95,6 +95,7 @@ type PollerConfig struct {
 type Poller struct {
 	recent     recentKeys // for WatchScope
 	keySpaces  keySpaces
+	positions  positions
 	restored   atomic.Bool // a cursor expired with Error.Restored, and WatchDeletes has not looked since
 	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
 	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
@@ -174,6 +175,7 @@ func (l *Poller) Run(ctx context.Context) error {
 	if err := l.resumeRestoreCheck(); err != nil {
 		return err
 	}
+	l.positions.changed.Store(true)
 	p := progress{changedAt: l.config.Now()}
 	for ctx.Err() == nil {
 		l.config.AwaitRun(ctx)
@@ -192,7 +194,7 @@ func (l *Poller) Run(ctx context.Context) error {
 			if !p.more {
 				l.listedUnix.Store(l.config.Now().Unix())
 				idle := l.config.Now().Sub(p.changedAt)
-				l.pause(ctx, min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll))
+				l.pause(ctx, l.positions.untilDue(l.config.Now(), min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll)))
 			}
 		case !failed:
 			return err
@@ -253,6 +255,9 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	if p.fullListing {
 		ctx, p.signaled = connectors.WithPriority(ctx, connectors.PriorityBackfill), false
 	}
+	if err := l.followRecovery(ctx); err != nil {
+		return err
+	}
 	began := l.config.Now()
 	q := connectors.Query{Cursor: cursor, Select: l.config.Select(), Summarize: l.config.Summarize()}
 	page, err := l.poll(ctx, &q)
@@ -277,6 +282,9 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 		return err
 	}
 	l.markSynced(ctx, len(page.Items) > 0)
+	if err := l.savePosition(ctx); err != nil {
+		return err
+	}
 	if !page.More {
 		l.relisting.Store(false)
 	}
@@ -361,6 +369,7 @@ func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLi
 	for i := range page.Items {
 		l.inspect(ctx, page.Items[i].Record)
 	}
+	l.markUnchanged(ctx, page.Items)
 	l.config.Listed.endListing(listing, page.Items, l.config.Now())
 	return page, err
 }

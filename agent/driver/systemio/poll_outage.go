@@ -77,6 +77,7 @@ func (h *health) takeRecovery(now time.Time) (recovered, probe bool) {
 // ReportWrite records the result of a write that was sent. The polls may miss an outage of writes, such as a locked or
 // read-only database.
 func (l *Poller) ReportWrite(err error) {
+	l.positions.changed.Store(true)
 	h := &l.health
 	h.mu.Lock()
 	defer h.mu.Unlock()

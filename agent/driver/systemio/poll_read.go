@@ -88,6 +88,11 @@ func (l *Poller) fetchBatch(ctx context.Context, batch []effect.Read) ([]func(in
 	if outage == nil {
 		l.readLimit.ReportBatch(l.config.ReadBatch, errs)
 	}
+	found := make([]connectors.Item, len(results))
+	for i := range results {
+		found[i] = connectors.Item{Key: keys[i], Revision: results[i].Record.Revision, Record: &results[i].Record}
+	}
+	l.markUnchanged(ctx, found)
 	events := make([]func(int64) event.Event, len(batch))
 	for i, r := range batch {
 		l.config.Listed.Invalidate(r.Key)

@@ -48,6 +48,7 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 }
 
 func (l *Poller) markSynced(ctx context.Context, changed bool) {
+	l.positions.changed.CompareAndSwap(false, changed)
 	if detector, ok := l.config.Connector.(RestoreDetector); ok {
 		detector.MarkSynced(ctx, changed)
 	}
@@ -68,7 +69,7 @@ func (l *Poller) resumeRestoreCheck() error {
 // endRestoreCheck reports a search for absent rows that began at the given time, if the core waits for one. It
 // repeats the search until the core has compared all rows.
 func (l *Poller) endRestoreCheck(ctx context.Context, beganMillis int64) error {
-	if checking, err := l.config.Shadows.IsCheckingRestore(); err != nil || !checking {
+	if checking, err := l.config.Shadows.IsCheckingRestore(); err != nil || !checking && l.positions.since.Load() == nil {
 		return err
 	}
 	if retry.Sleep(ctx, restoreCheckPause); l.relist.Load() || l.relisting.Load() {

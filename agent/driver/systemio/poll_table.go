@@ -44,6 +44,9 @@ type Shadows interface {
 	Compare(keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error)
 	// IsCheckingRestore reports whether the core waits for event.RestoreChecked.
 	IsCheckingRestore() (bool, error)
+	// Recovery and Position return the results of links.RecoveryOf and links.CurrentPosition.
+	Recovery() (model.Recovery, error)
+	Position() (model.Position, error)
 }
 
 // sample reads a random sample of the table. Only the connector's errors are *connectors.Error.
@@ -253,8 +256,9 @@ func (l *Poller) reportAbsent(ctx context.Context, checker connectors.AbsenceChe
 		}
 	}
 	for chunk := range slices.Chunk(keys, maxItemsPerStep) {
+		logged := l.isLoggedAsDeleted(ctx, chunk)
 		err := l.config.Engine.StepAll(func(now int64) event.Event {
-			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk, Restored: restored || l.restored.Load()}
+			return event.Vanished{NowMillis: now, System: l.config.System, Keys: chunk, Logged: logged, Restored: restored || l.restored.Load()}
 		})
 		if err != nil {
 			return err

@@ -36,6 +36,10 @@ func (reloadedTable) WithoutTombstone(keys []connectors.Key) ([]connectors.Key, 
 
 func (reloadedTable) IsCheckingRestore() (bool, error) { return false, nil }
 
+func (reloadedTable) Recovery() (model.Recovery, error) { return model.Recovery{}, nil }
+
+func (reloadedTable) Position() (model.Position, error) { return model.Position{}, nil }
+
 func (reloadedTable) SampleKeys() ([]connectors.Key, error) { return nil, nil }
 
 func (reloadedTable) Compare([]connectors.Key, []connectors.ReadResult) (model.Sample, error) {

@@ -262,3 +262,15 @@ func walkPact(tx store.Tx, pact crdt.Pact, from table.Key, fn func(*crdt.Registe
 		return r.walk(tx, key, fn)
 	})
 }
+
+// LinksOf returns the names of the link registers of key's record. They include those of the tables whose links are implied, even
+// if such a table lacks the record. Those registers are unwritten.
+func LinksOf(tx store.Tx, key crdt.Key) ([]crdt.Field, error) {
+	links, err := FieldsOf(tx, key, crdt.Field.IsPrivate)
+	if err != nil {
+		return nil, err
+	}
+	key.Record = crdt.TableRecord()
+	implied, err := FieldsOf(tx, key, func(f crdt.Field) bool { return f.IsPrivate() && !slices.Contains(links, f) })
+	return append(links, implied...), err
+}

@@ -91,6 +91,9 @@ var (
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
 
+	// agent/core/record
+	TableRecoveries = define[agentv1.TableRecovery]('3', "table recoveries", system)
+
 	// agent/core/refs
 	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), text("referring system"), text("referring record"))
 	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)

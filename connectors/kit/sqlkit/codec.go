@@ -232,7 +232,7 @@ func (reference) Decode(raw []byte) value.Value {
 	if raw == nil {
 		return value.Null()
 	}
-	return value.Text(string(JoinKey([]string{string(raw)})))
+	return value.Text(string(connectors.JoinKey([]string{string(raw)})))
 }
 
 func (reference) Encode(v value.Value) ([]byte, error) {

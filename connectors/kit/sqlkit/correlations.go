@@ -12,9 +12,11 @@ import (
 
 // A correlations table has the columns owner, row_key and correlation. It makes writes idempotent without
 // an extra column in the user's table, because an entry commits together with its write. The owner
-// identifies an object, which has four kinds of entries:
+// identifies an object, which has these kinds of entries:
 //
 //   - For each row that it inserted, the Write.Correlation. The agent's delete of the row removes it.
+//   - Instead, for the rows that got their Write.ImpliedKey, one entry per transaction under recentOwner, for a short time.
+//   - Under positionOwner, the agent's position.
 //   - Under deletedOwner, the entries of rows whose delete by a user was listed in the last days. They
 //     show that a create took effect, but do not mark a new row with the same key.
 //   - Under LastTransactionKey, the id of its last write transaction. After a lost response to COMMIT,
@@ -118,7 +120,7 @@ func (tx transaction) loadApplied(ctx context.Context, statements []*Statement) 
 	var correlations []string
 	var keys []connectors.Key
 	for _, st := range statements {
-		if w := st.Write; w.Kind == connectors.WriteCreate && w.Correlation != "" {
+		if w := st.Write; w.Kind == connectors.WriteCreate && w.Correlation != "" && !tx.layout.assignsKey(st, w.ImpliedKey) {
 			correlations = append(correlations, w.Correlation)
 		} else if isIdempotentDelta(w) {
 			keys = append(keys, w.Key)
@@ -162,16 +164,18 @@ func (a applied) repeated(w *connectors.Write) (connectors.WriteResult, bool) {
 
 // newEntries are the changes that one transaction makes to the correlations table.
 type newEntries struct {
-	created, deltas Entries
-	deleted         []connectors.Key
+	created, implied, deltas Entries
+	deleted                  []connectors.Key
 }
 
 // collect returns the entries for the statements that matched a row.
-func (a applied) collect(statements []*Statement) newEntries {
-	e := newEntries{created: Entries{}, deltas: Entries{}}
+func (a applied) collect(l *Layout, statements []*Statement) newEntries {
+	e := newEntries{created: Entries{}, implied: Entries{}, deltas: Entries{}}
 	for _, st := range statements {
 		switch w := st.Write; {
 		case st.Key == "":
+		case w.Kind == connectors.WriteCreate && st.Key == w.ImpliedKey && l.assignsKey(st, st.Key):
+			e.implied[st.Key] = w.Correlation
 		case w.Kind == connectors.WriteCreate:
 			e.created[st.Key] = w.Correlation
 		case w.Kind == connectors.WriteDelete:
@@ -185,7 +189,23 @@ func (a applied) collect(statements []*Statement) newEntries {
 }
 
 func (tx transaction) storeEntries(ctx context.Context, e newEntries) error {
-	if len(e.deleted) > 0 {
+	var positioned, hasRowEntries bool
+	err := tx.withRecent(ctx, true, func(r *recent) {
+		r.hasRowEntries = r.hasRowEntries || len(e.created)+len(e.deltas) > 0
+		r.positioned = r.positioned || len(e.implied) > 0
+		positioned, hasRowEntries = r.positioned, r.mayHaveRowEntries()
+		for _, key := range e.deleted {
+			delete(r.keys, r.created[key])
+			delete(r.created, key)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if err := tx.storeRecent(ctx, e, positioned); err != nil {
+		return err
+	}
+	if len(e.deleted) > 0 && hasRowEntries {
 		if err := tx.DeleteEntries(ctx, tx.config.Owner, e.deleted); err != nil {
 			return err
 		}

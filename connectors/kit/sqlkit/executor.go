@@ -69,6 +69,8 @@ type Tx interface {
 
 	// Entries returns an owner's entries for the keys.
 	Entries(ctx context.Context, owner string, keys []connectors.Key) (Entries, error)
+	// ListEntries returns any limit entries of an owner.
+	ListEntries(ctx context.Context, owner string, limit int) (Entries, error)
 	// Correlated returns the row_key of an owner's entries that have one of the correlations.
 	Correlated(ctx context.Context, owner string, correlations []string) ([]connectors.Key, error)
 	// PutEntries adds or replaces entries. fresh means that few of the keys have an entry yet.

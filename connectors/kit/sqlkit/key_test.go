@@ -12,7 +12,7 @@ import (
 func TestKeyRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		parts := rapid.SliceOfN(rapid.StringOf(rapid.RuneFrom([]rune("a,\"\\ \nü`'"))), 1, 3).Draw(t, "parts")
-		key := JoinKey(parts)
+		key := connectors.JoinKey(parts)
 		if got, ok := SplitKey(key, len(parts)); !ok || key == "" || !slices.Equal(got, parts) {
 			t.Fatalf("key %q splits into %q, %t", key, got, ok)
 		}

@@ -153,7 +153,7 @@ func (l *Layout) uniqueValue(columns []string, fields map[string]value.Value) (u
 		}
 		parts = append(parts, strings.ToLower(strings.TrimRight(string(a.Text), " ")))
 	}
-	return uniqueValue{string(JoinKey(columns)), string(JoinKey(parts))}, true
+	return uniqueValue{string(connectors.JoinKey(columns)), string(connectors.JoinKey(parts))}, true
 }
 
 // swap applies the updates that failed because they take unique values from each other.

@@ -42,6 +42,7 @@ type Table[L Loaded] struct {
 	exec    Executor[L]
 	writing chan struct{} // admits one write transaction at a time
 	marks   marks
+	recent  recent
 }
 
 // NewTable returns a table. It does no I/O.
@@ -125,11 +126,12 @@ type transaction struct {
 	Tx
 	layout *Layout
 	config *TableConfig
+	recent *recent
 }
 
 func (t *Table[L]) transact(ctx context.Context, l L, m Mode, id string, f func(context.Context, transaction) error) error {
 	return t.exec.Transact(ctx, l, m, id, func(ctx context.Context, tx Tx) error {
-		return f(ctx, transaction{tx, l.Base(), &t.config})
+		return f(ctx, transaction{tx, l.Base(), &t.config, &t.recent})
 	})
 }
 
@@ -251,6 +253,14 @@ func (tx transaction) markCreated(ctx context.Context, list []*connectors.Record
 	if !tx.layout.HasCorrelations || len(list) == 0 {
 		return nil
 	}
+	lookUp := false
+	err := tx.withRecent(ctx, false, func(r *recent) {
+		r.created.mark(list, tx.config.Env.Auth.Username)
+		lookUp = r.mayHaveRowEntries()
+	})
+	if err != nil || !lookUp {
+		return err
+	}
 	entries, err := tx.Entries(ctx, tx.config.Owner, Keys(list))
 	entries.mark(list, tx.config.Env.Auth.Username)
 	return err
@@ -283,6 +293,14 @@ func (t *Table[L]) Find(ctx context.Context, correlation string) (keys []connect
 	}
 	err = t.withLayout(ctx, Locked, NoFields(), func(ctx context.Context, tx transaction) error {
 		all := candidates{}
+		err := tx.withRecent(ctx, true, func(r *recent) {
+			if key, ok := r.keys[correlation]; ok {
+				all.add(string(key), false)
+			}
+		})
+		if err != nil {
+			return err
+		}
 		for _, owner := range []string{t.config.Owner, deletedOwner(t.config.Owner)} {
 			rowKeys, err := tx.Correlated(ctx, owner, []string{correlation})
 			if err != nil {
@@ -316,14 +334,18 @@ func (t *Table[L]) Prune(ctx context.Context, keys []connectors.Key) error {
 		return nil
 	}
 	var last Entries
-	err = t.withLayout(ctx, ReadOnly, NoFields(), func(ctx context.Context, tx transaction) (err error) {
-		last, err = tx.Entries(ctx, t.config.Owner, []connectors.Key{LastTransactionKey})
+	err = t.withLayout(ctx, ReadOnly, NoFields(), func(ctx context.Context, tx transaction) error {
+		lookUp := false
+		err := tx.withRecent(ctx, false, func(r *recent) { lookUp = r.mayHaveRowEntries() })
+		if err == nil && lookUp {
+			last, err = tx.Entries(ctx, t.config.Owner, []connectors.Key{LastTransactionKey})
+		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	if len(last) == 0 { // the object has never written, and its user may lack the right to lock
+	if len(last) == 0 { // the object has nothing to prune, and its user may lack the right to lock
 		return nil
 	}
 	unlock, err := t.lockWrites(ctx)

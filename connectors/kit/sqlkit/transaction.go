@@ -35,6 +35,24 @@ func (l *Layout) newStatement(w *connectors.Write, counters []string) (*Statemen
 	return st, nil
 }
 
+// assignedKey returns the key that an insert gives its row, or "" if the database chooses a part of it.
+func (l *Layout) assignedKey(st *Statement) connectors.Key {
+	parts := make([]string, 0, 4)
+	for _, c := range l.Key {
+		i := slices.IndexFunc(st.Values, func(a Assignment) bool { return a.Column == c && a.Text != nil })
+		if i < 0 {
+			return ""
+		}
+		parts = append(parts, string(st.Values[i].Text))
+	}
+	return connectors.JoinKey(parts)
+}
+
+// assignsKey reports whether an insert gives its row a key, so that it cannot take effect twice.
+func (l *Layout) assignsKey(st *Statement, key connectors.Key) bool {
+	return key != "" && l.assignedKey(st) == key
+}
+
 // statements returns the statements for the valid writes, and stores the errors of the others in results. A
 // conditional write that is invalid may have been planned for the table's earlier columns, so it keeps a
 // statement without values, which finds out whether it is a conflict instead.
@@ -81,7 +99,7 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 	if err != nil {
 		return err
 	}
-	entries := applied.collect(statements)
+	entries := applied.collect(tx.layout, statements)
 	if m == Commit {
 		if err := tx.storeEntries(ctx, entries); err != nil {
 			return err
@@ -94,6 +112,7 @@ func (tx transaction) write(ctx context.Context, statements []*Statement, result
 	}
 	list := written.List()
 	entries.created.mark(list, tx.config.Env.Auth.Username)
+	entries.implied.mark(list, tx.config.Env.Auth.Username)
 	if err := tx.markCreated(ctx, slices.DeleteFunc(list, func(r *connectors.Record) bool { return r.CreatedBy.Self })); err != nil {
 		return err
 	}

@@ -208,6 +208,7 @@ func (b *writer[L]) run(ctx context.Context, ws []connectors.Write, results []co
 	})
 	if err != nil && b.exec.Classify(err).Err.Class == connectors.ClassAmbiguous {
 		err = b.resolveCommit(ctx, l, id, err)
+		b.recent.forget()
 	}
 	if err != nil || b.mode != Commit {
 		return l, sent, err
@@ -276,18 +277,14 @@ func (b *writer[L]) reject(ctx context.Context, l L, st *Statement, err error) e
 // isKeyTaken reports whether a row has the key that an insert gives. columns are those of the unique index
 // that the database named, which is any one of those that are violated.
 func (t *Table[L]) isKeyTaken(ctx context.Context, l *Layout, st *Statement, columns []string) bool {
-	var parts []string
-	for _, c := range l.Key {
-		i := slices.IndexFunc(st.Values, func(a Assignment) bool { return a.Column == c && a.Text != nil })
-		if i < 0 {
-			return false // a sequence that is behind gives another value next time
-		}
-		parts = append(parts, string(st.Values[i].Text))
+	key := l.assignedKey(st)
+	if key == "" {
+		return false // a sequence that is behind gives another value next time
 	}
 	if len(columns) == len(l.Key) && !slices.ContainsFunc(l.Key, func(c *Column) bool { return !slices.Contains(columns, c.Name) }) {
 		return true
 	}
-	found, _ := t.ReadKeys(ctx, []connectors.Key{JoinKey(parts)}, NoFields()) // the agent repeats the write either way
+	found, _ := t.ReadKeys(ctx, []connectors.Key{key}, NoFields()) // the agent repeats the write either way
 	return len(found) > 0
 }
 

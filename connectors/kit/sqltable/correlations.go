@@ -2,6 +2,7 @@ package sqltable
 
 import (
 	"context"
+	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
@@ -47,12 +48,21 @@ func (tx *transaction) Correlated(ctx context.Context, owner string, correlation
 
 func (tx *transaction) Entries(ctx context.Context, owner string, keys []connectors.Key) (sqlkit.Entries, error) {
 	list, args := entryList(owner, keys)
-	rows, err := tx.Query(ctx, "SELECT row_key, correlation FROM "+CorrelationsTable+" WHERE owner = ? AND row_key IN "+list, args...)
+	return tx.queryEntries(ctx, "AND row_key IN "+list, args...)
+}
+
+// queryEntries returns entries of the owner args[0]. rest ends the query.
+func (tx *transaction) queryEntries(ctx context.Context, rest string, args ...any) (sqlkit.Entries, error) {
+	rows, err := tx.Query(ctx, "SELECT row_key, correlation FROM "+CorrelationsTable+" WHERE owner = ? "+rest, args...)
 	entries := make(sqlkit.Entries, len(rows))
 	for _, r := range rows {
 		entries[connectors.Key(r[0])] = r.Text(1)
 	}
 	return entries, err
+}
+
+func (tx *transaction) ListEntries(ctx context.Context, owner string, limit int) (sqlkit.Entries, error) {
+	return tx.queryEntries(ctx, "LIMIT "+strconv.Itoa(limit), owner)
 }
 
 func (tx *transaction) PutEntries(ctx context.Context, owner string, entries sqlkit.Entries, _ bool) error {

@@ -82,7 +82,7 @@ func KeyOf(columns []*sqlkit.Column, r Row) connectors.Key {
 	for i, c := range columns {
 		parts[i] = string(columnText(c, r[i]))
 	}
-	return sqlkit.JoinKey(parts)
+	return connectors.JoinKey(parts)
 }
 
 // keyParams converts a key to parameters for the columns. It reports false if no row can have the key.

@@ -131,14 +131,14 @@ func (l *Layout) insertedKey(ctx context.Context, s Session, values []sqlkit.Ass
 				return "", err
 			}
 			if parts[i] = strconv.FormatUint(uint64(id), 10); len(parts) == 1 { //nolint:gosec // the driver converted it from uint64
-				return sqlkit.JoinKey(parts), nil
+				return connectors.JoinKey(parts), nil
 			}
 		default:
 			return "", sqlkit.Problem(connectors.ClassInvalid, c.Name, "the server does not report the default of a key column; bind the column, or make it AUTO_INCREMENT")
 		}
 	}
 	// The stored text may differ from the written one, as that of a time with a fraction does.
-	condition, args := l.Match(l.Key, sqlkit.JoinKey(parts))
+	condition, args := l.Match(l.Key, connectors.JoinKey(parts))
 	return l.queryKey(ctx, s, "SELECT "+l.outputs(l.Key)+" FROM "+l.Quoted+" WHERE "+condition, args,
 		sqlkit.Problem(connectors.ClassInvalid, "", "the database would round or change the key; widen its columns"))
 }

@@ -147,6 +147,10 @@ type SystemState struct {
 	// The earliest time after which a listing must have started for the rows that wait for it; 0 if none waits.
 	AwaitedMillis  int64 `protobuf:"varint,31,opt,name=awaited_millis,json=awaitedMillis" json:"awaited_millis,omitempty"`
 	CommandsMillis int64 `protobuf:"varint,50,opt,name=commands_millis,json=commandsMillis" json:"commands_millis,omitempty"` // since when notes are taken for commands; 0 if they are not
+	// These three are only for tables.
+	Generation     uint64 `protobuf:"varint,13,opt,name=generation" json:"generation,omitempty"`                               // of the store, once the links are restored for it
+	ImpliesLinks   bool   `protobuf:"varint,14,opt,name=implies_links,json=impliesLinks" json:"implies_links,omitempty"`       // the links that follow from a row's key are not published
+	RecoveryMillis int64  `protobuf:"varint,15,opt,name=recovery_millis,json=recoveryMillis" json:"recovery_millis,omitempty"` // when links were last restored; 0 once all rows have been compared since
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -300,6 +304,182 @@ func (x *SystemState) GetCommandsMillis() int64 {
 	return 0
 }
 
+func (x *SystemState) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *SystemState) GetImpliesLinks() bool {
+	if x != nil {
+		return x.ImpliesLinks
+	}
+	return false
+}
+
+func (x *SystemState) GetRecoveryMillis() int64 {
+	if x != nil {
+		return x.RecoveryMillis
+	}
+	return 0
+}
+
+// TablePosition is what the database of a table keeps for the agent. It was true at one moment.
+type TablePosition struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Pact    []byte                 `protobuf:"bytes,1,opt,name=pact" json:"pact,omitempty"` // its ID
+	System  string                 `protobuf:"bytes,2,opt,name=system" json:"system,omitempty"`
+	Binding uint32                 `protobuf:"varint,3,opt,name=binding" json:"binding,omitempty"` // its revision
+	Cursor  []byte                 `protobuf:"bytes,4,opt,name=cursor" json:"cursor,omitempty"`    // the changes before it were captured, and the hub had them
+	Feed    *Position              `protobuf:"bytes,5,opt,name=feed" json:"feed,omitempty"`        // the versions up to it were written
+	// The IDs of the records of which neither is known, sorted: those with a row, and those without.
+	Unsettled     [][]byte `protobuf:"bytes,6,rep,name=unsettled" json:"unsettled,omitempty"`
+	Unlinked      [][]byte `protobuf:"bytes,7,rep,name=unlinked" json:"unlinked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TablePosition) Reset() {
+	*x = TablePosition{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TablePosition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TablePosition) ProtoMessage() {}
+
+func (x *TablePosition) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TablePosition.ProtoReflect.Descriptor instead.
+func (*TablePosition) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TablePosition) GetPact() []byte {
+	if x != nil {
+		return x.Pact
+	}
+	return nil
+}
+
+func (x *TablePosition) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *TablePosition) GetBinding() uint32 {
+	if x != nil {
+		return x.Binding
+	}
+	return 0
+}
+
+func (x *TablePosition) GetCursor() []byte {
+	if x != nil {
+		return x.Cursor
+	}
+	return nil
+}
+
+func (x *TablePosition) GetFeed() *Position {
+	if x != nil {
+		return x.Feed
+	}
+	return nil
+}
+
+func (x *TablePosition) GetUnsettled() [][]byte {
+	if x != nil {
+		return x.Unsettled
+	}
+	return nil
+}
+
+func (x *TablePosition) GetUnlinked() [][]byte {
+	if x != nil {
+		return x.Unlinked
+	}
+	return nil
+}
+
+// TableRecovery is the last recovery of a table.
+type TableRecovery struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Generation    uint64                 `protobuf:"varint,1,opt,name=generation" json:"generation,omitempty"` // of the store
+	Position      *TablePosition         `protobuf:"bytes,2,opt,name=position" json:"position,omitempty"`      // unset if the database had none
+	After         []byte                 `protobuf:"bytes,3,opt,name=after" json:"after,omitempty"`            // the last record whose link was restored
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableRecovery) Reset() {
+	*x = TableRecovery{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableRecovery) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableRecovery) ProtoMessage() {}
+
+func (x *TableRecovery) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableRecovery.ProtoReflect.Descriptor instead.
+func (*TableRecovery) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *TableRecovery) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
+	}
+	return 0
+}
+
+func (x *TableRecovery) GetPosition() *TablePosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+func (x *TableRecovery) GetAfter() []byte {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 // ExistingRecords is a system's progress with the records that it had before it was bound; see package links.
 type ExistingRecords struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -316,7 +496,7 @@ type ExistingRecords struct {
 
 func (x *ExistingRecords) Reset() {
 	*x = ExistingRecords{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +508,7 @@ func (x *ExistingRecords) String() string {
 func (*ExistingRecords) ProtoMessage() {}
 
 func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[2]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +521,7 @@ func (x *ExistingRecords) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRecords.ProtoReflect.Descriptor instead.
 func (*ExistingRecords) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{2}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ExistingRecords) GetPhase() string {
@@ -406,7 +586,7 @@ type PastListing struct {
 
 func (x *PastListing) Reset() {
 	*x = PastListing{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -418,7 +598,7 @@ func (x *PastListing) String() string {
 func (*PastListing) ProtoMessage() {}
 
 func (x *PastListing) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[3]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -431,7 +611,7 @@ func (x *PastListing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastListing.ProtoReflect.Descriptor instead.
 func (*PastListing) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{3}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *PastListing) GetStartMillis() int64 {
@@ -473,7 +653,7 @@ type WorkState struct {
 
 func (x *WorkState) Reset() {
 	*x = WorkState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -485,7 +665,7 @@ func (x *WorkState) String() string {
 func (*WorkState) ProtoMessage() {}
 
 func (x *WorkState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[4]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -498,7 +678,7 @@ func (x *WorkState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkState.ProtoReflect.Descriptor instead.
 func (*WorkState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{4}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *WorkState) GetDueMillis() int64 {
@@ -574,7 +754,7 @@ type Tombstone struct {
 
 func (x *Tombstone) Reset() {
 	*x = Tombstone{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -586,7 +766,7 @@ func (x *Tombstone) String() string {
 func (*Tombstone) ProtoMessage() {}
 
 func (x *Tombstone) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[5]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -599,7 +779,7 @@ func (x *Tombstone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tombstone.ProtoReflect.Descriptor instead.
 func (*Tombstone) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{5}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Tombstone) GetAtMillis() int64 {
@@ -633,7 +813,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -645,7 +825,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -658,7 +838,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Hold) GetSystem() string {
@@ -783,7 +963,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -795,7 +975,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -808,7 +988,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Refusal) GetGroup() string {
@@ -880,7 +1060,7 @@ type RefusalGroup struct {
 
 func (x *RefusalGroup) Reset() {
 	*x = RefusalGroup{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +1072,7 @@ func (x *RefusalGroup) String() string {
 func (*RefusalGroup) ProtoMessage() {}
 
 func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +1085,7 @@ func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalGroup.ProtoReflect.Descriptor instead.
 func (*RefusalGroup) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RefusalGroup) GetProbeMillis() int64 {
@@ -946,7 +1126,7 @@ type RefusedRecord struct {
 
 func (x *RefusedRecord) Reset() {
 	*x = RefusedRecord{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +1138,7 @@ func (x *RefusedRecord) String() string {
 func (*RefusedRecord) ProtoMessage() {}
 
 func (x *RefusedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +1151,7 @@ func (x *RefusedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedRecord.ProtoReflect.Descriptor instead.
 func (*RefusedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *RefusedRecord) GetState() string {
@@ -994,7 +1174,7 @@ type CreateSearch struct {
 
 func (x *CreateSearch) Reset() {
 	*x = CreateSearch{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1186,7 @@ func (x *CreateSearch) String() string {
 func (*CreateSearch) ProtoMessage() {}
 
 func (x *CreateSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1199,7 @@ func (x *CreateSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSearch.ProtoReflect.Descriptor instead.
 func (*CreateSearch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CreateSearch) GetStage() uint32 {
@@ -1063,7 +1243,7 @@ type RetriedHold struct {
 
 func (x *RetriedHold) Reset() {
 	*x = RetriedHold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1075,7 +1255,7 @@ func (x *RetriedHold) String() string {
 func (*RetriedHold) ProtoMessage() {}
 
 func (x *RetriedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1088,7 +1268,7 @@ func (x *RetriedHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetriedHold.ProtoReflect.Descriptor instead.
 func (*RetriedHold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RetriedHold) GetCode() string {
@@ -1130,7 +1310,7 @@ type OpenConflict struct {
 
 func (x *OpenConflict) Reset() {
 	*x = OpenConflict{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1142,7 +1322,7 @@ func (x *OpenConflict) String() string {
 func (*OpenConflict) ProtoMessage() {}
 
 func (x *OpenConflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1155,7 +1335,7 @@ func (x *OpenConflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
 func (*OpenConflict) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OpenConflict) GetLosingSite() string {
@@ -1187,7 +1367,7 @@ type Resolution struct {
 
 func (x *Resolution) Reset() {
 	*x = Resolution{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1379,7 @@ func (x *Resolution) String() string {
 func (*Resolution) ProtoMessage() {}
 
 func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1392,7 @@ func (x *Resolution) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
 func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Resolution) GetSkip() bool {
@@ -1267,7 +1447,7 @@ type AlertCount struct {
 
 func (x *AlertCount) Reset() {
 	*x = AlertCount{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1459,7 @@ func (x *AlertCount) String() string {
 func (*AlertCount) ProtoMessage() {}
 
 func (x *AlertCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1472,7 @@ func (x *AlertCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlertCount.ProtoReflect.Descriptor instead.
 func (*AlertCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *AlertCount) GetHolds() int64 {
@@ -1316,7 +1496,7 @@ type Brake struct {
 
 func (x *Brake) Reset() {
 	*x = Brake{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1508,7 @@ func (x *Brake) String() string {
 func (*Brake) ProtoMessage() {}
 
 func (x *Brake) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1521,7 @@ func (x *Brake) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brake.ProtoReflect.Descriptor instead.
 func (*Brake) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Brake) GetEngaged() bool {
@@ -1390,7 +1570,7 @@ type BrakePass struct {
 
 func (x *BrakePass) Reset() {
 	*x = BrakePass{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1582,7 @@ func (x *BrakePass) String() string {
 func (*BrakePass) ProtoMessage() {}
 
 func (x *BrakePass) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1595,7 @@ func (x *BrakePass) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrakePass.ProtoReflect.Descriptor instead.
 func (*BrakePass) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *BrakePass) GetKind() string {
@@ -1463,7 +1643,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1475,7 +1655,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1488,7 +1668,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -1658,7 +1838,7 @@ type IntentField struct {
 
 func (x *IntentField) Reset() {
 	*x = IntentField{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1850,7 @@ func (x *IntentField) String() string {
 func (*IntentField) ProtoMessage() {}
 
 func (x *IntentField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1863,7 @@ func (x *IntentField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentField.ProtoReflect.Descriptor instead.
 func (*IntentField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *IntentField) GetName() string {
@@ -1730,7 +1910,7 @@ type EntryInput struct {
 
 func (x *EntryInput) Reset() {
 	*x = EntryInput{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1742,7 +1922,7 @@ func (x *EntryInput) String() string {
 func (*EntryInput) ProtoMessage() {}
 
 func (x *EntryInput) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1755,7 +1935,7 @@ func (x *EntryInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryInput.ProtoReflect.Descriptor instead.
 func (*EntryInput) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EntryInput) GetKey() string {
@@ -1819,7 +1999,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1831,7 +2011,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1844,7 +2024,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -1880,7 +2060,7 @@ type Duplicate struct {
 
 func (x *Duplicate) Reset() {
 	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1892,7 +2072,7 @@ func (x *Duplicate) String() string {
 func (*Duplicate) ProtoMessage() {}
 
 func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1905,7 +2085,7 @@ func (x *Duplicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
 func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Duplicate) GetCreate() *Intent {
@@ -1942,7 +2122,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1954,7 +2134,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1967,7 +2147,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -2010,7 +2190,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +2202,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +2215,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2069,7 +2249,7 @@ type RefRewrite struct {
 
 func (x *RefRewrite) Reset() {
 	*x = RefRewrite{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2081,7 +2261,7 @@ func (x *RefRewrite) String() string {
 func (*RefRewrite) ProtoMessage() {}
 
 func (x *RefRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2094,7 +2274,7 @@ func (x *RefRewrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefRewrite.ProtoReflect.Descriptor instead.
 func (*RefRewrite) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RefRewrite) GetFrom() string {
@@ -2119,7 +2299,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2131,7 +2311,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2144,7 +2324,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2195,7 +2375,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2387,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2400,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2283,7 +2463,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2295,7 +2475,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2308,7 +2488,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Job) GetKind() uint32 {
@@ -2488,7 +2668,7 @@ type JobCounts struct {
 
 func (x *JobCounts) Reset() {
 	*x = JobCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2680,7 @@ func (x *JobCounts) String() string {
 func (*JobCounts) ProtoMessage() {}
 
 func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2513,7 +2693,7 @@ func (x *JobCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
 func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JobCounts) GetShared() uint64 {
@@ -2578,7 +2758,7 @@ type WriteCounts struct {
 
 func (x *WriteCounts) Reset() {
 	*x = WriteCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2770,7 @@ func (x *WriteCounts) String() string {
 func (*WriteCounts) ProtoMessage() {}
 
 func (x *WriteCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2603,7 +2783,7 @@ func (x *WriteCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteCounts.ProtoReflect.Descriptor instead.
 func (*WriteCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *WriteCounts) GetRecords() uint64 {
@@ -2648,7 +2828,7 @@ type JobItem struct {
 
 func (x *JobItem) Reset() {
 	*x = JobItem{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2840,7 @@ func (x *JobItem) String() string {
 func (*JobItem) ProtoMessage() {}
 
 func (x *JobItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2853,7 @@ func (x *JobItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobItem.ProtoReflect.Descriptor instead.
 func (*JobItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JobItem) GetIssued() bool {
@@ -2725,7 +2905,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2737,7 +2917,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2750,7 +2930,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2800,7 +2980,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2812,7 +2992,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2825,7 +3005,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2867,7 +3047,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2879,7 +3059,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2892,7 +3072,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2975,7 +3155,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2987,7 +3167,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3000,7 +3180,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -3070,7 +3250,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3082,7 +3262,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3095,7 +3275,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -3130,7 +3310,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xa1\x05\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x8f\x06\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -3150,7 +3330,26 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
 	"\bexisting\x18\x1e \x01(\v2!.entente.agent.v1.ExistingRecordsR\bexisting\x12%\n" +
 	"\x0eawaited_millis\x18\x1f \x01(\x03R\rawaitedMillis\x12'\n" +
-	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\"\xed\x01\n" +
+	"\x0fcommands_millis\x182 \x01(\x03R\x0ecommandsMillis\x12\x1e\n" +
+	"\n" +
+	"generation\x18\r \x01(\x04R\n" +
+	"generation\x12#\n" +
+	"\rimplies_links\x18\x0e \x01(\bR\fimpliesLinks\x12'\n" +
+	"\x0frecovery_millis\x18\x0f \x01(\x03R\x0erecoveryMillis\"\xd7\x01\n" +
+	"\rTablePosition\x12\x12\n" +
+	"\x04pact\x18\x01 \x01(\fR\x04pact\x12\x16\n" +
+	"\x06system\x18\x02 \x01(\tR\x06system\x12\x18\n" +
+	"\abinding\x18\x03 \x01(\rR\abinding\x12\x16\n" +
+	"\x06cursor\x18\x04 \x01(\fR\x06cursor\x12.\n" +
+	"\x04feed\x18\x05 \x01(\v2\x1a.entente.agent.v1.PositionR\x04feed\x12\x1c\n" +
+	"\tunsettled\x18\x06 \x03(\fR\tunsettled\x12\x1a\n" +
+	"\bunlinked\x18\a \x03(\fR\bunlinked\"\x82\x01\n" +
+	"\rTableRecovery\x12\x1e\n" +
+	"\n" +
+	"generation\x18\x01 \x01(\x04R\n" +
+	"generation\x12;\n" +
+	"\bposition\x18\x02 \x01(\v2\x1f.entente.agent.v1.TablePositionR\bposition\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\fR\x05after\"\xed\x01\n" +
 	"\x0fExistingRecords\x12\x14\n" +
 	"\x05phase\x18\x01 \x01(\tR\x05phase\x12)\n" +
 	"\x10announced_millis\x18\x02 \x01(\x03R\x0fannouncedMillis\x12%\n" +
@@ -3413,78 +3612,82 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
-	(*ExistingRecords)(nil), // 2: entente.agent.v1.ExistingRecords
-	(*PastListing)(nil),     // 3: entente.agent.v1.PastListing
-	(*WorkState)(nil),       // 4: entente.agent.v1.WorkState
-	(*Tombstone)(nil),       // 5: entente.agent.v1.Tombstone
-	(*Hold)(nil),            // 6: entente.agent.v1.Hold
-	(*Refusal)(nil),         // 7: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),    // 8: entente.agent.v1.RefusalGroup
-	(*RefusedRecord)(nil),   // 9: entente.agent.v1.RefusedRecord
-	(*CreateSearch)(nil),    // 10: entente.agent.v1.CreateSearch
-	(*RetriedHold)(nil),     // 11: entente.agent.v1.RetriedHold
-	(*OpenConflict)(nil),    // 12: entente.agent.v1.OpenConflict
-	(*Resolution)(nil),      // 13: entente.agent.v1.Resolution
-	(*AlertCount)(nil),      // 14: entente.agent.v1.AlertCount
-	(*Brake)(nil),           // 15: entente.agent.v1.Brake
-	(*BrakePass)(nil),       // 16: entente.agent.v1.BrakePass
-	(*Intent)(nil),          // 17: entente.agent.v1.Intent
-	(*IntentField)(nil),     // 18: entente.agent.v1.IntentField
-	(*EntryInput)(nil),      // 19: entente.agent.v1.EntryInput
-	(*BackfillTimes)(nil),   // 20: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),       // 21: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),    // 22: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),        // 23: entente.agent.v1.Ancestor
-	(*RefRewrite)(nil),      // 24: entente.agent.v1.RefRewrite
-	(*FileSum)(nil),         // 25: entente.agent.v1.FileSum
-	(*Recheck)(nil),         // 26: entente.agent.v1.Recheck
-	(*Job)(nil),             // 27: entente.agent.v1.Job
-	(*JobCounts)(nil),       // 28: entente.agent.v1.JobCounts
-	(*WriteCounts)(nil),     // 29: entente.agent.v1.WriteCounts
-	(*JobItem)(nil),         // 30: entente.agent.v1.JobItem
-	(*Pause)(nil),           // 31: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 32: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 33: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 34: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 35: entente.agent.v1.LostOp
-	(*OpID)(nil),            // 36: entente.agent.v1.OpID
-	(*LocalValue)(nil),      // 37: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 38: entente.agent.v1.Version
-	(*Base)(nil),            // 39: entente.agent.v1.Base
-	(*Position)(nil),        // 40: entente.agent.v1.Position
+	(*TablePosition)(nil),   // 2: entente.agent.v1.TablePosition
+	(*TableRecovery)(nil),   // 3: entente.agent.v1.TableRecovery
+	(*ExistingRecords)(nil), // 4: entente.agent.v1.ExistingRecords
+	(*PastListing)(nil),     // 5: entente.agent.v1.PastListing
+	(*WorkState)(nil),       // 6: entente.agent.v1.WorkState
+	(*Tombstone)(nil),       // 7: entente.agent.v1.Tombstone
+	(*Hold)(nil),            // 8: entente.agent.v1.Hold
+	(*Refusal)(nil),         // 9: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),    // 10: entente.agent.v1.RefusalGroup
+	(*RefusedRecord)(nil),   // 11: entente.agent.v1.RefusedRecord
+	(*CreateSearch)(nil),    // 12: entente.agent.v1.CreateSearch
+	(*RetriedHold)(nil),     // 13: entente.agent.v1.RetriedHold
+	(*OpenConflict)(nil),    // 14: entente.agent.v1.OpenConflict
+	(*Resolution)(nil),      // 15: entente.agent.v1.Resolution
+	(*AlertCount)(nil),      // 16: entente.agent.v1.AlertCount
+	(*Brake)(nil),           // 17: entente.agent.v1.Brake
+	(*BrakePass)(nil),       // 18: entente.agent.v1.BrakePass
+	(*Intent)(nil),          // 19: entente.agent.v1.Intent
+	(*IntentField)(nil),     // 20: entente.agent.v1.IntentField
+	(*EntryInput)(nil),      // 21: entente.agent.v1.EntryInput
+	(*BackfillTimes)(nil),   // 22: entente.agent.v1.BackfillTimes
+	(*Duplicate)(nil),       // 23: entente.agent.v1.Duplicate
+	(*DefendedEdit)(nil),    // 24: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),        // 25: entente.agent.v1.Ancestor
+	(*RefRewrite)(nil),      // 26: entente.agent.v1.RefRewrite
+	(*FileSum)(nil),         // 27: entente.agent.v1.FileSum
+	(*Recheck)(nil),         // 28: entente.agent.v1.Recheck
+	(*Job)(nil),             // 29: entente.agent.v1.Job
+	(*JobCounts)(nil),       // 30: entente.agent.v1.JobCounts
+	(*WriteCounts)(nil),     // 31: entente.agent.v1.WriteCounts
+	(*JobItem)(nil),         // 32: entente.agent.v1.JobItem
+	(*Pause)(nil),           // 33: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 34: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 35: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 36: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 37: entente.agent.v1.LostOp
+	(*Position)(nil),        // 38: entente.agent.v1.Position
+	(*OpID)(nil),            // 39: entente.agent.v1.OpID
+	(*LocalValue)(nil),      // 40: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 41: entente.agent.v1.Version
+	(*Base)(nil),            // 42: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	3,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
-	2,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	36, // 2: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	7,  // 3: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	36, // 4: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	36, // 5: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	36, // 6: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
-	18, // 7: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
-	19, // 8: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	36, // 9: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	37, // 10: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	37, // 11: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	38, // 12: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
-	17, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	36, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	39, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	23, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	36, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	40, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	28, // 19: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	29, // 20: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	36, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	5,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
+	4,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
+	38, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	2,  // 3: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
+	39, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	9,  // 5: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	39, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	39, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	39, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	20, // 9: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
+	21, // 10: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
+	39, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	40, // 12: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	40, // 13: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	41, // 14: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	19, // 15: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
+	39, // 16: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	42, // 17: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	25, // 18: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	39, // 19: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	38, // 20: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	30, // 21: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
+	31, // 22: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
+	39, // 23: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3499,7 +3702,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   36,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

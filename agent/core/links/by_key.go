@@ -1,0 +1,179 @@
+package links
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Most rows of a table have the pact's key as their primary key. Their links are implied, and are not published: the
+// table has one link for all of them, in [crdt.TableRecord]. Any other row gets a link register as usual.
+
+// mayImplyLinks reports whether a system leaves out the links that follow from its records' keys.
+func mayImplyLinks(t *txn.Txn, system string) bool {
+	sys, p := t.Config.Systems[system], t.PactOf(system)
+	if !t.KeepsPosition(system) || len(p.Key) == 0 || p.EverAllowedMerges() {
+		return false
+	}
+	// Other policies need the time of the link if two sites share one natural key at once.
+	return p.PrimaryKey || createsAll(&sys) && (sys.OnInitialSync == "" || sys.OnInitialSync == model.InitialSyncNewest)
+}
+
+// createsAll reports whether a system is meant to have every record of its type.
+func createsAll(sys *model.System) bool { return sys.Intake == nil && sys.Creates() }
+
+// ImpliedKey returns the local key that a record has in a system unless a link register names another, or "" if its link is
+// not implied.
+func ImpliedKey(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error) {
+	if st, err := waits.LoadSystemState(t.Tx, system); err != nil || !st.ImpliesLinks {
+		return "", err
+	}
+	key, _, err := deriveKey(t, system, id)
+	return key, err
+}
+
+// deriveKey is ImpliedKey for a system with a table link. own reports that the record's ID shows that it came from there.
+func deriveKey(t *txn.Txn, system string, id crdt.RecordID) (key connectors.Key, own bool, err error) {
+	sys, p := t.Config.Systems[system], t.PactOf(system)
+	values, ok, err := keyValues(t, p, id, t.DesiredRegister)
+	if err != nil || !ok {
+		return "", false, err
+	}
+	// The ID must follow from the key too, because an erasure leaves nothing else by which to find the row.
+	natural := t.NaturalID(p, values)
+	own = p.PrimaryKey && id == rowID(t, p, natural, t.Config.Site, system, 0)
+	if !own {
+		first, err := firstIDs(t, p, natural)
+		if err != nil || !createsAll(&sys) || !slices.Contains(first, id) {
+			return "", false, err
+		}
+	}
+	parts := make([]string, len(values))
+	for i, f := range p.Key {
+		if parts[i], ok = keyPart(sys.Binding, f, values[i]); !ok {
+			return "", false, nil
+		}
+	}
+	return connectors.JoinKey(parts), own, nil
+}
+
+// keyPart returns the text of the column that has the value v of the key field f.
+func keyPart(b model.Binding, f crdt.Field, v value.Value) (text string, ok bool) {
+	locals := b.Locals(f)
+	if len(locals) != 1 {
+		return "", false
+	}
+	if b.Receives(f) {
+		written, problem := b.Put(f, v, nil)
+		if problem != nil {
+			return "", false
+		}
+		v = written[locals[0]]
+	}
+	if v.Kind() == value.KindInt {
+		return strconv.FormatInt(v.AsInt(), 10), true
+	}
+	return v.AsText(), v.Kind() == value.KindText
+}
+
+// firstIDs returns the IDs that the first record with a key may have: one for each table that has announced its rows.
+func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.RecordID, err error) {
+	if !p.PrimaryKey {
+		return []crdt.RecordID{natural}, nil
+	}
+	_, err = inbox.FieldsOf(t.Tx, record.Key(p, crdt.LeaseRecord(), ""), func(f crdt.Field) bool {
+		if site, system, ok := f.LoadOf(); ok {
+			ids = append(ids, rowID(t, p, natural, site, system, 0))
+		}
+		return false
+	})
+	return ids, err
+}
+
+// isImplied reports whether a link needs no register.
+func isImplied(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
+	if sh.Exempt || sh.IsFollower() || sh.State().IsPaused() {
+		return false, nil
+	}
+	if key, err := ImpliedKey(t, system, sh.ID); err != nil || key != sh.Key {
+		return false, err
+	}
+	if r, err := Register(t, system, sh.ID); err != nil || !r.IsZero() {
+		return false, err
+	}
+	// If the key has had several records, a rebuilt store and the partners must learn which one has the row.
+	p := t.PactOf(system)
+	natural, _, err := sharedNaturalKey(t, p, sh.ID)
+	if err != nil {
+		return false, err
+	}
+	others, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
+	return !slices.ContainsFunc(others, func(id crdt.RecordID) bool { return id != sh.ID }), err
+}
+
+// EmitIfMissing is [Emit] for a link that may no longer be implied. It leaves a link register as it is.
+func EmitIfMissing(t *txn.Txn, system string, sh *shadow.Record) error {
+	if r, err := Register(t, system, sh.ID); err != nil || !r.IsZero() {
+		return err
+	}
+	return Emit(t, system, sh)
+}
+
+// FormerRecord returns the record that an unlinked row may have had through an implied link, if that record has lost the row's key
+// while the store was lost: it was erased, or got another natural key. The result is zero otherwise. Unless certain is set, it
+// is an erased record, and the row may be a newer one.
+func FormerRecord(t *txn.Txn, rc *record.Context) (none crdt.RecordID, certain bool, err error) {
+	st, err := waits.LoadSystemState(t.Tx, rc.System)
+	if err != nil || st.RecoveryMillis == 0 || !st.ImpliesLinks {
+		return none, false, err
+	}
+	natural, ok := localNaturalKey(t, rc)
+	if !ok {
+		return none, false, nil
+	}
+	if current, err := recordsWithKey(t, rc.Pact, natural); err != nil || len(current) > 0 {
+		return none, false, err
+	}
+	ids, err := firstIDs(t, rc.Pact, natural)
+	if err != nil {
+		return none, false, err
+	}
+	for _, id := range ids {
+		handled, err := inbox.FieldsOf(t.Tx, record.Key(rc.Pact, id, ""), func(f crdt.Field) bool {
+			return f == crdt.LinkField(t.Config.Site, rc.System) || f == crdt.ErasureReportField(t.Config.Site, t.Config.Agent)
+		})
+		if err != nil {
+			return none, false, err
+		}
+		if len(handled) > 0 {
+			continue
+		}
+		if erased, err := txn.IsErased(t, record.Key(rc.Pact, id, "")); err != nil || erased {
+			return id, rc.Rec.Unchanged, err
+		}
+		if renamed, err := isRenamed(t, rc, id); err != nil || renamed {
+			return id, true, err
+		}
+	}
+	return none, false, nil
+}
+
+// isRenamed reports whether the record id, whose ID follows from the natural key of rc.Rec, has another key and no row.
+func isRenamed(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
+	_, hasKey, err := sharedNaturalKey(t, rc.Pact, id)
+	if err != nil || !hasKey || rc.Pact.PrimaryKey {
+		return false, err
+	}
+	sh, err := t.LoadShadow(rc.System, id)
+	return sh == nil, err
+}

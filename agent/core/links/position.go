@@ -1,0 +1,300 @@
+package links
+
+import (
+	"bytes"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// A table with a log publishes no checkpoints. Its database keeps a position instead, which says how far the feed was applied
+// and the log was captured, and lists the records for which that is not true. A lost or stale store recovers in three steps:
+//
+//  1. The poller loads the position; see [HandlePositionLoaded].
+//  2. [AdvanceRecovery] restores the implied links, and queues a read of every linked row.
+//  3. Each read is compared with the position; see [record.SavedCheckpoint]. [EndRecovery] follows the last.
+
+const (
+	// maxUnsettled limits the records that a position lists. With more, the database keeps the previous one.
+	maxUnsettled = 4000
+	// maxRecoveredPerStep limits the records of one step of a recovery.
+	maxRecoveredPerStep = 250
+)
+
+// CurrentPosition returns what the database of a table is to store now.
+func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) {
+	p := t.PactOf(system)
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil || p == nil {
+		return out, err
+	}
+	if !t.KeepsPosition(system) { // it may still have to load one, if it has kept one before
+		return model.Position{Settled: st.Generation == t.Self.Generation}, nil
+	}
+	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	if err != nil || !feed.Ready() || feed.Reseed.Active || st.Generation != t.Self.Generation || st.RecoveryMillis != 0 {
+		return out, err
+	}
+	if checking, err := waits.IsCheckingRestore(t, system); err != nil || checking {
+		return out, err
+	}
+	open, err := intents.List(t.Tx, system)
+	if err != nil {
+		return out, err
+	}
+	var ids []crdt.RecordID
+	for _, in := range open {
+		if in.Ambiguous() {
+			return out, nil
+		}
+		ids = append(ids, in.Record)
+	}
+	out.Resolved = true
+	unsettled, busy, err := listUnsettled(t, system)
+	if err != nil || busy || st.ListedMillis == 0 {
+		return out, err
+	}
+	pactID := t.Config.Keyring.PactID(p.Name)
+	position := &agentv1.TablePosition{
+		Pact: pactID[:], System: system, Binding: t.Config.Systems[system].Binding.Revision(), Cursor: st.Cursor, Feed: table.EncodePosition(feed.Cursor()),
+	}
+	ids = append(ids, unsettled...)
+	slices.SortFunc(ids, func(a, b crdt.RecordID) int { return bytes.Compare(a[:], b[:]) })
+	for _, id := range slices.Compact(ids) {
+		linked, err := shadow.Exists(t.Tx, system, id)
+		if err != nil {
+			return out, err
+		}
+		if linked {
+			position.Unsettled = append(position.Unsettled, id[:])
+		} else {
+			position.Unlinked = append(position.Unlinked, id[:])
+		}
+	}
+	out.Settled = len(ids) == 0
+	out.Encoded, err = proto.Marshal(position)
+	return out, err
+}
+
+// listUnsettled returns the records of a system that are queued or held, or have unacknowledged ops. busy means that they
+// are too many, or cannot be listed.
+func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, err error) {
+	p := t.PactOf(system)
+	if keys, err := inbox.CountKeyWaits(t.Tx, p.Name); err != nil || keys.CatchUp > 0 {
+		return nil, true, err
+	}
+	if parked, err := has(t, system, incoming); err != nil || parked {
+		return nil, true, err
+	}
+	if ids, busy, err = waits.SharedRecords(t.Tx, system, maxUnsettled); err != nil || busy {
+		return nil, true, err
+	}
+	err = waits.EachHold(t.Tx, system, nil, func(h waits.Hold) error {
+		if ids = append(ids, h.Record); len(ids) > maxUnsettled {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, true, err
+	}
+	sealed, err := inbox.ListKeyWaits(t.Tx, p.Name, "", maxUnsettled)
+	if err != nil {
+		return nil, true, err
+	}
+	for _, w := range sealed {
+		ids = append(ids, w.Register.Record)
+	}
+	unsent, err := outbox.Unacked(t.Tx, p.Name, 0, maxUnsettled)
+	for i := range unsent {
+		if key := &unsent[i].Op.Key; key.Type == p.Record && key.Record != crdt.LeaseRecord() {
+			ids = append(ids, key.Record)
+		}
+	}
+	return ids, len(ids) > maxUnsettled || max(len(sealed), len(unsent)) == maxUnsettled, err
+}
+
+// RecoveryOf reports whether a table is recovering. If so, since is the cursor in its position, unless that must be loaded.
+func RecoveryOf(t *txn.Txn, system string) (r model.Recovery, err error) {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil || st.RecoveryMillis == 0 {
+		return r, err
+	}
+	saved, err := record.LoadRecovery(t, system)
+	return model.Recovery{Active: true, Loaded: saved != nil, Since: saved.GetPosition().GetCursor()}, err
+}
+
+// HandlePositionLoaded stores the position that a recovery waits for. One that is missing or belongs to another sync counts as
+// the start of the feed.
+func HandlePositionLoaded(t *txn.Txn, e event.PositionLoaded) error {
+	p := t.PactOf(e.System)
+	if r, err := RecoveryOf(t, e.System); err != nil || p == nil || !r.Active || r.Loaded {
+		return err
+	}
+	position, pactID := new(agentv1.TablePosition), t.Config.Keyring.PactID(p.Name)
+	if proto.Unmarshal(e.Position, position) != nil || !bytes.Equal(position.Pact, pactID[:]) || position.System != e.System {
+		position = nil
+	}
+	return record.SaveRecovery(t, e.System, &agentv1.TableRecovery{Generation: t.Self.Generation, Position: position})
+}
+
+// AdvanceRecovery restores the links of a table if its store is new or stale, and publishes its table link. It reports whether
+// the system may go on. The feed must be caught up.
+func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
+	if !t.Config.Systems[system].Capabilities.Table {
+		return true, nil
+	}
+	st, err := waits.LoadSystemState(t.Tx, system)
+	implies := mayImplyLinks(t, system)
+	if err != nil || st.Generation == t.Self.Generation && st.ImpliesLinks == implies {
+		return err == nil, err
+	}
+	link, err := Register(t, system, crdt.TableRecord())
+	if err != nil {
+		return false, err
+	}
+	if _, implied := Open(t, &link); st.Generation != t.Self.Generation {
+		linked, _, err := shadow.Count(t.Tx, system)
+		if err != nil {
+			return false, err
+		}
+		if implied || linked > 0 && t.KeepsPosition(system) {
+			if done, err := restoreLinks(t, system, implied); err != nil || !done {
+				return false, err
+			}
+		}
+	}
+	if implies = implies && !isOfOtherAgent(t, &link); implies {
+		if err := emitNoKey(t, system, crdt.TableRecord()); err != nil {
+			return false, err
+		}
+	}
+	return true, waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Generation, st.ImpliesLinks = t.Self.Generation, implies })
+}
+
+// restoreLinks does the next part of step 2, and reports whether that was the last. implied is set if the table has implied links.
+func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error) {
+	if err := waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.RecoveryMillis = t.Now }); err != nil {
+		return false, err
+	}
+	r, err := record.LoadRecovery(t, system)
+	if err != nil || r == nil {
+		return false, err
+	}
+	p := t.PactOf(system)
+	ids, err := inbox.RecordIDs(t.Tx, p.Name, p.Record, r.After, maxRecoveredPerStep)
+	if err != nil || len(ids) == 0 {
+		return err == nil, err
+	}
+	for _, id := range ids {
+		sh, err := t.LoadShadow(system, id)
+		if err == nil && sh == nil && implied {
+			sh, err = restoreImplied(t, system, id, r.Position)
+		}
+		if err == nil && sh != nil {
+			err = waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	r.After = ids[len(ids)-1][:]
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return false, record.SaveRecovery(t, system, r)
+}
+
+// restoreImplied links a record that certainly had its row, and returns the new shadow, or nil. Any other record is matched with
+// the rows by its key, so that a different row with that key is not merged with it.
+func restoreImplied(t *txn.Txn, system string, id crdt.RecordID, at *agentv1.TablePosition) (*shadow.Record, error) {
+	if link, err := Register(t, system, id); err != nil || !link.IsZero() {
+		return nil, err
+	}
+	key, own, err := deriveKey(t, system, id)
+	if err != nil || key == "" {
+		return nil, err
+	}
+	if had, err := hadRow(t, system, id, own, at); err != nil || !had {
+		return nil, err
+	}
+	if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
+		return nil, err
+	}
+	return Link(t, system, id, key, 0)
+}
+
+// hadRow reports whether a system had the row of a record at a position or later, unless it is known to have deleted it. own is
+// the result of deriveKey.
+func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.TablePosition) (bool, error) {
+	p := t.PactOf(system)
+	life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
+	if err != nil || life.IsZero() || record.IsListed(at.GetUnlinked(), id) {
+		return false, err
+	}
+	if record.IsListed(at.GetUnsettled(), id) {
+		return true, nil
+	}
+	lifeApplied, err := record.WasApplied(t, system, &life, at)
+	if l, invalid := crdt.DecodeLifecycle(life.Op.Value); err != nil || invalid != nil || !l.Deleted {
+		return lifeApplied || own && life.Op.Base == crdt.Base{}, err
+	}
+	first, err := t.DesiredRegister(record.Key(p, id, p.Key[0]))
+	if err != nil || lifeApplied {
+		return false, err
+	}
+	created, err := record.WasApplied(t, system, &first, at)
+	return created || own, err
+}
+
+// IsPresumed reports whether a link was restored from a position alone, and no read has confirmed it. If its row is missing,
+// that may never have been created.
+func IsPresumed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	id, linked, err := t.RecordByKey(system, key)
+	if err != nil || !linked {
+		return false, err
+	}
+	if sh, err := t.LoadShadow(system, id); err != nil || sh == nil || sh.Generation != 0 {
+		return false, err
+	}
+	if link, err := Register(t, system, id); err != nil || !link.IsZero() {
+		return false, err
+	}
+	life, err := t.DesiredRegister(record.Key(t.PactOf(system), id, crdt.FieldLifecycle))
+	return !record.CameFrom(t, system, &life.Op), err
+}
+
+// EndRecovery ends the recovery of a table once all its rows are read. A search for absent rows has begun at beganMillis.
+func EndRecovery(t *txn.Txn, system string, beganMillis int64) error {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	if err != nil || st.RecoveryMillis == 0 || st.Generation != t.Self.Generation || beganMillis < min(st.RecoveryMillis, t.Now) || st.ListedMillis == 0 {
+		return err
+	}
+	if unread, err := waits.HasUnreadLinked(t, system); err != nil || unread {
+		return err
+	}
+	if unread, err := waits.HasUnreadUnlinked(t, system); err != nil || unread {
+		return err
+	}
+	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.RecoveryMillis = 0 })
+}
+
+// IsRecovering reports whether a table may still have rows whose links are not restored.
+func IsRecovering(t *txn.Txn, system string) (bool, error) {
+	st, err := waits.LoadSystemState(t.Tx, system)
+	return st.RecoveryMillis != 0 || t.KeepsPosition(system) && st.Generation != t.Self.Generation, err
+}
