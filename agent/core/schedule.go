@@ -64,6 +64,10 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = t.SystemsOf(e.Pact)
 	case event.Acked:
 		systems = t.SystemsOf(e.Pact)
+	case event.Woken:
+		if systems = []string{e.System}; e.System == "" {
+			systems = slices.Sorted(maps.Keys(t.Config.Systems))
+		}
 	default:
 		systems = slices.Sorted(maps.Keys(t.Config.Systems))
 	}

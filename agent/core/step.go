@@ -3,6 +3,8 @@ package core
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/entries"
@@ -196,7 +198,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case reports.Summarized:
 		return reports.PublishHead(t, e.Pact, &e.Summary)
 	case event.Woken:
-		return handleWoken(t)
+		return handleWoken(t, e)
 	}
 	return fmt.Errorf("%w: %T", errUnknownEvent, ev)
 }
@@ -248,9 +250,14 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 }
 
 // handleWoken does the periodic work.
-func handleWoken(t *txn.Txn) error {
-	if err := scan.AdvanceSweep(t); err != nil {
-		return err
+func handleWoken(t *txn.Txn, e event.Woken) error {
+	if e.System != "" {
+		return scan.AdvanceSweep(t, e.System)
+	}
+	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
+		if err := scan.AdvanceSweep(t, system); err != nil {
+			return err
+		}
 	}
 	if err := feed.ProcessArrivedKeys(t); err != nil {
 		return err

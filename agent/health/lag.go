@@ -22,6 +22,8 @@ const (
 	// measures a sample.
 	maxRecords = 256
 	maxEdits   = 16
+	// idleChecks is the number of calls of Check for each that reads the store while no record is tracked.
+	idleChecks = 15
 )
 
 // Lag measures the lag of one system. It is safe for concurrent use.
@@ -32,6 +34,7 @@ type Lag struct {
 
 	mu      sync.Mutex
 	records map[crdt.RecordID]*record
+	skip    int // the calls of Check to skip while there are no records
 }
 
 // record is a record with a change that may not be applied yet.
@@ -130,6 +133,10 @@ func (t *Lag) oldest(onlyLive bool) (age time.Duration) {
 // during a pause, or beyond maxRecords. view gives it a transaction for reading.
 func (t *Lag) Check(view func(func(store.Tx) error) error) error {
 	t.mu.Lock()
+	if t.skip--; t.skip > 0 && len(t.records) == 0 {
+		t.mu.Unlock()
+		return nil
+	}
 	notices := make(map[crdt.RecordID]int, len(t.records))
 	for id, r := range t.records {
 		notices[id] = r.notices
@@ -151,8 +158,10 @@ func (t *Lag) Check(view func(func(store.Tx) error) error) error {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if paused {
+	if t.skip = 0; paused {
 		clear(t.records)
+	} else if len(t.records)+len(waiting) == 0 {
+		t.skip = idleChecks
 	}
 	for _, id := range waiting {
 		if r := t.records[id]; r != nil {

@@ -1,11 +1,12 @@
 package run
 
 import (
-	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/driver/notes"
@@ -49,18 +50,23 @@ func (set *Systems) IsDraining() bool { return set.draining.Load() }
 // Keyring returns the current keyring.
 func (set *Systems) Keyring() *keyring.Keyring { return set.keyring.Load() }
 
-// Reconfigure passes the current bindings and schemas to the core. Calls that wait together share one configuration,
-// because each table of a database calls it at the start.
+// Reconfigure passes the current bindings and schemas to the core.
 func (set *Systems) Reconfigure() {
-	call := set.configureCalls.Add(1)
 	set.configureMu.Lock()
 	defer set.configureMu.Unlock()
-	if set.configuredCalls >= call {
-		return
-	}
-	set.configuredCalls = set.configureCalls.Load()
 	set.drivers.Engine.Configure(set.CoreConfig(nil))
 	set.drivers.Wake(set.config.Now().UnixMilli()) // work may have become possible in any system
+}
+
+// reconfigureSystem passes the schema of one system to the core, and starts the work that has waited for it.
+func (set *Systems) reconfigureSystem(s *System) error {
+	set.configureMu.Lock()
+	next := *set.drivers.Engine.Core()
+	next.Systems = maps.Clone(next.Systems)
+	next.Systems[s.Name] = set.coreSystem(s, s.Binding(), set.indexBindings())
+	set.drivers.Engine.Configure(&next)
+	set.configureMu.Unlock()
+	return set.drivers.Engine.Step(func(now int64) event.Event { return event.Woken{NowMillis: now, System: s.Name} })
 }
 
 // CoreConfig returns a new configuration for the core. A candidate that is not nil
@@ -76,59 +82,71 @@ func (set *Systems) CoreConfig(candidate *binding.Binding) *model.Config {
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p
 	}
-	active, byType := set.activeBindings(), set.configuredByType()
-	byObject := map[string][]*binding.Binding{}
-	for _, b := range active {
-		byObject[objectOf(b)] = append(byObject[objectOf(b)], b)
-	}
+	all := set.indexBindings()
 	for name, s := range set.Running {
 		b := s.Binding()
 		if candidate != nil && candidate.System() == name {
 			b = candidate
 		}
-		b, schema := s.withSchema(b)
-		caps := s.Capabilities()
-		if schema != nil {
-			caps.Audience = connectors.AudienceOf(caps, *schema)
-		}
-		bound := set.neighborsOf(s)
-		b = binding.WithoutSharingLabels(b, bound)
-		limits := map[model.BrakeKind]int{}
-		for kind, limit := range b.Brakes() {
-			limits[model.BrakeKind(kind)] = limit
-		}
-		targets, _ := b.Targets(active) // checked by stopUnresolved, or for a candidate by its plan
-		var neighbors []model.Neighbor
-		for _, n := range bound {
-			if n.Apart == "" || caps.Has(connectors.Comments) { // only a ticket keeps its key in a move
-				neighbors = append(neighbors, model.Neighbor{System: n.System(), Pact: n.Pact(), Role: n.Role(), Apart: n.Apart != "", Passes: n.PassesTo(&b.Header)})
-			}
-		}
-		var excludes func(map[string]value.Value) bool
-		if schema != nil { // otherwise the match would see markup
-			excludes = b.Excludes
-		}
-		peers := peersOf(b, byType[b.Record()], c.Connections)
-		var intake model.Intake
-		if binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
-			intake = binding.NewIntake(b, len(peers) > 0)
-		}
-		onExisting, linkBy := binding.OnExisting(b)
-		_, mirrored := s.Source.(*systemio.Mirror)
-		out.Systems[name] = model.System{
-			IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
-			KeyTargets: binding.KeyTargets(b, active), OnExisting: onExisting, LinkBy: linkBy,
-			Record: b.Record(), Targets: targets, Siblings: b.Siblings(byObject[objectOf(b)]), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
-			Capabilities: caps, Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
-			RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
-			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
-			Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
-			KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
-			Commands: notes.TakesCommands(caps, b.Notes()),
-			Role:     b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
-		}
+		out.Systems[name] = set.coreSystem(s, b, all)
 	}
 	return out
+}
+
+// bindingIndex has the bindings on which the configuration of each system depends.
+type bindingIndex struct {
+	active []*binding.Binding
+	byType map[crdt.Type][]*binding.Header
+}
+
+func (set *Systems) indexBindings() bindingIndex {
+	return bindingIndex{set.activeBindings(), set.configuredByType()}
+}
+
+// coreSystem returns the core's configuration of a system with the binding b.
+func (set *Systems) coreSystem(s *System, b *binding.Binding, all bindingIndex) model.System {
+	c := set.config
+	b, schema := s.withSchema(b)
+	caps := s.Capabilities()
+	if schema != nil {
+		caps.Audience = connectors.AudienceOf(caps, *schema)
+	}
+	bound := set.neighborsOf(s)
+	b = binding.WithoutSharingLabels(b, bound)
+	limits := map[model.BrakeKind]int{}
+	for kind, limit := range b.Brakes() {
+		limits[model.BrakeKind(kind)] = limit
+	}
+	targets, _ := b.Targets(all.active) // checked by stopUnresolved, or for a candidate by its plan
+	var neighbors []model.Neighbor
+	for _, n := range bound {
+		if n.Apart == "" || caps.Has(connectors.Comments) { // only a ticket keeps its key in a move
+			neighbors = append(neighbors, model.Neighbor{System: n.System(), Pact: n.Pact(), Role: n.Role(), Apart: n.Apart != "", Passes: n.PassesTo(&b.Header)})
+		}
+	}
+	var excludes func(map[string]value.Value) bool
+	if schema != nil { // otherwise the match would see markup
+		excludes = b.Excludes
+	}
+	peers := peersOf(b, all.byType[b.Record()], c.Connections)
+	var intake model.Intake
+	if binding.HasIntake(b) || len(peers) > 0 || caps.Has(connectors.Comments) { // a ticket system may have had routes
+		intake = binding.NewIntake(b, len(peers) > 0)
+	}
+	onExisting, linkBy := binding.OnExisting(b)
+	_, mirrored := s.Source.(*systemio.Mirror)
+	return model.System{
+		IdlePoll: s.IdlePoll, WriteOnly: mirrored, Intake: intake, Peers: peers,
+		KeyTargets: binding.KeyTargets(b, all.active), OnExisting: onExisting, LinkBy: linkBy,
+		Record: b.Record(), Targets: targets, Siblings: b.Siblings(all.active), Neighbors: neighbors, LinkOnly: b.LinkOnly(),
+		Capabilities: caps, Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
+		RefusalGrace:  refusalGracePolls * min(s.config.Poll, spec.DefaultPoll),
+		SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(b), SchemaPending: schema == nil,
+		Binding: b, Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnInitialSync(c.Site)), OnDelete: b.OnDelete(), OnAutomation: b.OnAutomation(),
+		KeepOutOfScope: b.KeepsOutOfScope(), ShareNumber: b.SharesNumber(), Manual: b.Manual(), Excludes: excludes,
+		Commands: notes.TakesCommands(caps, b.Notes()),
+		Role:     b.Role(), Addressees: addresseesOf(b, neighbors, c.Site, c.Pact(b.Pact()), set.Configured), KeepsDeletes: !b.SendsDeletes(),
+	}
 }
 
 // CountCreates returns the number of shared records that a running system would create now.
@@ -174,9 +192,6 @@ func addresseesOf(b *binding.Binding, neighbors []model.Neighbor, self crdt.Site
 	}
 	return names
 }
-
-// objectOf returns a text that is equal for bindings of the same local records.
-func objectOf(b *binding.Binding) string { return fmt.Sprint(b.Connection(), b.Object(), b.Scope()) }
 
 // configuredByType returns the current bindings of all systems, by record type. It omits a system whose setup is not
 // finished, because that has no records and gets none.

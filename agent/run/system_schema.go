@@ -65,7 +65,9 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	}
 	s.columns.Store(new(columnsOf(s)))
 	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
-		set.Reconfigure()
+		if err := set.reconfigureSystem(s); err != nil {
+			return err
+		}
 	}
 	if !s.Capabilities().Table { // a database has checks of its own
 		s.Warnings.Store(new(schemaWarnings(s.Binding(), schema)))

@@ -39,9 +39,6 @@ type Systems struct {
 	keyring     atomic.Pointer[keyring.Keyring]
 	draining    atomic.Bool
 	configureMu sync.Mutex // keeps a stale core configuration from replacing a newer one
-	// configureCalls counts the calls of Reconfigure, and configuredCalls those that have taken effect.
-	configureCalls  atomic.Uint64
-	configuredCalls uint64
 }
 
 // LoadSystems returns the systems of c, and removes those that cannot run from c.Systems. c must be valid and have its

@@ -88,7 +88,7 @@ func (t *binlogTable) checkedLogEnd(ctx context.Context, l *sqltable.Layout) (po
 	if err := t.checkReplica(ctx, l); err != nil {
 		return position{}, err
 	}
-	return t.logEnd(ctx, l)
+	return t.conn.logEnd(ctx, l)
 }
 
 // checkReplica fails on a replica that leaves the changes of its source out of its own log, as MariaDB does by default.
@@ -116,17 +116,17 @@ func (t *binlogTable) checkReplica(ctx context.Context, l *sqltable.Layout) erro
 }
 
 // logEnd returns the position at which the server writes next.
-func (t *binlogTable) logEnd(ctx context.Context, l *sqltable.Layout) (position, error) {
+func (c *connection) logEnd(ctx context.Context, l *sqltable.Layout) (position, error) {
 	statements := []string{"SHOW BINARY LOG STATUS", "SHOW MASTER STATUS"} // MySQL 8.2 renamed it
 	if isMariaDB(l.Definition) {
 		statements = statements[1:]
 	}
-	rows, err := t.conn.Query(ctx, statements[0])
+	rows, err := c.Query(ctx, statements[0])
 	if hasNumber(err, errorSyntax) {
-		rows, err = t.conn.Query(ctx, statements[len(statements)-1])
+		rows, err = c.Query(ctx, statements[len(statements)-1])
 	}
 	switch {
-	case err != nil && t.conn.Classify(err).Class == connectors.ClassDenied:
+	case err != nil && c.Classify(err).Class == connectors.ClassDenied:
 		return position{}, errNoReplicationGrant()
 	case err != nil:
 		return position{}, err
@@ -163,6 +163,22 @@ func (t *binlogTable) Changes(ctx context.Context, q connectors.Query) (connecto
 	t.drops.advance(at.position, nil)
 	page.Next = cursor.Encode(sqlkit.CursorVersion, at)
 	return page, t.Fail("list changes of", t.SaveKey(ctx))
+}
+
+// Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
+func (t *binlogTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	at, err := cursor.Decode[binlogCursor](t.conn.Env.Name, sqlkit.CursorVersion, c)
+	if err != nil || at.Scanning || at.Searching|at.Pending != 0 {
+		return nil, 0
+	}
+	var idle bool
+	if at.position, age, idle = t.subscription.Idle(at.position); !idle {
+		return nil, 0
+	}
+	t.drops.advance(at.position, nil)
+	return cursor.Encode(sqlkit.CursorVersion, at), age
 }
 
 // checkServer fails if a position is from the log of another server.
@@ -233,7 +249,9 @@ func (t *binlogTable) subscribe(ctx context.Context, l *sqltable.Layout, at posi
 	if t.cascades, err = t.conn.loadCascades(ctx, l); err != nil {
 		return err
 	}
-	t.subscription = t.conn.binlog.feed.Subscribe(newDecoder(l, t.cascades), at, t.notify)
+	d := newDecoder(l, t.cascades)
+	d.owner = t.Owner()
+	t.subscription = t.conn.binlog.feed.Subscribe(d, at, t.notify)
 	return nil
 }
 
@@ -241,6 +259,9 @@ func (t *binlogTable) notify() { sqlkit.Signal(t.signal) }
 
 // follow lists the next changes in the log and moves at past them.
 func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlogCursor) (page connectors.Page, err error) {
+	if t.subscription.TakeAltered() {
+		t.Layouts.Invalidate()
+	}
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
 		return page, err
@@ -277,7 +298,7 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 // readLog is like Subscription.Next for the changes after from. It returns the changes before a gap first, and fails
 // when it is called again.
 func (t *binlogTable) readLog(ctx context.Context, l *sqltable.Layout, from position, limit int) (logged []loggedChange, next position, more bool, err error) {
-	end, err := t.logEnd(ctx, l)
+	end, err := t.conn.logEnd(ctx, l)
 	if err != nil {
 		return nil, next, false, err
 	}

@@ -48,6 +48,7 @@ type loggedTable struct {
 type decoder struct {
 	tables   []*loggedTable
 	cascades *cascades
+	owner    string // of the table's entries in the correlations table; set only for a subscription
 }
 
 func newDecoder(l *sqltable.Layout, c *cascades) *decoder {

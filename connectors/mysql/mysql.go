@@ -91,7 +91,7 @@ func open(env connectors.Env) (connectors.Connection, error) {
 		return nil, err
 	}
 	c := &connection{options: o, server: server, guard: netguard.New(server.Host, env.Network.AllowPrivate)}
-	c.binlog.conn, c.binlog.feed = c, sqlkit.NewFeed(env.Timeout, c.binlog.read)
+	c.binlog.conn, c.binlog.feed = c, sqlkit.NewFeed(env.Timeout, &c.binlog)
 	connector, err := c.connector(env)
 	if err != nil {
 		return nil, connectors.BadSetting(env.Name, "url", "%v", err)

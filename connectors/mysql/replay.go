@@ -52,7 +52,7 @@ func (r *replay) catchUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	end, err := r.reader.logEnd(ctx, l)
+	end, err := r.reader.conn.logEnd(ctx, l)
 	for err == nil && r.changed != nil && r.at.Before(end) {
 		logged, next, _, err := r.reader.readLog(ctx, l, r.at, sqlkit.BatchSize)
 		if err != nil {

@@ -112,7 +112,7 @@ func (t *binlogTable) searchDrop(ctx context.Context, l *sqltable.Layout) error 
 	if s.through.File == "" {
 		return nil
 	}
-	end, err := t.logEnd(ctx, l)
+	end, err := t.conn.logEnd(ctx, l)
 	if err != nil {
 		return err
 	}

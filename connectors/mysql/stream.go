@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	mathrand "math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/sqlkit"
+	"github.com/entente-sync/entente/connectors/kit/sqltable"
 )
 
 const (
@@ -65,8 +67,8 @@ type stream struct {
 	position position
 }
 
-// read passes the changes in the log to out until ctx ends or the stream fails.
-func (b *binlog) read(ctx context.Context, out *feedStream) error {
+// Read implements sqlkit.Log.
+func (b *binlog) Read(ctx context.Context, out *feedStream) error {
 	b.origins.Clear()
 	s, err := b.conn.openStream(ctx, out.Tables, out.From)
 	if err != nil {
@@ -91,6 +93,45 @@ func (b *binlog) read(ctx context.Context, out *feedStream) error {
 			out.Advance(s.position)
 		}
 	}
+}
+
+// Check implements sqlkit.Log. The log shows a change of a definition, unless a dump has turned it off to replace the table.
+func (b *binlog) Check(ctx context.Context, tables []*decoder) (end position, states []string, err error) {
+	if end, err = b.conn.logEnd(ctx, tables[0].tables[0].Layout); err != nil {
+		return end, nil, err
+	}
+	rows, err := b.conn.Query(ctx, "SELECT TABLE_NAME, CREATE_TIME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()")
+	if err != nil {
+		return end, nil, err
+	}
+	created, marks := textsByName(rows), map[string]string{}
+	if created[sqltable.CorrelationsTable] != "" {
+		args := []any{sqlkit.LastTransactionKey}
+		for _, d := range tables {
+			args = append(args, d.owner)
+		}
+		const query = "SELECT owner, correlation FROM " + sqltable.CorrelationsTable + " WHERE row_key = ? AND owner IN (?"
+		if rows, err = b.conn.Query(ctx, query+strings.Repeat(", ?", len(tables)-1)+")", args...); err != nil {
+			return end, nil, err
+		}
+		marks = textsByName(rows)
+	}
+	for _, d := range tables {
+		state := marks[d.owner]
+		for _, t := range d.tables {
+			state += " " + created[t.Table]
+		}
+		states = append(states, state)
+	}
+	return end, states, nil
+}
+
+func textsByName(rows []sqltable.Row) map[string]string {
+	texts := make(map[string]string, len(rows))
+	for _, r := range rows {
+		texts[r.Text(0)] = r.Text(1)
+	}
+	return texts
 }
 
 // origin returns the position.Origin of a file, or "" if the stream has not reached it.

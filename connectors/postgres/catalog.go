@@ -36,17 +36,18 @@ type layout struct {
 	commitTimes   bool // track_commit_timestamp is on
 }
 
-// tableSQL overlooks a correlations table that the role cannot read, because a role that only reads does not need it.
+// hasCorrelationsSQL overlooks a correlations table that the role cannot read, because a role that only reads does not need it.
+const hasCorrelationsSQL = `EXISTS (SELECT FROM pg_class o JOIN pg_namespace s ON s.oid = o.relnamespace
+	WHERE s.nspname = own.schema AND o.relname = 'correlations' AND has_schema_privilege(s.oid, 'USAGE') AND has_table_privilege(o.oid, 'SELECT'))`
+
 const tableSQL = `
-SELECT c.oid, c.relkind, current_setting('server_version_num'), current_setting('track_commit_timestamp')::bool,
-	EXISTS (SELECT FROM pg_class o JOIN pg_namespace s ON s.oid = o.relnamespace
-		WHERE s.nspname = $3 AND o.relname = 'correlations' AND has_schema_privilege(s.oid, 'USAGE') AND has_table_privilege(o.oid, 'SELECT')),
+SELECT c.oid, c.relkind, current_setting('server_version_num'), current_setting('track_commit_timestamp')::bool, ` + hasCorrelationsSQL + `,
 	clock_timestamp(),
 	c.relfilenode, pg_snapshot_xmin(pg_current_snapshot()),
 	(SELECT count(*) FROM pg_attribute WHERE attrelid = c.oid AND attisdropped),
 	(WITH RECURSIVE part(oid) AS (SELECT c.oid UNION ALL SELECT inhrelid FROM pg_inherits JOIN part ON inhparent = part.oid WHERE c.relkind = 'p')
 		SELECT array_agg(relfilenode ORDER BY oid) FROM part JOIN pg_class USING (oid)), c.relnatts
-FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, (SELECT $3::name) own(schema)
 WHERE n.nspname = $1 AND c.relname = $2`
 
 // columnsSQL follows domains and one level of array down to the base type.

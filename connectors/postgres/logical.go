@@ -126,6 +126,21 @@ func (t *logicalTable) Changes(ctx context.Context, q connectors.Query) (connect
 	return page, nil
 }
 
+// Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
+func (t *logicalTable) Idle(c connectors.Cursor) (next connectors.Cursor, age time.Duration) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	at, err := cursor.Decode[logicalPosition](t.conn.env.Name, sqlkit.CursorVersion, c)
+	if err != nil || at.Scanning {
+		return nil, 0
+	}
+	var idle bool
+	if at.position, age, idle = t.subscription.Idle(at.position); !idle {
+		return nil, 0
+	}
+	return cursor.Encode(sqlkit.CursorVersion, at), age
+}
+
 // restart returns the position at which all rows are listed. The slot exists
 // before the first row is read, so no change falls in between.
 func (t *logicalTable) restart(ctx context.Context, sel connectors.Selection) (at logicalPosition, err error) {
@@ -211,8 +226,8 @@ func (t *logicalTable) Unchanged(ctx context.Context, since connectors.Cursor, r
 // subscribe makes t.subscription continue at a cursor's position.
 func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel connectors.Selection) error {
 	subscribed := t.subscription.Seek(at.position)
-	if !subscribed {
-		t.Layouts.Invalidate() // the stream may have ended because of a failover
+	if t.subscription.TakeAltered() || !subscribed { // a stream may have ended because of a failover
+		t.Layouts.Invalidate()
 	}
 	l, err := t.Layout(ctx, nil)
 	if err != nil {
@@ -248,7 +263,7 @@ func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel co
 	if err := slot.checkPosition(state, at.position); err != nil {
 		return err
 	}
-	t.subscription = slot.feed.Subscribe(decodedTable{l, t.Layouts.Invalidate}, at.position, t.notify)
+	t.subscription = slot.feed.Subscribe(decodedTable{l, t.owner, t.Layouts.Invalidate}, at.position, t.notify)
 	return nil
 }
 

@@ -46,7 +46,7 @@ func newSlot(c *connection) *slot {
 	if s.name == "" {
 		s.name = uniqueName(c.env.Name, c.config.Database, c.env.Agent)
 	}
-	s.feed = sqlkit.NewFeed(c.env.Timeout, s.read)
+	s.feed = sqlkit.NewFeed(c.env.Timeout, s)
 	return s
 }
 

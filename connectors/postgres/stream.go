@@ -21,8 +21,8 @@ import (
 
 const (
 	// streamTimeout is how long either end of a stream waits for the other.
-	streamTimeout     = time.Minute
-	heartbeatInterval = 5 * time.Second
+	streamTimeout = time.Minute
+	sendTimeout   = 5 * time.Second
 )
 
 type (
@@ -42,8 +42,8 @@ type stream struct {
 	acked    pglogrepl.LSN
 }
 
-// read passes the slot's changes to out until ctx ends or the stream fails.
-func (s *slot) read(ctx context.Context, out *feedStream) error {
+// Read implements sqlkit.Log.
+func (s *slot) Read(ctx context.Context, out *feedStream) error {
 	st, err := s.openStream(ctx, out)
 	if err != nil {
 		return err
@@ -60,6 +60,54 @@ func (s *slot) read(ctx context.Context, out *feedStream) error {
 		return err
 	}
 	return sqlkit.ErrExpired("the publication was dropped")
+}
+
+// statesSQL returns, for each table, a text that changes with every catalog row on which its listing depends. It takes no lock
+// on a table. The text also changes after every 2^28 transactions, so that no identity.Horizon becomes too old.
+const statesSQL = `
+SELECT o, concat_ws('/',
+	(WITH RECURSIVE part(oid) AS (SELECT o UNION ALL SELECT inhrelid FROM pg_inherits JOIN part ON inhparent = part.oid)
+		SELECT string_agg(c.xmin || '.' || n.xmin, ',' ORDER BY c.oid) FROM part JOIN pg_class c USING (oid) JOIN pg_namespace n ON n.oid = relnamespace),
+	(SELECT sum(xmin::text::int8) FROM pg_attribute WHERE attrelid = o), (SELECT sum(xmin::text::int8) FROM pg_index WHERE indrelid = o),
+	(SELECT sum(xmin::text::int8) FROM pg_publication_rel WHERE prrelid = o), (SELECT sum(xmin::text::int8) FROM pg_publication_namespace),
+	(SELECT sum(xmin::text::int8) FROM pg_publication), (SELECT sum(xmin::text::int8) FROM pg_enum),
+	pg_snapshot_xmin(pg_current_snapshot())::text::int8 >> 28),
+	(SELECT pg_current_wal_flush_lsn()), ` + hasCorrelationsSQL + `
+FROM unnest($1::oid[]) o, (SELECT $2::name) own(schema)`
+
+// Check implements sqlkit.Log.
+func (s *slot) Check(ctx context.Context, tables []decodedTable) (end position, states []string, err error) {
+	var oids, owners []string
+	for _, t := range tables {
+		for _, l := range append([]*layout{t.layout}, t.layout.children...) {
+			oids = append(oids, l.oidText())
+		}
+		owners = append(owners, t.owner)
+	}
+	rows, err := s.conn.query(ctx, statesSQL, textArray(oids), s.conn.options.Schema)
+	if err != nil {
+		return end, nil, err
+	}
+	if end.LSN = parseLSN(rows[0][2]); rows[0].bool(3) {
+		marks, err := s.conn.query(ctx, "SELECT owner, correlation FROM "+quoteIdent(s.conn.options.Schema, "correlations")+
+			" WHERE owner = ANY ($1) AND row_key = $2", textArray(owners), sqlkit.LastTransactionKey)
+		if err != nil {
+			return end, nil, err
+		}
+		rows = append(rows, marks...)
+	}
+	byName := map[string]string{}
+	for _, r := range rows {
+		byName[r.text(0)] = r.text(1)
+	}
+	for _, t := range tables {
+		state := byName[t.owner] + " " + byName[t.layout.oidText()]
+		for _, child := range t.layout.children {
+			state += " " + byName[child.oidText()]
+		}
+		states = append(states, state)
+	}
+	return end, states, nil
 }
 
 // openStream starts to read the slot at out.From.
@@ -118,9 +166,7 @@ func (s *stream) run(ctx context.Context, out *feedStream, d *decoder, current *
 	var receiver sync.WaitGroup
 	receiver.Go(func() { s.stop(s.receive(ctx, out, d)) })
 	out.Connected(func() { s.ping(true) })
-	for sqlkit.Sleep(ctx, heartbeatInterval) == nil {
-		s.ping(true)
-	}
+	<-ctx.Done()
 	s.mu.Lock()
 	s.send(&pgproto3.Terminate{}) // or the server logs an error
 	s.mu.Unlock()
@@ -239,7 +285,7 @@ func (s *stream) writeStatus(flushed pglogrepl.LSN, wantReply bool) {
 func (s *stream) send(m pgproto3.FrontendMessage) {
 	message, err := m.Encode(nil)
 	if err == nil {
-		_ = s.conn.SetWriteDeadline(time.Now().Add(heartbeatInterval)) // Write reports a closed socket
+		_ = s.conn.SetWriteDeadline(time.Now().Add(sendTimeout)) // Write reports a closed socket
 		_, err = s.conn.Write(message)
 	}
 	if err != nil {

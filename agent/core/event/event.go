@@ -216,6 +216,8 @@ func (e Found) Now() int64 { return e.NowMillis }
 // [effect.Wake] requests, or every second.
 type Woken struct {
 	NowMillis int64
+	// System, unless it is empty, limits the step to the work of one system.
+	System string
 }
 
 // Now implements Event.

@@ -1,9 +1,6 @@
 package scan
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -102,23 +99,16 @@ func (r *run) isReady() (bool, error) {
 	return feed.Ready(), err
 }
 
-// AdvanceSweep continues the sweeps of all systems that are due.
-func AdvanceSweep(t *txn.Txn) error {
-	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := advancePeriodic(t, system); err != nil {
-			return err
-		}
-		r, _, err := load(t, system, Requested)
-		if err != nil {
-			return err
-		}
-		if r.phase() != Idle && !r.Calling {
-			if err := r.advanceRequested(); err != nil {
-				return err
-			}
-		}
+// AdvanceSweep continues the sweeps of a system that are due.
+func AdvanceSweep(t *txn.Txn, system string) error {
+	if err := advancePeriodic(t, system); err != nil {
+		return err
 	}
-	return nil
+	r, _, err := load(t, system, Requested)
+	if err != nil || r.phase() == Idle || r.Calling {
+		return err
+	}
+	return r.advanceRequested()
 }
 
 // ResumeSweep makes the sweeps of a system repeat their calls at once, because a restart drops those in flight.

@@ -165,7 +165,9 @@ type progress struct {
 	signaled    bool      // Loop.caughtUp was signaled since Run or the last full listing began
 	started     bool      // a page was listed since Run began
 	sampled     bulk      // what the table was sampled for since the last page without More
+	idle        bool      // the last listing reached the end, and nothing has asked for another
 	changedAt   time.Time // when a listing last reported a change
+	listedAt    time.Time // when the last listing began
 	failedAt    time.Time // when polls began to fail
 }
 
@@ -180,6 +182,7 @@ func (l *Poller) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		l.config.AwaitRun(ctx)
 		err := l.list(ctx, &p)
+		p.idle = false
 		failure, failed := errors.AsType[*connectors.Error](err)
 		if failed && failure.Restored {
 			l.restored.Store(true)
@@ -193,8 +196,7 @@ func (l *Poller) Run(ctx context.Context) error {
 			l.listFailure.Store(nil)
 			if !p.more {
 				l.listedUnix.Store(l.config.Now().Unix())
-				idle := l.config.Now().Sub(p.changedAt)
-				l.pause(ctx, l.positions.untilDue(l.config.Now(), min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll)))
+				p.idle = l.pause(ctx, l.idlePause(&p))
 			}
 		case !failed:
 			return err
@@ -212,6 +214,15 @@ func (l *Poller) Run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// idlePause returns the pause after a listing that reached the end. A log signals its changes, so its polls slow down at once.
+func (l *Poller) idlePause(p *progress) time.Duration {
+	pause := l.config.Now().Sub(p.changedAt)
+	if _, logged := l.config.Connector.(changeLog); !logged {
+		pause /= idleFraction
+	}
+	return l.positions.untilDue(l.config.Now(), min(max(pause, l.config.Poll), l.config.IdlePoll))
 }
 
 // AwaitsBulkQuota reports whether ListFailure is the rate limit of a listing of all records, which
@@ -246,6 +257,8 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	}
 	if p.rescan {
 		cursor = nil
+	} else if skipped, err := l.skipIdle(ctx, p, cursor); err != nil || skipped {
+		return err
 	}
 	p.fullListing = p.fullListing || len(cursor) == 0
 	if p.more || l.config.Past == nil { // a poll must not wait for the records of the past
@@ -259,6 +272,7 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 		return err
 	}
 	began := l.config.Now()
+	p.listedAt = began
 	q := connectors.Query{Cursor: cursor, Select: l.config.Select(), Summarize: l.config.Summarize()}
 	page, err := l.poll(ctx, &q)
 	if err != nil {
@@ -301,8 +315,31 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 		l.recent.add(page.Items)
 	}
 	p.rescan, p.fullListing, p.more = false, p.fullListing && page.More, page.More
+	return l.ack(ctx, page.Next)
+}
+
+// skipIdle advances the cursor of a table without a query, if its connection knows that nothing has happened since the last listing.
+func (l *Poller) skipIdle(ctx context.Context, p *progress, cursor connectors.Cursor) (skipped bool, err error) {
+	log, ok := l.config.Connector.(changeLog)
+	if !ok || !p.idle || l.positions.isPending() {
+		return false, nil
+	}
+	next, age := log.Idle(cursor)
+	checked := l.config.Now().Add(-age)
+	if next == nil || !checked.After(p.listedAt) {
+		return false, nil
+	}
+	if err := l.commit(event.Listed{}, cursor, &connectors.Page{Next: next}, checked); err != nil {
+		return false, err
+	}
+	p.listedAt = checked
+	l.markSynced(ctx, false)
+	return true, l.ack(ctx, next)
+}
+
+func (l *Poller) ack(ctx context.Context, cursor connectors.Cursor) error {
 	if acker, ok := l.config.Connector.(connectors.Acker); ok {
-		if err := acker.Ack(ctx, page.Next); err != nil {
+		if err := acker.Ack(ctx, cursor); err != nil {
 			return asConnectorError(l.config.System, err)
 		}
 	}
@@ -494,14 +531,17 @@ func (l *Poller) ListedUnix() int64 { return l.listedUnix.Load() }
 // ListFailure returns why the last listing failed, or nil if it succeeded.
 func (l *Poller) ListFailure() *connectors.Error { return l.listFailure.Load() }
 
-func (l *Poller) pause(ctx context.Context, d time.Duration) {
+// pause reports whether it has waited for all of d.
+func (l *Poller) pause(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 	case <-timer.C:
+		return len(l.pollNow) == 0
 	case <-l.pollNow:
 	}
+	return false
 }
 
 // ClockOffset returns how far the clock of an object's system is ahead of the local one, or 0 if

@@ -32,6 +32,8 @@ type changeLog interface {
 	// Unchanged reports, for each row that was just read, whether it has not changed since a cursor of Changes. An item without
 	// a revision is a missing row, for which false means that it may well have been deleted since.
 	Unchanged(ctx context.Context, since connectors.Cursor, rows []connectors.Item) ([]bool, error)
+	// Idle is like Changes for a table to which nothing has happened until age ago. It does no I/O, and returns nil if it cannot tell.
+	Idle(cursor connectors.Cursor) (next connectors.Cursor, age time.Duration)
 }
 
 // positions is the state of a poller's work on the position.
@@ -149,4 +151,9 @@ func (p *positions) untilDue(now time.Time, pause time.Duration) time.Duration {
 		return pause
 	}
 	return min(pause, p.dueAt.Sub(now))
+}
+
+// isPending reports whether a position is yet to be stored, or a recovery is under way.
+func (p *positions) isPending() bool {
+	return p.changed.Load() || !p.dueAt.IsZero() || p.since.Load() != nil
 }

@@ -37,7 +37,7 @@ const password = "choose-one"
 
 // site is a database or a CRM, with its agent. Its name is also that of its connection.
 type site struct {
-	t            *testing.T
+	t            testing.TB
 	name, kind   string
 	db           *sql.DB  // the application's, in which names are quoted with "
 	flags        []string // of sync connect
@@ -48,7 +48,7 @@ type site struct {
 	agent        *rig.Server // of "entente up"; two sites of one company have the same
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if errors.Is(err, pgtest.ErrNotInstalled) || errors.Is(err, mysqltest.ErrNotInstalled) {
 		t.Skip(err)
@@ -60,7 +60,7 @@ func must(t *testing.T, err error) {
 
 // newSite starts a server with an empty database, and an account for the agent that has only what
 // docs/guides/share-a-database.md gives it.
-func newSite(t *testing.T, name, kind string) *site {
+func newSite(t testing.TB, name, kind string) *site {
 	t.Helper()
 	s := &site{t: t, name: name, kind: kind, secret: password}
 	var err error

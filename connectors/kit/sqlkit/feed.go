@@ -23,6 +23,8 @@ const (
 	catchUpTimeout = time.Second
 	// reconnectDelay keeps a failing stream from spinning.
 	reconnectDelay = 250 * time.Millisecond
+	// checkInterval is the time between two calls of Log.Check. The stream's heartbeat has the same timer.
+	checkInterval = LayoutTTL
 )
 
 // LogPosition is a place in a database's log.
@@ -36,13 +38,21 @@ type Logged[P, C any] struct {
 	Position P
 }
 
-// Feed reads a database's log through one stream for all tables of a connection. T describes a table to the
-// decoder, and C is a change.
+// Log is the log of a database. T describes a table to the decoder, and C is a change.
+type Log[P LogPosition[P], T, C any] interface {
+	// Read connects, and passes the log to out until ctx ends or it fails.
+	Read(ctx context.Context, out *Stream[P, T, C]) error
+	// Check returns the end of the log, and for each table a text that changes with what the log may not show: its
+	// definition and its mark. The number of its queries does not depend on the number of tables.
+	Check(ctx context.Context, tables []T) (end P, states []string, err error)
+}
+
+// Feed reads a database's log through one stream for all tables of a connection, and checks them with one timer.
 //
 // Each table has its own position. When one subscribes, the stream starts again at the earliest of them, and a
 // table skips the changes before its own. A Feed is safe for concurrent use.
 type Feed[P LogPosition[P], T, C any] struct {
-	read    func(context.Context, *Stream[P, T, C]) error
+	log     Log[P, T, C]
 	timeout time.Duration
 	joined  chan struct{} // has an element while a new stream is due
 	closed  context.Context
@@ -56,10 +66,9 @@ type Feed[P LogPosition[P], T, C any] struct {
 	changed    chan struct{} // closed at the next change of any state; nil if nobody waits
 }
 
-// NewFeed returns a feed that does no I/O before the first subscription. read connects, and passes the log to the
-// stream until its context ends or it fails. timeout limits the wait for that connection.
-func NewFeed[P LogPosition[P], T, C any](timeout time.Duration, read func(context.Context, *Stream[P, T, C]) error) *Feed[P, T, C] {
-	f := &Feed[P, T, C]{read: read, timeout: timeout, joined: make(chan struct{}, 1), stopStream: func() {}}
+// NewFeed returns a feed that does no I/O before the first subscription. timeout limits the wait for the stream to connect.
+func NewFeed[P LogPosition[P], T, C any](timeout time.Duration, log Log[P, T, C]) *Feed[P, T, C] {
+	f := &Feed[P, T, C]{log: log, timeout: timeout, joined: make(chan struct{}, 1), stopStream: func() {}}
 	f.closed, f.cancel = context.WithCancel(context.Background())
 	return f
 }
@@ -100,7 +109,12 @@ func (f *Feed[P, T, C]) run() {
 		}
 		ctx, cancel := context.WithCancel(f.closed)
 		if s := f.newStream(cancel); s != nil {
-			if err := f.read(ctx, s); ctx.Err() == nil {
+			f.running.Go(func() {
+				for Sleep(ctx, checkInterval) == nil {
+					s.check(ctx)
+				}
+			})
+			if err := f.log.Read(ctx, s); ctx.Err() == nil {
 				s.fail(err)
 			}
 		}
@@ -174,6 +188,37 @@ type Stream[P LogPosition[P], T, C any] struct {
 	unannounced []*Subscription[P, T, C]
 	prompt      func() // nil until Connected
 	sent        P
+	end         P         // of the log, at the last check
+	checkedAt   time.Time // when that check began; zero if it failed
+}
+
+// check notifies the tables whose state has changed since the last check, or all if it fails.
+func (s *Stream[P, T, C]) check(ctx context.Context) {
+	s.feed.mu.Lock()
+	sent, prompt := s.sent, s.prompt
+	s.feed.mu.Unlock()
+	if prompt == nil {
+		return
+	}
+	defer prompt()
+	began := time.Now()
+	end, states, err := s.feed.log.Check(ctx, s.Tables)
+
+	s.feed.mu.Lock()
+	defer s.feed.mu.Unlock()
+	failed := err != nil || end.Before(sent) // the tables' own calls report the reason
+	if s.end, s.checkedAt = end, began; failed {
+		s.checkedAt = time.Time{}
+	}
+	for i, m := range s.members {
+		if m.stream != s || !failed && m.state == states[i] {
+			continue
+		}
+		if m.altered = true; !failed {
+			m.state = states[i]
+		}
+		m.notify()
+	}
 }
 
 // Connected reports that the server has accepted From. prompt asks the server for its position.
@@ -254,6 +299,8 @@ type Subscription[P LogPosition[P], T, C any] struct {
 	readAt  time.Time
 	ended   bool
 	err     error
+	state   string // the last result of Log.Check
+	altered bool   // state has changed since the last call of TakeAltered
 }
 
 // end stops adding changes to s. The caller holds mu.
@@ -295,6 +342,32 @@ func (s *Subscription[P, T, C]) Seek(p P) bool {
 	s.start, s.readAt = p, time.Now()
 	s.feed.broadcast()
 	return !s.ended || len(s.changes) > 0
+}
+
+// TakeAltered reports whether the table's definition or mark may have changed since the last call. s may be nil.
+func (s *Subscription[P, T, C]) TakeAltered() (altered bool) {
+	if s == nil {
+		return false
+	}
+	s.feed.mu.Lock()
+	defer s.feed.mu.Unlock()
+	altered, s.altered = s.altered, false
+	return altered
+}
+
+// Idle reports whether nothing has happened to the table from position p to the last check. If so, it returns a later
+// position that skips no change, and the age of that check. It does no I/O. s may be nil.
+func (s *Subscription[P, T, C]) Idle(p P) (next P, age time.Duration, idle bool) {
+	if !s.Seek(p) {
+		return p, 0, false
+	}
+	s.feed.mu.Lock()
+	defer s.feed.mu.Unlock()
+	stream := s.stream
+	if stream == nil || len(s.changes) > 0 || s.altered || stream.checkedAt.IsZero() || stream.sent.Before(stream.end) || stream.sent.Before(p) {
+		return p, 0, false
+	}
+	return stream.sent, time.Since(stream.checkedAt), true
 }
 
 // Next returns up to limit changes, the position after them, and whether more are available. It waits briefly for the

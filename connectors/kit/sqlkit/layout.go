@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -125,6 +127,8 @@ type Layout struct {
 	// HasCorrelations means that the correlations table exists.
 	HasCorrelations bool
 	Triggers        Triggers
+
+	columnsDigest func() string // see Table.ColumnsDigest
 }
 
 // Describer is the object of an SQL connector.
@@ -135,7 +139,17 @@ type Describer interface {
 
 // NewLayout returns the layout of a table without columns.
 func NewLayout(table string) *Layout {
-	return &Layout{Table: table, ByName: map[string]*Column{}, Constraints: map[string][]string{}}
+	l := &Layout{Table: table, ByName: map[string]*Column{}, Constraints: map[string][]string{}}
+	l.columnsDigest = sync.OnceValue(func() string {
+		var parts []string
+		for _, table := range l.tables() {
+			for _, c := range table.Columns {
+				parts = append(append(parts, c.Name, c.columnType.Name, strconv.FormatBool(c.NotNull)), c.columnType.Labels...)
+			}
+		}
+		return Digest(parts...)
+	})
+	return l
 }
 
 // Add appends a column. Without a Codec, it gets that of its Kind.

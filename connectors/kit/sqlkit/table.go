@@ -4,7 +4,6 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -60,6 +59,9 @@ func (t *Table[L]) Capabilities() connectors.Capabilities {
 	}
 }
 
+// Owner returns TableConfig.Owner.
+func (t *Table[L]) Owner() string { return t.config.Owner }
+
 // Fail returns err as the error of an operation that had no effect, or nil.
 func (t *Table[L]) Fail(op string, err error) error {
 	if err == nil {
@@ -95,13 +97,7 @@ func (t *Table[L]) ColumnsDigest() string {
 	if l == none {
 		return ""
 	}
-	var parts []string
-	for _, table := range l.Base().tables() {
-		for _, c := range table.Columns {
-			parts = append(append(parts, c.Name, c.columnType.Name, strconv.FormatBool(c.NotNull)), c.columnType.Labels...)
-		}
-	}
-	return Digest(parts...)
+	return l.Base().columnsDigest()
 }
 
 // Reload returns the table's current definition.
