@@ -26,6 +26,8 @@ import (
 type Config struct {
 	// Dir is the data directory. Only one process can use it at a time.
 	Dir string
+	// Space measures the volume of Dir. Tests replace it.
+	Space func(dir string) (free, total int64, err error)
 	// TLS holds the node's certificate, as the first of Certificates, and the RootCAs and ClientCAs
 	// of the hub. If GetCertificate is set, it is called with nil and returns the renewed
 	// certificate, including its Leaf.
@@ -107,7 +109,7 @@ type Limits struct {
 	// AttachmentBytesPerSecond limits the attachment downloads of each site.
 	AttachmentBytesPerSecond int
 	// SiteStoredBytes limits the bytes that each site stores in all pacts together, whatever the
-	// pacts allow. The leader's value applies.
+	// pacts allow. The leader's value applies. 0 selects one that follows the size of the volume.
 	SiteStoredBytes int64
 }
 
@@ -119,8 +121,22 @@ func (l Limits) withDefaults() Limits {
 	setDefault(&l.QueueBytes, 32<<20)
 	setDefault(&l.PactQueueBytes, l.QueueBytes/4)
 	setDefault(&l.AttachmentBytesPerSecond, 32<<20)
-	setDefault(&l.SiteStoredBytes, 64<<30)
 	return l
+}
+
+// siteLimit returns replica.Config.SiteStoredBytes and SiteShares. On disk, a site's data takes up to twice its size, and once
+// more for each backup, so one site can fill about half of the volume.
+func (c *Config) siteLimit() (bytes, shares int64) {
+	if c.Limits.SiteStoredBytes > 0 {
+		return c.Limits.SiteStoredBytes, 0
+	}
+	shares = 4
+	if c.Backup != nil {
+		if _, local := c.Backup.Destination.(backup.Directory); local {
+			shares = 16
+		}
+	}
+	return 64 << 30, shares
 }
 
 func (l Limits) hasNegative() bool {

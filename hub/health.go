@@ -1,6 +1,7 @@
 package hub
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"strings"
@@ -9,6 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/entente-sync/entente/hub/health"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/service"
 	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -54,7 +57,35 @@ func (h *Hub) Readyz() error {
 }
 
 // checkReady returns the error for agents if the node cannot serve them, or nil.
-func (h *Hub) checkReady() *wire.Error { return health.Check(h.nodeFacts()).Refusal }
+func (h *Hub) checkReady() *wire.Error {
+	refusal := health.Check(h.nodeFacts()).Refusal
+	if refusal != nil && refusal.Reason == wire.ReasonHubDiskLow {
+		if redirect := h.checkLeader(); redirect != nil {
+			refusal.Leader = redirect.Leader
+		}
+	}
+	return refusal
+}
+
+// watchConnections closes the connections of revoked agents, and those of all agents while this node cannot store and another leads.
+func (h *Hub) watchConnections(ctx context.Context, port *service.Port) {
+	check := time.NewTicker(time.Second)
+	defer check.Stop()
+	changed := h.cluster.Agents().Changed()
+	for port.CloseRevoked(); ; {
+		select {
+		case <-changed:
+			changed = h.cluster.Agents().Changed()
+			port.CloseRevoked()
+		case <-check.C:
+			if h.replica.Status().Disk.Level != disk.LevelOK && !h.replica.Leading() && h.replica.Leader() != "" {
+				port.CloseAll("this node's disk is almost full")
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
 
 // checkLeader returns nil on the leader. Elsewhere it returns an error that redirects
 // the agent to the leader, if there is one.

@@ -183,6 +183,7 @@ func (h *Hub) replicaConfig() replica.Config {
 	if listener == nil {
 		listener = cluster.IdleListener()
 	}
+	siteBytes, shares := cfg.siteLimit()
 	return replica.Config{
 		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: listener,
 		AddressOf: h.cluster.NodeAddress, HandleProtocol: h.cluster.HandleConn, IsRemoved: h.cluster.IsRemoved,
@@ -192,13 +193,14 @@ func (h *Hub) replicaConfig() replica.Config {
 			Roots:       cfg.TLS.RootCAs,
 			Revocations: &h.cluster.Revocations.Revocations,
 		},
-		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, SiteStoredBytes: cfg.Limits.SiteStoredBytes, Log: cfg.Log,
+		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, SiteStoredBytes: siteBytes, SiteShares: shares, Log: cfg.Log,
 		Exit: cfg.OnFatal, OnCommit: h.metrics.ObserveCommit, OnSync: h.metrics.ObserveSync,
 		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, DiskStall: t.DiskStallTimeout,
 		AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval, CheckpointInterval: t.CheckpointInterval,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
 		CheckpointBytes: s.Checkpoint, TrailingBytes: s.TrailingLog, SegmentBytes: s.Segment, MemTableBytes: s.MemTable,
-		ReserveBytes: s.Reserve, BallastBytes: s.Ballast,
+		ReserveBytes: s.Reserve, BallastBytes: s.Ballast, Space: cfg.Space,
+		Rank: slices.IndexFunc(cfg.Peers, func(p cluster.Peer) bool { return p.Name == h.self.Name || p.Name == cluster.BaseName(h.self.Name) }),
 	}
 }
 
@@ -229,16 +231,7 @@ func (h *Hub) start(ctx context.Context) {
 		Revocations: &h.cluster.Revocations.Revocations, HandleEnrollment: agents.HandleConn, Log: h.cfg.Log, OnEvict: h.metrics.ObserveEviction,
 	})
 	h.grpc = grpc.NewServer(append(wire.ServerOptions(), port.ServerOptions()...)...)
-	h.tasks.Go(func() {
-		for ctx.Err() == nil {
-			changed := agents.Changed()
-			port.CloseRevoked()
-			select {
-			case <-changed:
-			case <-ctx.Done():
-			}
-		}
-	})
+	h.tasks.Go(func() { h.watchConnections(ctx, port) })
 	wire.RegisterServer(h.grpc, h.server)
 	wire.RegisterBlobServer(h.grpc, h.server)
 	wire.RegisterPactServer(h.grpc, h.server)

@@ -179,3 +179,22 @@ func TestSyncRecoversAfterClockCorrection(t *testing.T) {
 		t.Errorf("the stamp is %d ms behind", w.now-at)
 	}
 }
+
+// An edit whose stamp no correction makes acceptable is held, and sent again by itself.
+func TestEditRefusedForItsStampIsSentAgain(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	w.hub.refusesStamps = true
+	acme.edit(a, "title", "refused")
+	for acme.list(); acme.feed() || acme.publish() || acme.work(); {
+		if len(w.hub.refused) > 10 {
+			t.Fatal("the edit is sent again without a pause")
+		}
+	}
+	acme.wantHoldCodes("stamp.future")
+	w.hub.refusesStamps = false
+	w.now += 60_000
+	w.runUntilIdle()
+	globex.wantField(b, "title", "refused")
+	acme.wantHoldCodes()
+}

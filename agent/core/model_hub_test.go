@@ -23,6 +23,7 @@ type modelHub struct {
 	lostValues    map[string]bool        // every value that ever lost a conflict
 	keySince      map[crdt.Site]uint32   // the version that replaced a site's key
 	maxClockDrift int64                  // refuse stamps beyond now + drift, if > 0
+	refusesStamps bool                   // refuse the stamp of every edit as too far ahead
 }
 
 func newHub() *modelHub {
@@ -81,7 +82,8 @@ func (h *modelHub) publish(e outbox.Entry, nowMillis int64) event.OpResult {
 	if op.PactVersion < h.keySince[op.Author.Site] {
 		return h.refuse(out, "pact.version")
 	}
-	if h.maxClockDrift > 0 && op.Stamp.Millis() > nowMillis+h.maxClockDrift {
+	cur := h.registers[op.Key]
+	if h.refusesStamps && !op.Key.Field.Reserved() || h.maxClockDrift > 0 && op.Stamp.Millis() > nowMillis+h.maxClockDrift && (cur == nil || op.Stamp-1 > cur.Op.Stamp) {
 		return h.refuse(out, "stamp.future")
 	}
 	if !h.merge(op) {

@@ -85,7 +85,7 @@ func (set *Systems) noteIncomplete(s *System, rec *connectors.Record) {
 // also be so by design, such as without internal notes, and only the connector's check can tell.
 func (set *Systems) watchHidden(ctx context.Context, s *System) {
 	checker, ok := s.Object.(connectors.Checker)
-	if !ok {
+	if !ok || s.Capabilities().Table { // a row has no entries
 		return
 	}
 	interval := set.config.ProbeInterval

@@ -144,7 +144,7 @@ func (s *Badger) openVerified() error {
 
 // open opens or creates the database.
 func (s *Badger) open() error {
-	db, err := openDatabase(databaseOptions(s.dir))
+	db, err := openDatabase(databaseOptions(s.dir).WithLogger(badgerdir.CompactionGate{Dir: s.dir, Space: s.space}))
 	if err != nil {
 		return err
 	}

@@ -92,7 +92,7 @@ func (o CompanyOptions) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site,
 	o.System.Name = "tracker"
 	system := memory.New(o.System)
 	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
-	shared := loadPact(tb, o.Pact)
+	shared := o.LoadPact(tb)
 	bound, findings := binding.Load("binding.yaml", []byte(o.Binding), shared)
 	if len(findings) > 0 {
 		tb.Fatal(findings)
@@ -126,9 +126,10 @@ func (o CompanyOptions) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site,
 	return m
 }
 
-func loadPact(tb testing.TB, text string) *pact.Pact {
+// LoadPact returns the pact of the options.
+func (o CompanyOptions) LoadPact(tb testing.TB) *pact.Pact {
 	tb.Helper()
-	p, findings := pactfile.Load("pact.yaml", []byte(text))
+	p, findings := pactfile.Load("pact.yaml", []byte(o.Pact))
 	if len(findings) > 0 {
 		tb.Fatal(findings)
 	}

@@ -96,7 +96,7 @@ func (a *Agents) CreateAgentToken(ctx context.Context, req *adminv1.CreateAgentT
 		return nil, adminrpc.Invalidf("%v", err).WithHint("pass the address at which agents reach the hub with --address HOST:PORT")
 	}
 	err = m.propose(ctx, &command.Agent{
-		Action: command.AgentIssueToken, Site: id.Site, Name: id.Name, SecretHash: sha256.Sum256(token.Secret[:]), Millis: expires.UnixMilli(),
+		Action: command.AgentIssueToken, Site: id.Site, Name: id.Name, SecretHash: sha256.Sum256(token.Secret[:]), Millis: expires.UnixMilli(), Guest: req.Guest,
 	})
 	if err != nil {
 		return nil, err

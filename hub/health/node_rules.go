@@ -55,8 +55,8 @@ func diskRules(n *Node) (found []finding) {
 			effect = "stores nothing"
 		}
 		f := find(string(wire.ReasonHubDiskLow), problem.Critical, n.Name, "the disk of node %s is almost full, so the node %s: %s", n.Name, effect, d).fix(freeSpace)
-		// A node that is current stays ready: it still serves feeds, and tells publishers about the disk.
-		if n.Leader != "" && !n.isCurrent() {
+		// A leader stays one only while no other node has room. It still serves feeds, and tells publishers about the disk.
+		if n.Leader != "" && (n.Leader != n.Name || !n.isCurrent()) {
 			f = f.refusing(wire.Errorf(wire.ReasonHubDiskLow, "the disk of node %s is almost full", n.Name))
 		}
 		found = append(found, f)

@@ -47,7 +47,11 @@ type Config struct {
 	MaxDrift time.Duration
 	// SiteStoredBytes is written into each entry while this node leads; see command.Entry.
 	SiteStoredBytes int64
-	Log             *slog.Logger
+	// SiteShares, unless it is 0, lowers that limit to the volume's capacity divided by it.
+	SiteShares int64
+	// Rank is the node's place among the configured nodes; see store.Options.
+	Rank int
+	Log  *slog.Logger
 	// Exit is called once, when the replica stops after a fatal error (failstop.ErrStopped). It
 	// should end the process, and must not wait for Close.
 	Exit func(error)
@@ -85,7 +89,8 @@ type Config struct {
 	// volume fills up. Negative means none.
 	BallastBytes int64
 
-	space         func(dir string) (free, total int64, err error)
+	// Space measures the volume of a directory; nil means atomicfile.Space.
+	Space         func(dir string) (free, total int64, err error)
 	spaceInterval time.Duration                 // between checks of free space
 	frameTimeout  time.Duration                 // see transport.Config.FrameTimeout
 	wrapWAL       func(raftlog.WAL) raftlog.WAL // see raftlog.Options.WrapWAL
@@ -94,12 +99,11 @@ type Config struct {
 // WithDefaults returns c with defaults in place of zero values.
 //
 // Timeouts are in seconds because heartbeats wait behind disk writes (see transport.Transport).
-// CommitTimeout determines how far a follower's feed lags, and the library's default of 50 ms is
-// too long.
+// CommitTimeout determines how far a follower's feed lags, and how often an idle leader wakes each follower.
 func (c Config) WithDefaults() Config {
 	setDefault(&c.HeartbeatTimeout, 3*time.Second)
 	setDefault(&c.LeaderLease, c.HeartbeatTimeout/2)
-	setDefault(&c.CommitTimeout, 3*time.Millisecond)
+	setDefault(&c.CommitTimeout, 25*time.Millisecond)
 	setDefault(&c.RPCTimeout, 10*time.Second)
 	setDefault(&c.AuditInterval, time.Minute)
 	setDefault(&c.ScrubInterval, time.Hour)
@@ -117,8 +121,8 @@ func (c Config) WithDefaults() Config {
 	setDefault(&c.DiskStall, 5*time.Second)
 	setDefault(&c.BallastBytes, 256<<20)
 	setDefault(&c.spaceInterval, time.Second)
-	if c.space == nil {
-		c.space = atomicfile.Space
+	if c.Space == nil {
+		c.Space = atomicfile.Space
 	}
 	if c.Now == nil {
 		c.Now = time.Now

@@ -97,7 +97,7 @@ func newReplica(cfg Config) *Replica {
 		cfg: cfg, state: state.New(), latch: failstop.New(func(err error) { cfg.Exit(withRemedy(cfg.Node, err)) }),
 		watchdog: disk.NewWatchdog(),
 		volume: disk.NewVolume(disk.Options{
-			Dir: cfg.Dir, ReserveBytes: cfg.ReserveBytes, BallastBytes: cfg.BallastBytes, Space: cfg.space, Log: cfg.Log,
+			Dir: cfg.Dir, ReserveBytes: cfg.ReserveBytes, BallastBytes: cfg.BallastBytes, Space: cfg.Space, Log: cfg.Log,
 			MemTableBytes: cfg.MemTableBytes, SegmentBytes: int64(cfg.SegmentBytes), CheckpointBytes: cfg.CheckpointBytes,
 		}),
 		queue: newQueue(cfg.QueueBytes, cfg.PactQueueBytes, cfg.PactFlightBytes), slots: make(chan struct{}, cfg.MaxInFlight),
@@ -156,7 +156,7 @@ func (r *Replica) openState(onAdvance func([]crdt.Pact)) (err error) {
 	}
 	r.purger.done.Store(purged)
 	r.fsm, err = fsm.Open(r.state, fsm.Options{
-		Dir: r.cfg.Dir, MemTableBytes: r.cfg.MemTableBytes, Latch: r.latch, Volume: r.volume, Log: r.cfg.Log,
+		Dir: r.cfg.Dir, MemTableBytes: r.cfg.MemTableBytes, Rank: r.cfg.Rank, Latch: r.latch, Volume: r.volume, Log: r.cfg.Log,
 		OnAdvance: onAdvance, OnTally: r.recordTally,
 	})
 	if err != nil {

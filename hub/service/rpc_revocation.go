@@ -45,6 +45,15 @@ func (p *Port) ServerOptions() []grpc.ServerOption {
 // CloseRevoked closes the connections of agents that were revoked after they connected, which ends
 // all their streams. An agent learns the reason from its first call on a new connection.
 func (p *Port) CloseRevoked() {
+	p.closeIf("its certificate is revoked", func(leaf *x509.Certificate) bool {
+		return p.cfg.CheckRevoked(leaf) != nil || p.cfg.Revocations.Check(leaf.Issuer) != nil
+	})
+}
+
+// CloseAll closes the connections of all agents, and logs why.
+func (p *Port) CloseAll(why string) { p.closeIf(why, func(*x509.Certificate) bool { return true }) }
+
+func (p *Port) closeIf(why string, matches func(leaf *x509.Certificate) bool) {
 	leaves := map[*portConn]*x509.Certificate{}
 	p.mu.Lock()
 	for _, conns := range p.byAgent {
@@ -56,8 +65,8 @@ func (p *Port) CloseRevoked() {
 	}
 	p.mu.Unlock()
 	for c, leaf := range leaves {
-		if p.cfg.CheckRevoked(leaf) != nil || p.cfg.Revocations.Check(leaf.Issuer) != nil {
-			p.cfg.Log.Info("closing the connection of an agent whose certificate is revoked", "agent", leaf.Subject.CommonName, "address", c.RemoteAddr().String())
+		if matches(leaf) {
+			p.cfg.Log.Info("closing the connection of an agent, because "+why, "agent", leaf.Subject.CommonName, "address", c.RemoteAddr().String())
 			_ = c.Close()
 		}
 	}

@@ -33,6 +33,7 @@ type AgentState struct {
 	TokenHash          [32]byte // SHA-256 of the secret of the last token
 	TokenExpiresMillis int64
 	TokenUsed          bool // by KeyHash
+	Guest              bool // the last token was part of an invitation
 }
 
 // HasToken reports whether secretHash belongs to an unexpired token of the agent, used or not.
@@ -81,6 +82,13 @@ func (ms *Membership) IsRevoked(site crdt.Site, name crdt.AgentName) bool {
 func (ms *Membership) IsReplaced(key ledger.PublicKey) bool {
 	a, _ := ms.Agent(key.Site, key.Agent)
 	return a.Fingerprint != [32]byte{} && a.Fingerprint != key.Fingerprint()
+}
+
+// IsGuest reports whether only invitations have admitted the agents of a site. Such a site cannot found a pact.
+func (ms *Membership) IsGuest(site crdt.Site) bool {
+	agents := ms.selectAgents(site, "")
+	return slices.ContainsFunc(agents, func(a AgentState) bool { return a.Guest }) &&
+		!slices.ContainsFunc(agents, func(a AgentState) bool { return !a.Guest && (a.EnrolledMillis != 0 || a.TokenExpiresMillis != 0) })
 }
 
 // RevokedAgents returns the agents, and with an empty Name the sites, for which IsRevoked is true.
@@ -151,7 +159,7 @@ func (ms *Membership) applyAgent(c *command.Agent, nowMillis int64) Reason {
 		if c.Millis <= nowMillis {
 			return ReasonTokenInvalid
 		}
-		a.TokenHash, a.TokenExpiresMillis, a.TokenUsed = c.SecretHash, c.Millis, false
+		a.TokenHash, a.TokenExpiresMillis, a.TokenUsed, a.Guest = c.SecretHash, c.Millis, false, c.Guest
 	case command.AgentRedeemToken:
 		return ms.redeemAgentToken(a, c, nowMillis)
 	case command.AgentRecord:
@@ -213,7 +221,7 @@ func validAgent(site crdt.Site, name crdt.AgentName) bool {
 func (a *AgentState) appendSum(b []byte) []byte {
 	b = command.AppendBytes(command.AppendBytes(command.AppendBytes(b, string(a.Site)), string(a.Name)), a.RevokeReason)
 	b = append(append(append(b, a.KeyHash[:]...), a.Fingerprint[:]...), a.TokenHash[:]...)
-	b = append(b, boolByte(a.TokenUsed))
+	b = append(b, boolByte(a.TokenUsed)|boolByte(a.Guest)<<1)
 	for _, millis := range []int64{a.EnrolledMillis, a.RevokedMillis, a.TokenExpiresMillis} {
 		b = command.AppendFixed64(b, uint64(millis))
 	}

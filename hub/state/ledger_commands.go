@@ -67,6 +67,10 @@ func (r Registry) append(c *command.AppendLedger, nowMillis int64) (*LedgerState
 		old = &LedgerState{Ledger: ledger.New(c.Pact), creator: c.Site}
 	}
 	next, refused := r.applyEntries(old, c, nowMillis)
+	if r.Membership.IsGuest(c.Site) && old.ViewOf(c.Site) == nil { // whether or not the name is taken, which would reveal other sites
+		refused = refuse(ReasonQuotaLedger, "site %s joined this hub by an invitation, and has none to pact %s; "+
+			"let the hub's owner invite it, or found the pact at a hub of your own", c.Site, c.Pact)
+	}
 	switch {
 	case refused == nil && next.Ledger == old.Ledger:
 		return nil, nil
@@ -76,7 +80,7 @@ func (r Registry) append(c *command.AppendLedger, nowMillis int64) (*LedgerState
 		return inv.Site == c.Site && inv.ExpiresMillis <= nowMillis && !isMember(stored.Ledger, c.Site)
 	}):
 		return nil, refuse(ReasonInviteExpired, "the invitation to pact %s has expired", c.Pact)
-	case old.bytes > 0 && old.ViewOf(c.Site) == nil: // the details are none of its business
+	case old.bytes > 0 && old.ViewOf(c.Site) == nil && !r.Membership.IsGuest(c.Site): // the details are none of its business
 		return nil, refuse(ReasonNotMember, "the name %s belongs to a pact of other sites, and site %s has no open invitation to it", c.Pact, c.Site)
 	}
 	return nil, refused

@@ -226,6 +226,32 @@ func TestPactWithoutPartner(t *testing.T) {
 	l.add(t, state.ReasonNotMember, "initech", first) // it would take the name from the invitation
 }
 
+// A site that an invitation has admitted cannot take space with a pact of its own, nor find out which names are taken.
+func TestGuestJoinsOnlyWhereItIsInvited(t *testing.T) {
+	l := newEmptyLog()
+	token := func(site crdt.Site, guest bool) {
+		l.apply(&command.Agent{Action: command.AgentIssueToken, Site: site, Name: "main", SecretHash: [32]byte{1}, Millis: now + 1000, Guest: guest})
+	}
+	token("globex", true)
+	token("initech", true)
+	l.pair(t)
+	found := func(name crdt.Pact) state.CommandResult {
+		own := &pact.Pact{Name: name, Version: 1, Members: []crdt.Site{"initech"}, Record: "ticket", Fields: []pact.Field{{Name: "title", Type: pact.TypeText}}}
+		e, err := ledger.Found(own, [32]byte{1}, now, keysOf("initech"))
+		check(t, err)
+		r := l.apply(&command.AppendLedger{Site: "initech", Agent: "main", Pact: name, Entries: []ledger.Entry{e}}).Commands[0]
+		r.Message = strings.ReplaceAll(r.Message, string(name), "NAME")
+		return r
+	}
+	if free, taken := found("other"), found(tickets); free.Reason != state.ReasonQuotaLedger || !reflect.DeepEqual(free, taken) {
+		t.Errorf("a free name: %+v; a taken one: %+v", free, taken)
+	}
+	token("initech", false)
+	if r := found("other"); r.Reason != "" {
+		t.Errorf("after a token of the operator: %+v", r)
+	}
+}
+
 func TestInvitationsExpire(t *testing.T) {
 	l := newEmptyLog()
 	late, _ := invite(tickets, 1, now)

@@ -214,7 +214,7 @@ func membershipRow(ms *Membership) Row {
 		out.Agents = append(out.Agents, &storagev1.MembershipAgent{
 			Site: string(a.Site), Name: string(a.Name), EnrolledMs: a.EnrolledMillis, KeyHash: a.KeyHash[:], Fingerprint: a.Fingerprint[:],
 			RevokedMs: a.RevokedMillis, RevokeReason: a.RevokeReason,
-			TokenHash: a.TokenHash[:], TokenExpiresMs: a.TokenExpiresMillis, TokenUsed: a.TokenUsed,
+			TokenHash: a.TokenHash[:], TokenExpiresMs: a.TokenExpiresMillis, TokenUsed: a.TokenUsed, Guest: a.Guest,
 		})
 	}
 	return messageRow([]byte{kindMembership}, out)
@@ -238,7 +238,7 @@ func decodeMembership(content []byte) (*Membership, error) {
 	}
 	for _, m := range in.GetAgents() {
 		a := AgentState{
-			Site: crdt.Site(m.GetSite()), Name: crdt.AgentName(m.GetName()), EnrolledMillis: m.GetEnrolledMs(),
+			Site: crdt.Site(m.GetSite()), Name: crdt.AgentName(m.GetName()), EnrolledMillis: m.GetEnrolledMs(), Guest: m.GetGuest(),
 			RevokedMillis: m.GetRevokedMs(), RevokeReason: m.GetRevokeReason(), TokenExpiresMillis: m.GetTokenExpiresMs(), TokenUsed: m.GetTokenUsed(),
 		}
 		if !fill(a.KeyHash[:], m.GetKeyHash()) || !fill(a.Fingerprint[:], m.GetFingerprint()) || !fill(a.TokenHash[:], m.GetTokenHash()) {

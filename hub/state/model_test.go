@@ -48,7 +48,7 @@ func (w *model) op(site crdt.Site, op crdt.Op, before crdt.OpID) state.OpResult 
 		return state.OpResult{Outcome: state.OutcomeGap, Reason: state.ReasonGap}
 	}
 	reason := state.Reason(testPact(1).CheckOp(site, &op))
-	if reason == "" && op.Stamp.Millis() > now+int64(maxDrift) {
+	if cur := w.current(op.Key); reason == "" && op.Stamp.Millis() > now+int64(maxDrift) && (cur == nil || op.Stamp-1 > cur.Op.Stamp) {
 		reason = state.ReasonStampFuture
 	}
 	if reason == "" {

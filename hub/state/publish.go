@@ -147,7 +147,7 @@ func (mg *merger) validateOp(rec *record, c *command.Publish, a *author, op *crd
 	switch {
 	case p.ledger.HasReplacedKey(op):
 		return ReasonPactVersion
-	case exceedsDrift(op.Stamp, e):
+	case exceedsDrift(op.Stamp, e) && !mg.followsCurrent(rec, op):
 		return ReasonStampFuture
 	case op.Seq <= a.reseeded && mg.hasOtherOpWithID(rec, op):
 		return ReasonSeqReused
@@ -162,6 +162,13 @@ func (mg *merger) validateOp(rec *record, c *command.Publish, a *author, op *crd
 func exceedsDrift(stamp crdt.Stamp, e *command.Entry) bool {
 	ahead := stamp.Millis() - e.TimeMillis
 	return stamp.Millis() > e.TimeMillis && (ahead < 0 || uint64(ahead) > e.MaxDriftMillis)
+}
+
+// followsCurrent reports whether op's stamp is at most the successor of its register's. A clock that was wrong may have left that
+// far ahead, and every later edit needs a greater one.
+func (mg *merger) followsCurrent(rec *record, op *crdt.Op) bool {
+	reg := mg.register(rec, op.Key.Field)
+	return reg != nil && op.Stamp-1 <= reg.stamp
 }
 
 // hasOtherOpWithID reports whether the register of op holds a different op with the same id.

@@ -37,9 +37,12 @@ type database struct {
 // compact many tables at once, and to use few levels.
 const (
 	baseLevelBytes       = 128 << 20
-	levelZeroTables      = 8 // starts a compaction
 	levelZeroStallTables = 24
 )
+
+// levelZeroTables is the number of tables that starts a compaction, by Options.Rank. All nodes store the same bytes, and a
+// compaction slows a node. With numbers that have no common factor, two nodes rarely compact at once, and a majority stays fast.
+var levelZeroTables = [...]int{8, 7, 9, 11, 13, 5, 17}
 
 // maxValueBytes keeps the rows out of Badger's value log, which is never garbage collected.
 const maxValueBytes = 1 << 20
@@ -62,14 +65,14 @@ func openDatabase(dir string, generation uint64, opts Options) (db *database, er
 	// Badger's block checksums stay off. It would skip a damaged block and return older rows, whereas
 	// the checksum of a row reports the damage.
 	db.badger, err = badger.OpenManaged(badger.DefaultOptions(db.dir).
-		WithLogger(nil).
+		WithLogger(badgerdir.CompactionGate{Dir: db.dir, Space: atomicfile.Space}).
 		WithMetricsEnabled(false).
 		WithMemTableSize(tables).
 		WithNumMemtables(2).
 		WithBlockCacheSize(0).
 		WithNumCompactors(2).
 		WithBaseLevelSize(baseLevelBytes).
-		WithNumLevelZeroTables(levelZeroTables).
+		WithNumLevelZeroTables(levelZeroTables[max(opts.Rank, 0)%len(levelZeroTables)]).
 		WithNumLevelZeroTablesStall(levelZeroStallTables).
 		WithCompression(options.None).
 		WithValueThreshold(min(maxValueBytes, opts.MemTableBytes/8)).

@@ -40,6 +40,8 @@ var (
 // Options configures a Store.
 type Options struct {
 	MemTableBytes int64 // size of one Badger memtable; 0 means 16 MiB
+	// Rank is the node's place among the nodes of its hub. It selects how often the store compacts.
+	Rank int
 }
 
 // Store holds the rows of one state.Machine. It is safe for concurrent use.

@@ -21,7 +21,7 @@ type Error struct {
 	Reason     Reason
 	Message    string        // details for display; never contains field values
 	RetryAfter time.Duration // minimum delay before a retry, or 0
-	Leader     string        // host:port, for ReasonLeaderMoved
+	Leader     string        // host:port of the node to use instead, or ""
 
 	cause error
 }

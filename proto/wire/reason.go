@@ -3,8 +3,9 @@ package wire
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/crdt/quota"
 	"google.golang.org/grpc/codes"
+
+	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // Reason is a stable code that explains a failure or a refusal. Released codes are never renamed. A
@@ -198,7 +199,7 @@ var reasons = []Description{
 	{ReasonLedgerEnded, "The pact has ended, so it cannot have another version.", false, DispositionNone, codes.FailedPrecondition},
 	{ReasonLedgerNotEnded, "The pact is still in use, so it cannot be erased.", false, DispositionNone, codes.FailedPrecondition},
 	{ReasonLedgerFull, "The site has reached its limit of versions and keys in this pact.", false, DispositionNone, codes.ResourceExhausted},
-	{ReasonQuotaLedger, "The site has reached its limit of ledgers or ledger bytes at the hub.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonQuotaLedger, "The site has reached its limit of ledgers or ledger bytes at the hub. A site that an invitation admitted can found no pact.", false, DispositionNone, codes.ResourceExhausted},
 
 	{ReasonInviteUnknown, "The hub has no such invitation. It was used, canceled or has expired, or the pact has changed.", false, DispositionNone, codes.NotFound},
 	{ReasonInviteExpired, "The invitation has expired.", false, DispositionNone, codes.FailedPrecondition},

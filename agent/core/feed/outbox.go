@@ -3,6 +3,7 @@ package feed
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
@@ -221,8 +222,23 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 		}); err != nil {
 			return err
 		}
+		if code == "stamp.future" && sh != nil {
+			if err := captureAgain(t, system, sh, op.Key.Field); err != nil {
+				return err
+			}
+		}
 	}
 	return fields.ReplaceVersion(t, op.Key, op.ID(), onBase)
+}
+
+// captureAgain makes a later read take a field's value for an edit once more, because time alone may end the cause of its refusal.
+func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field) error {
+	if f, ok := sh.Fields.Lookup(field); ok {
+		f.Observed = ""
+		sh.Fields.Set(field, f)
+		t.MarkShadowDirty(system, sh)
+	}
+	return waits.RetryLater(t, system, waits.KeyItem(sh.Key), 0, time.Minute)
 }
 
 // dropRefusedHead drops a head that the hub refused. If only its stamp or ID was at fault, another

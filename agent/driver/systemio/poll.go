@@ -107,6 +107,7 @@ type Poller struct {
 	bulkThrottled atomic.Bool              // listFailure is a rate limit during a full listing
 	missing       atomic.Pointer[[]string] // see MissingFields
 	pollNow       chan struct{}
+	requested     atomic.Bool   // PollNow was called since the last listing began
 	checkNow      chan struct{} // wakes WatchDeletes
 	health        health
 	reads         [connectors.PrioritySweep + 1]Batcher[effect.Read] // by priority
@@ -165,7 +166,7 @@ type progress struct {
 	signaled    bool      // Loop.caughtUp was signaled since Run or the last full listing began
 	started     bool      // a page was listed since Run began
 	sampled     bulk      // what the table was sampled for since the last page without More
-	idle        bool      // the last listing reached the end, and nothing has asked for another
+	idle        bool      // the last listing reached the end
 	changedAt   time.Time // when a listing last reported a change
 	listedAt    time.Time // when the last listing began
 	failedAt    time.Time // when polls began to fail
@@ -182,7 +183,7 @@ func (l *Poller) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		l.config.AwaitRun(ctx)
 		err := l.list(ctx, &p)
-		p.idle = false
+		p.idle = err == nil && !p.more
 		failure, failed := errors.AsType[*connectors.Error](err)
 		if failed && failure.Restored {
 			l.restored.Store(true)
@@ -196,7 +197,7 @@ func (l *Poller) Run(ctx context.Context) error {
 			l.listFailure.Store(nil)
 			if !p.more {
 				l.listedUnix.Store(l.config.Now().Unix())
-				p.idle = l.pause(ctx, l.idlePause(&p))
+				l.pause(ctx, l.idlePause(&p))
 			}
 		case !failed:
 			return err
@@ -321,7 +322,7 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 // skipIdle advances the cursor of a table without a query, if its connection knows that nothing has happened since the last listing.
 func (l *Poller) skipIdle(ctx context.Context, p *progress, cursor connectors.Cursor) (skipped bool, err error) {
 	log, ok := l.config.Connector.(changeLog)
-	if !ok || !p.idle || l.positions.isPending() {
+	if !ok || l.requested.Swap(false) || !p.idle || l.positions.isPending() {
 		return false, nil
 	}
 	next, age := log.Idle(cursor)
@@ -506,7 +507,7 @@ func (l *Poller) Watch(ctx context.Context) {
 	var backoff retry.Backoff
 	for ctx.Err() == nil {
 		began := l.config.Now()
-		err := watcher.Watch(ctx, l.PollNow)
+		err := watcher.Watch(ctx, func() { signal(l.pollNow) })
 		if l.config.Now().Sub(began) > time.Minute {
 			backoff.Reset()
 		}
@@ -516,7 +517,10 @@ func (l *Poller) Watch(ctx context.Context) {
 }
 
 // PollNow makes the loop poll immediately.
-func (l *Poller) PollNow() { signal(l.pollNow) }
+func (l *Poller) PollNow() {
+	l.requested.Store(true)
+	signal(l.pollNow)
+}
 
 func signal(c chan struct{}) {
 	select {
@@ -531,17 +535,14 @@ func (l *Poller) ListedUnix() int64 { return l.listedUnix.Load() }
 // ListFailure returns why the last listing failed, or nil if it succeeded.
 func (l *Poller) ListFailure() *connectors.Error { return l.listFailure.Load() }
 
-// pause reports whether it has waited for all of d.
-func (l *Poller) pause(ctx context.Context, d time.Duration) bool {
+func (l *Poller) pause(ctx context.Context, d time.Duration) {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-ctx.Done():
 	case <-timer.C:
-		return len(l.pollNow) == 0
 	case <-l.pollNow:
 	}
-	return false
 }
 
 // ClockOffset returns how far the clock of an object's system is ahead of the local one, or 0 if

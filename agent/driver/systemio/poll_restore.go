@@ -39,7 +39,7 @@ func (l *Poller) detectRestore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	signal(l.pollNow)
+	l.PollNow()
 	signal(l.checkNow)
 	if err := detector.AcceptRestore(); err != nil {
 		return asConnectorError(l.config.System, err)
@@ -76,7 +76,7 @@ func (l *Poller) endRestoreCheck(ctx context.Context, beganMillis int64) error {
 		signal(l.checkNow)
 		return nil
 	}
-	signal(l.pollNow)
+	l.PollNow()
 	signal(l.checkNow)
 	return l.config.Engine.StepAll(func(now int64) event.Event {
 		return event.RestoreChecked{NowMillis: now, System: l.config.System, BeganMillis: beganMillis}

@@ -1,6 +1,7 @@
 package uplink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -236,9 +237,7 @@ func (l *Loop) planReconnect(err error, wait time.Duration) time.Duration {
 	var e *wire.Error
 	if errors.As(err, &e) {
 		wait = max(wait, min(e.RetryAfter, retryAfterMax))
-		if e.Reason == wire.ReasonLeaderMoved {
-			l.leader = e.Leader
-		}
+		l.leader = cmp.Or(e.Leader, l.leader)
 	}
 	if errors.Is(err, errLeaderMoved) || l.leader != "" {
 		wait = min(wait, redirectDelayMax)

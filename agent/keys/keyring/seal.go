@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -106,13 +107,11 @@ func (k *Keyring) HasCurrentKeys(name crdt.Pact) bool {
 }
 
 func (p *Pact) hasCurrentKeys() bool {
-	for _, s := range p.Terms.Scopes() {
-		if _, ok := p.current(s.Name); !ok && s.Field.MayRead(p.Site) {
-			return false
-		}
-	}
 	_, ok := p.current("")
-	return ok
+	return ok && (p.unscoped || !slices.ContainsFunc(p.Terms.Scopes(), func(s pact.Scope) bool {
+		_, ok := p.current(s.Name)
+		return !ok && s.Field.MayRead(p.Site)
+	}))
 }
 
 // KeyIDs returns the IDs of the encryption keys of a pact, sorted.

@@ -13,12 +13,14 @@ import (
 	"time"
 
 	"github.com/prometheus/procfs"
+
+	"github.com/entente-sync/entente/bench/rig"
 )
 
 var (
 	costRows   = flag.Int("rows", 20_000, "rows that BenchmarkUp copies")
 	idleTables = flag.Int("idle-tables", 100, "tables of BenchmarkUpIdle")
-	idleTime   = flag.Duration("idle", time.Minute, "how long BenchmarkUpIdle measures")
+	idleTime   = flag.Duration("idle", 2*time.Minute, "how long BenchmarkUpIdle measures")
 )
 
 // cpuTime returns the CPU time that the site's "entente up" has used.
@@ -97,15 +99,18 @@ CREATE TABLE items (id integer PRIMARY KEY, order_id integer NOT NULL, name varc
 }
 
 // BenchmarkUpIdle measures an "entente up" whose tables do not change. It has each table twice, as source and as target.
+// Another one without a sync runs beside it, and shows what the processes cost without any table.
 func BenchmarkUpIdle(b *testing.B) {
 	forEachServer(b, func(b *testing.B, source, target *site) {
 		copySmallTables(source, target, *idleTables)
 		b.ReportMetric(source.cpuTime().Seconds(), "setup-CPU-s")
 
-		time.Sleep(time.Minute) // the checks that follow a first load
-		cpu, statements := source.cpuTime(), source.statements()
+		empty := &site{t: b, agent: rig.Up(b, rig.Binary(b), "--site", "empty")}
+		time.Sleep(2 * time.Minute) // the checks that follow a first load
+		cpu, emptyCPU, statements := source.cpuTime(), empty.cpuTime(), source.statements()
 		time.Sleep(*idleTime)
 		b.ReportMetric(100*float64(source.cpuTime()-cpu)/float64(*idleTime), "%core")
+		b.ReportMetric(100*float64(empty.cpuTime()-emptyCPU)/float64(*idleTime), "%core-without-tables")
 		b.ReportMetric(float64(source.statements()-statements)/idleTime.Seconds(), "statements/s")
 
 		began := time.Now()

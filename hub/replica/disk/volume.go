@@ -45,6 +45,7 @@ type Volume struct {
 	level       atomic.Int32
 	lastReserve atomic.Int64 // reserve at the last measurement
 	lastState   atomic.Int64 // size of the store at the last measurement
+	capacity    atomic.Int64 // see Capacity
 	written     atomic.Int64 // bytes written since the last measurement
 }
 
@@ -141,6 +142,7 @@ func (v *Volume) measure(restoreBallast bool) {
 	}
 	free -= max(0, v.ballast-v.ballastSize.Load())
 	v.free.Store(free)
+	v.capacity.Store(max(v.capacity.Load(), free+state-reserve, 1))
 	v.lastState.Store(state)
 	v.lastReserve.Store(reserve)
 	v.setLevel(levelFor(Level(v.level.Load()), free, reserve))
@@ -209,6 +211,10 @@ func (u Usage) String() string {
 func (v *Volume) Usage() Usage {
 	return Usage{Level: v.Level(), FreeBytes: max(0, v.free.Load()), ReserveBytes: v.lastReserve.Load(), StateBytes: v.lastState.Load()}
 }
+
+// Capacity returns the size to which the store could have grown, when the volume had the most room since Open. Another process
+// that fills the volume therefore does not lower it. It is 0 if the volume is not monitored.
+func (v *Volume) Capacity() int64 { return v.capacity.Load() }
 
 // Level returns the level at the last measurement.
 func (v *Volume) Level() Level { return Level(v.level.Load()) }

@@ -59,6 +59,7 @@ type Options struct {
 	Latch         *failstop.Latch // tripped when an entry cannot be applied or stored
 	Volume        *disk.Volume    // consulted before a snapshot is stored or the store is closed
 	Log           *slog.Logger
+	Rank          int // see store.Options
 
 	OnAdvance func([]crdt.Pact) // called with the pacts whose feeds have grown
 	OnTally   func(index uint64, c *command.Tally, result state.CommandResult)
@@ -68,7 +69,7 @@ type Options struct {
 // configured not to restore a snapshot at startup, because it would assume that the
 // state is exactly at the snapshot's index (raft#340).
 func Open(st *state.Machine, o Options) (*FSM, error) {
-	s, err := store.Open(filepath.Join(o.Dir, disk.StateDir), store.Options{MemTableBytes: o.MemTableBytes})
+	s, err := store.Open(filepath.Join(o.Dir, disk.StateDir), store.Options{MemTableBytes: o.MemTableBytes, Rank: o.Rank})
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,8 @@ type Agent struct {
 	Millis int64
 	// Reason is the operator's comment, for AgentRevoke; at most MaxRemovalReasonBytes.
 	Reason string
+	// Guest is state.AgentState.Guest, for AgentIssueToken.
+	Guest bool
 }
 
 // Kind implements Command.

@@ -187,7 +187,7 @@ func (f *fields) tally(m *storagev1.TallyCommand) *Tally {
 }
 
 func (f *fields) agent(m *storagev1.AgentCommand) *Agent {
-	c := &Agent{Action: AgentAction(f.uint8(m.GetAction())), Millis: m.GetTimeMs(), Reason: f.text(m.GetReason(), MaxRemovalReasonBytes)}
+	c := &Agent{Action: AgentAction(f.uint8(m.GetAction())), Millis: m.GetTimeMs(), Reason: f.text(m.GetReason(), MaxRemovalReasonBytes), Guest: m.GetGuest()}
 	c.Site, c.Name = f.names(m.GetSite(), m.GetName())
 	f.fill(c.SecretHash[:], m.GetSecretHash())
 	f.fill(c.KeyHash[:], m.GetKeyHash())

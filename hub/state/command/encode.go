@@ -99,7 +99,7 @@ func (c *Tally) message() *storagev1.Command {
 func (c *Agent) message() *storagev1.Command {
 	m := &storagev1.AgentCommand{
 		Action: uint32(c.Action), Site: string(c.Site), Name: string(c.Name), SecretHash: c.SecretHash[:], KeyHash: c.KeyHash[:],
-		Fingerprint: c.Fingerprint[:], TimeMs: c.Millis, Reason: c.Reason,
+		Fingerprint: c.Fingerprint[:], TimeMs: c.Millis, Reason: c.Reason, Guest: c.Guest,
 	}
 	return &storagev1.Command{Command: &storagev1.Command_Agent{Agent: m}}
 }

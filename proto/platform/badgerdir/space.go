@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Badger writes its logs and tables through memory maps of sparse files. On a full volume the
 // kernel answers such a write with SIGBUS, which ends the process. So free space is checked
-// before the database is opened, written or closed.
+// before the database is opened, written or closed, and before each table of a compaction.
 
 // ErrDiskFull means that a database's volume has too little free space. Nothing was written.
 var ErrDiskFull = errors.New("the disk is full")
@@ -21,6 +23,8 @@ const (
 	slackBytes = 8 << 20
 	// compactionBytesMax bounds the bytes that one compaction writes before it deletes its inputs.
 	compactionBytesMax = 384 << 20
+	// tablesInFlightBytes covers the tables that the compactions of a database write at the same time.
+	tablesInFlightBytes = 64 << 20
 )
 
 // SpaceFunc has the signature of atomicfile.Space, which tests replace.
@@ -61,6 +65,37 @@ func CheckSpace(space SpaceFunc, dir string, need int64) error {
 	const mib = 1 << 20
 	return fmt.Errorf("%w: %s has %d MiB free and needs %d MiB", ErrDiskFull, dir, free/mib, (need+mib-1)/mib)
 }
+
+// CompactionGate is a badger.Logger that logs nothing, and holds up a compaction while the volume has no room for its next table.
+// Badger has no other hook there, and it would drop a table whose file it cannot create (badger#2198). Writes fail with ErrDiskFull
+// meanwhile, because they need more room.
+type CompactionGate struct {
+	Dir   string
+	Space SpaceFunc
+}
+
+// tableBuilt begins the message that a compaction logs between building a table in memory and creating its file.
+const tableBuilt = "[%d] LOG Compact. Added"
+
+// Debugf implements badger.Logger.
+func (g CompactionGate) Debugf(format string, _ ...any) {
+	if !strings.HasPrefix(format, tableBuilt) {
+		return
+	}
+	// Several tables may be written at once. Together they are no larger than those that they replace.
+	for CheckSpace(g.Space, g.Dir, tablesInFlightBytes) != nil && CheckSpace(g.Space, g.Dir, NeededBytes(g.Dir)) != nil {
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+// Infof implements badger.Logger.
+func (CompactionGate) Infof(string, ...any) {}
+
+// Warningf implements badger.Logger.
+func (CompactionGate) Warningf(string, ...any) {}
+
+// Errorf implements badger.Logger.
+func (CompactionGate) Errorf(string, ...any) {}
 
 // Guard checks the free space of an open database before each commit. If the file system supports
 // it, Guard also preallocates the log's blocks, so that the commit succeeds even if another process

@@ -133,7 +133,7 @@ func agentMemoryLimit(live uint64) int64 {
 // shouldRelease records a tick, and reports whether the process is nearly idle and a full collection may
 // free memory.
 func (m *memoryTuner) shouldRelease(live, allocated uint64) bool {
-	const worthwhile = 4 << 20
+	worthwhile := max(4<<20, live/4) // a collection costs in proportion to the live heap
 	busy := allocated-m.allocated >= live/4
 	m.allocated = allocated
 	if busy {

@@ -45,6 +45,7 @@ func TestShouldRelease(t *testing.T) {
 		tick(1000, true)
 	}
 	tick(1000, false)
-	tick(10<<20, true)
+	tick(live/5, false)
+	tick(live/5, true)
 	tick(1000, false)
 }

@@ -53,7 +53,7 @@ func (h *ownHub) Admit(ctx context.Context, site crdt.Site, ttl time.Duration) (
 		return "", nil
 	}
 	h.mu.Lock()
-	req := &adminv1.CreateAgentTokenRequest{Site: string(site), Agent: agentName, Addresses: h.public, Ttl: durationpb.New(max(ttl, time.Second))}
+	req := &adminv1.CreateAgentTokenRequest{Site: string(site), Agent: agentName, Addresses: h.public, Ttl: durationpb.New(max(ttl, time.Second)), Guest: true}
 	h.mu.Unlock()
 	if len(req.Addresses) == 0 {
 		req.Addresses = []string{h.loopbackAddress()}

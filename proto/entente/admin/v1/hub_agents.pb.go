@@ -30,7 +30,9 @@ type CreateAgentTokenRequest struct {
 	// At most 30 days. The default is 24 hours.
 	Ttl *durationpb.Duration `protobuf:"bytes,3,opt,name=ttl,proto3" json:"ttl,omitempty"`
 	// Where the agent reaches the hub: HOST:PORT or a wss URL. The default is the nodes' ports.
-	Addresses     []string `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	Addresses []string `protobuf:"bytes,4,rep,name=addresses,proto3" json:"addresses,omitempty"`
+	// The site can only join the pacts that it is invited to, until it gets another token.
+	Guest         bool `protobuf:"varint,5,opt,name=guest,proto3" json:"guest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -91,6 +93,13 @@ func (x *CreateAgentTokenRequest) GetAddresses() []string {
 		return x.Addresses
 	}
 	return nil
+}
+
+func (x *CreateAgentTokenRequest) GetGuest() bool {
+	if x != nil {
+		return x.Guest
+	}
+	return false
 }
 
 type CreateAgentTokenResponse struct {
@@ -478,12 +487,13 @@ var File_entente_admin_v1_hub_agents_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_hub_agents_proto_rawDesc = "" +
 	"\n" +
-	"!entente/admin/v1/hub_agents.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8e\x01\n" +
+	"!entente/admin/v1/hub_agents.proto\x12\x10entente.admin.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa4\x01\n" +
 	"\x17CreateAgentTokenRequest\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12+\n" +
 	"\x03ttl\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x03ttl\x12\x1c\n" +
-	"\taddresses\x18\x04 \x03(\tR\taddresses\"\xaf\x01\n" +
+	"\taddresses\x18\x04 \x03(\tR\taddresses\x12\x14\n" +
+	"\x05guest\x18\x05 \x01(\bR\x05guest\"\xaf\x01\n" +
 	"\x18CreateAgentTokenResponse\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12;\n" +
 	"\vexpire_time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\n" +

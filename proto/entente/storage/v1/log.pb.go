@@ -1059,6 +1059,7 @@ type AgentCommand struct {
 	// The token's expiry, or the time of enrollment.
 	TimeMs        int64  `protobuf:"varint,7,opt,name=time_ms,json=timeMs" json:"time_ms,omitempty"`
 	Reason        string `protobuf:"bytes,8,opt,name=reason" json:"reason,omitempty"`
+	Guest         bool   `protobuf:"varint,9,opt,name=guest" json:"guest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,6 +1148,13 @@ func (x *AgentCommand) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *AgentCommand) GetGuest() bool {
+	if x != nil {
+		return x.Guest
+	}
+	return false
 }
 
 // Register is the part of a register that is not in its op.
@@ -1412,7 +1420,7 @@ const file_entente_storage_v1_log_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05voter\x18\x02 \x01(\bR\x05voter\x12\x1a\n" +
 	"\banswered\x18\x03 \x01(\bR\banswered\x12\x16\n" +
-	"\x06digest\x18\x04 \x01(\fR\x06digest\"\xdd\x01\n" +
+	"\x06digest\x18\x04 \x01(\fR\x06digest\"\xf3\x01\n" +
 	"\fAgentCommand\x12\x16\n" +
 	"\x06action\x18\x01 \x01(\rR\x06action\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x12\n" +
@@ -1422,7 +1430,8 @@ const file_entente_storage_v1_log_proto_rawDesc = "" +
 	"\bkey_hash\x18\x05 \x01(\fR\akeyHash\x12 \n" +
 	"\vfingerprint\x18\x06 \x01(\fR\vfingerprint\x12\x17\n" +
 	"\atime_ms\x18\a \x01(\x03R\x06timeMs\x12\x16\n" +
-	"\x06reason\x18\b \x01(\tR\x06reasonBKZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x06reason\x18\b \x01(\tR\x06reason\x12\x14\n" +
+	"\x05guest\x18\t \x01(\bR\x05guestBKZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_storage_v1_log_proto_rawDescOnce sync.Once

@@ -652,7 +652,9 @@ type MembershipAgent struct {
 	TokenExpiresMs int64  `protobuf:"varint,8,opt,name=token_expires_ms,json=tokenExpiresMs" json:"token_expires_ms,omitempty"`
 	TokenUsed      bool   `protobuf:"varint,9,opt,name=token_used,json=tokenUsed" json:"token_used,omitempty"`
 	// The fingerprint of the enrolled agent's keys for pacts, 32 bytes; zero if unknown.
-	Fingerprint   []byte `protobuf:"bytes,10,opt,name=fingerprint" json:"fingerprint,omitempty"`
+	Fingerprint []byte `protobuf:"bytes,10,opt,name=fingerprint" json:"fingerprint,omitempty"`
+	// The last token was part of an invitation.
+	Guest         bool `protobuf:"varint,11,opt,name=guest" json:"guest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -755,6 +757,13 @@ func (x *MembershipAgent) GetFingerprint() []byte {
 		return x.Fingerprint
 	}
 	return nil
+}
+
+func (x *MembershipAgent) GetGuest() bool {
+	if x != nil {
+		return x.Guest
+	}
+	return false
 }
 
 // MembershipNode is a current or removed node.
@@ -1206,7 +1215,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"Membership\x128\n" +
 	"\x05nodes\x18\x01 \x03(\v2\".entente.storage.v1.MembershipNodeR\x05nodes\x12;\n" +
-	"\x06agents\x18\x03 \x03(\v2#.entente.storage.v1.MembershipAgentR\x06agents\"\xc3\x02\n" +
+	"\x06agents\x18\x03 \x03(\v2#.entente.storage.v1.MembershipAgentR\x06agents\"\xd9\x02\n" +
 	"\x0fMembershipAgent\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1f\n" +
@@ -1222,7 +1231,8 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
 	"token_used\x18\t \x01(\bR\ttokenUsed\x12 \n" +
 	"\vfingerprint\x18\n" +
-	" \x01(\fR\vfingerprint\"\xb0\x02\n" +
+	" \x01(\fR\vfingerprint\x12\x14\n" +
+	"\x05guest\x18\v \x01(\bR\x05guest\"\xb0\x02\n" +
 	"\x0eMembershipNode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
 	"\fnode_address\x18\x02 \x01(\tR\vnodeAddress\x12#\n" +
