@@ -20,18 +20,21 @@ const maxFailingScanned = 64
 
 // startJobReads starts reads for queued items as far as the limits allow, and ends the job when
 // none is left.
-func startJobReads(t *txn.Txn, system string, j *Job) error {
-	for {
+func startJobReads(t *txn.Txn, system string, j *Job) (err error) {
+	window := max(t.Config.Window(system, model.CallRead)/2, 1)
+	var next []connectors.Key
+	for inFlight := 0; ; next, inFlight = next[1:], inFlight+1 {
 		if isJobWaiting(t, j) {
 			t.AddEffect(effect.Wake{AtMillis: j.WaitUntilMillis})
 			return nil
 		}
 		j.WaitReason, j.WaitUntilMillis = "", 0
-		key, waiting, inFlight, err := nextJobItem(t, system)
-		if err != nil {
-			return err
+		if len(next) == 0 {
+			if next, inFlight, err = nextJobItems(t, system, window); err != nil {
+				return err
+			}
 		}
-		if !waiting {
+		if len(next) == 0 {
 			if inFlight == 0 && j.TotalFinal {
 				j.State, j.EndedMillis = model.JobDone, t.Now
 			}
@@ -41,13 +44,13 @@ func startJobReads(t *txn.Txn, system string, j *Job) error {
 		if err != nil {
 			return err
 		}
-		if inFlight >= max(t.Config.Window(system, model.CallRead)/2, 1) || int(st.InFlight) >= t.Config.Capacity(system) {
+		if inFlight >= window || int(st.InFlight) >= t.Config.Capacity(system) {
 			return nil // the next result advances the job
 		}
 		if inFlight == 0 && j.Count.Done() == j.unread { // exclude any wait for the feed from the rate
 			j.RunMillis = t.Now
 		}
-		if err := startJobRead(t, system, j, key); err != nil {
+		if err := startJobRead(t, system, j, next[0]); err != nil {
 			return err
 		}
 		if j.Rate > 0 {
@@ -56,25 +59,31 @@ func startJobReads(t *txn.Txn, system string, j *Job) error {
 	}
 }
 
-// nextJobItem returns the first unstarted item among those with the fewest failures, and the number
-// of reads in flight before it.
-func nextJobItem(t *txn.Txn, system string) (key connectors.Key, waiting bool, inFlight int, err error) {
+// nextJobItems returns the first unstarted item among those with the fewest failures, and the number of reads in flight before it.
+// If it has not failed, the like ones that directly follow it are returned too, as far as they fit into the window.
+func nextJobItems(t *txn.Txn, system string, window int) (keys []connectors.Key, inFlight int, err error) {
 	var fewest uint64
 	seen := 0
 	err = table.JobItems.Range(system).Scan(t.Tx, func(k table.Key, item *agentv1.JobItem) error {
-		if item.Issued {
+		switch key := connectors.Key(k.Text(1)); {
+		case len(keys) > 0 && fewest == 0:
+			if item.Issued || item.Failures > 0 || inFlight+len(keys) > window {
+				return store.ErrStop
+			}
+			keys = append(keys, key)
+			return nil
+		case item.Issued:
 			inFlight++
 			return nil
+		case len(keys) == 0 || item.Failures < fewest:
+			keys, fewest = []connectors.Key{key}, item.Failures
 		}
-		if !waiting || item.Failures < fewest {
-			key, waiting, fewest = connectors.Key(k.Text(1)), true, item.Failures
-		}
-		if seen++; item.Failures == 0 || seen == maxFailingScanned {
+		if seen++; seen == maxFailingScanned {
 			return store.ErrStop
 		}
 		return nil
 	})
-	return key, waiting, inFlight, err
+	return keys, inFlight, err
 }
 
 // startJobRead starts the read of one item, or joins a read that is queued already.
