@@ -59,11 +59,11 @@ func (set *Systems) Reconfigure() {
 }
 
 // reconfigureSystem passes the schema of one system to the core, and starts the work that has waited for it.
-func (set *Systems) reconfigureSystem(s *System) error {
+func reconfigureSystem(set *Systems, s *System) error {
 	set.configureMu.Lock()
 	next := *set.drivers.Engine.Core()
 	next.Systems = maps.Clone(next.Systems)
-	next.Systems[s.Name] = set.coreSystem(s, s.Binding(), set.indexBindings())
+	next.Systems[s.Name] = coreSystem(set, s, s.Binding(), indexBindings(set))
 	set.drivers.Engine.Configure(&next)
 	set.configureMu.Unlock()
 	return set.drivers.Engine.Step(func(now int64) event.Event { return event.Woken{NowMillis: now, System: s.Name} })
@@ -82,13 +82,13 @@ func (set *Systems) CoreConfig(candidate *binding.Binding) *model.Config {
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p
 	}
-	all := set.indexBindings()
+	all := indexBindings(set)
 	for name, s := range set.Running {
 		b := s.Binding()
 		if candidate != nil && candidate.System() == name {
 			b = candidate
 		}
-		out.Systems[name] = set.coreSystem(s, b, all)
+		out.Systems[name] = coreSystem(set, s, b, all)
 	}
 	return out
 }
@@ -99,12 +99,12 @@ type bindingIndex struct {
 	byType map[crdt.Type][]*binding.Header
 }
 
-func (set *Systems) indexBindings() bindingIndex {
+func indexBindings(set *Systems) bindingIndex {
 	return bindingIndex{set.activeBindings(), set.configuredByType()}
 }
 
 // coreSystem returns the core's configuration of a system with the binding b.
-func (set *Systems) coreSystem(s *System, b *binding.Binding, all bindingIndex) model.System {
+func coreSystem(set *Systems, s *System, b *binding.Binding, all bindingIndex) model.System {
 	c := set.config
 	b, schema := s.withSchema(b)
 	caps := s.Capabilities()

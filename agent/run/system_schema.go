@@ -65,7 +65,7 @@ func (set *Systems) loadSchema(ctx context.Context, s *System) error {
 	}
 	s.columns.Store(new(columnsOf(s)))
 	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
-		if err := set.reconfigureSystem(s); err != nil {
+		if err := reconfigureSystem(set, s); err != nil {
 			return err
 		}
 	}

@@ -183,3 +183,12 @@ func (c *Config) RaftConfig() *raft.Config {
 		Logger:                   newLogger(c.Log, "raft"),
 	}
 }
+
+// siteStoredBytes returns the limit for each site, given the result of disk.Volume.Capacity.
+func (c *Config) siteStoredBytes(capacity int64) int64 {
+	const least = 16 << 20
+	if c.SiteShares == 0 || capacity == 0 {
+		return c.SiteStoredBytes
+	}
+	return min(c.SiteStoredBytes, max(capacity/c.SiteShares, least))
+}

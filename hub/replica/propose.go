@@ -169,7 +169,7 @@ func (r *Replica) proposeLoop() {
 			case <-r.closing:
 				return
 			}
-			builder := command.NewBuilder(r.cfg.Now().UnixMilli(), uint64(r.cfg.MaxDrift.Milliseconds()), r.siteStoredBytes())
+			builder := command.NewBuilder(r.cfg.Now().UnixMilli(), uint64(r.cfg.MaxDrift.Milliseconds()), r.cfg.siteStoredBytes(r.volume.Capacity()))
 			builder.Grow(r.queue.waitingBytes())
 			var batch []proposal
 			if batch, more = r.fillEntry(builder); len(batch) == 0 {
@@ -255,14 +255,3 @@ func outcomeOf(i int, result state.Result, err error) outcome {
 	}
 	return outcome{result: result.Commands[i]}
 }
-
-// siteStoredBytes returns the limit for each site that this node writes into its entries.
-func (r *Replica) siteStoredBytes() int64 {
-	if room := r.volume.Capacity(); r.cfg.SiteShares > 0 && room > 0 {
-		return min(r.cfg.SiteStoredBytes, max(room/r.cfg.SiteShares, minSiteStoredBytes))
-	}
-	return r.cfg.SiteStoredBytes
-}
-
-// minSiteStoredBytes is the least limit that follows from a volume's size.
-const minSiteStoredBytes = 16 << 20

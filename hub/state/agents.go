@@ -33,7 +33,7 @@ type AgentState struct {
 	TokenHash          [32]byte // SHA-256 of the secret of the last token
 	TokenExpiresMillis int64
 	TokenUsed          bool // by KeyHash
-	Guest              bool // the last token was part of an invitation
+	Guest              bool // the last token was for a guest; see Membership.IsGuest
 }
 
 // HasToken reports whether secretHash belongs to an unexpired token of the agent, used or not.
@@ -84,7 +84,7 @@ func (ms *Membership) IsReplaced(key ledger.PublicKey) bool {
 	return a.Fingerprint != [32]byte{} && a.Fingerprint != key.Fingerprint()
 }
 
-// IsGuest reports whether only invitations have admitted the agents of a site. Such a site cannot found a pact.
+// IsGuest reports whether all agents of a site have the token of a guest, as an invitation has. Such a site cannot found a pact.
 func (ms *Membership) IsGuest(site crdt.Site) bool {
 	agents := ms.selectAgents(site, "")
 	return slices.ContainsFunc(agents, func(a AgentState) bool { return a.Guest }) &&

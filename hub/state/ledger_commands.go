@@ -67,7 +67,8 @@ func (r Registry) append(c *command.AppendLedger, nowMillis int64) (*LedgerState
 		old = &LedgerState{Ledger: ledger.New(c.Pact), creator: c.Site}
 	}
 	next, refused := r.applyEntries(old, c, nowMillis)
-	if r.Membership.IsGuest(c.Site) && old.ViewOf(c.Site) == nil { // whether or not the name is taken, which would reveal other sites
+	uninvited := r.Membership.IsGuest(c.Site) && old.ViewOf(c.Site) == nil
+	if uninvited && (refused != nil || len(c.Entries) == 0 || !r.hasHost(next.Ledger)) { // the same if the name is taken, which would reveal other sites
 		refused = refuse(ReasonQuotaLedger, "site %s joined this hub by an invitation, and has none to pact %s; "+
 			"let the hub's owner invite it, or found the pact at a hub of your own", c.Site, c.Pact)
 	}
@@ -80,10 +81,18 @@ func (r Registry) append(c *command.AppendLedger, nowMillis int64) (*LedgerState
 		return inv.Site == c.Site && inv.ExpiresMillis <= nowMillis && !isMember(stored.Ledger, c.Site)
 	}):
 		return nil, refuse(ReasonInviteExpired, "the invitation to pact %s has expired", c.Pact)
-	case old.bytes > 0 && old.ViewOf(c.Site) == nil && !r.Membership.IsGuest(c.Site): // the details are none of its business
+	case old.bytes > 0 && old.ViewOf(c.Site) == nil && !uninvited: // the details are none of its business
 		return nil, refuse(ReasonNotMember, "the name %s belongs to a pact of other sites, and site %s has no open invitation to it", c.Pact, c.Site)
 	}
 	return nil, refused
+}
+
+// hasHost reports whether an agent that is no guest has founded l. A guest may then upload l to a hub that has lost it.
+func (r Registry) hasHost(l *ledger.Ledger) bool {
+	return len(l.Versions) > 0 && slices.ContainsFunc(l.Versions[0].Signatures, func(s ledger.Signature) bool {
+		a, _ := r.Membership.Agent(s.Signer.Site, s.Signer.Agent)
+		return a.EnrolledMillis != 0 && !a.Guest && !r.Membership.IsReplaced(s.Signer)
+	})
 }
 
 // applyEntries returns a copy of old with c's entries, and with its derived fields out of date.

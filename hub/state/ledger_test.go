@@ -252,6 +252,17 @@ func TestGuestJoinsOnlyWhereItIsInvited(t *testing.T) {
 	}
 }
 
+func TestGuestUploadsALostLedger(t *testing.T) {
+	whole := ledgertest.Next(ledgertest.Found(pairPact(tickets), "main"), testPact(1))
+	l := newEmptyLog()
+	l.apply(&command.Agent{Action: command.AgentIssueToken, Site: "initech", Name: "main", Millis: now + 1000, Guest: true})
+	l.add(t, state.ReasonQuotaLedger, "initech", whole.Entries()...) // it may have invented the founders
+	l.apply(&command.Agent{Action: command.AgentRecord, Site: "acme", Name: "main", Millis: now})
+	for _, e := range whole.Entries() {
+		l.add(t, "", "initech", e)
+	}
+}
+
 func TestInvitationsExpire(t *testing.T) {
 	l := newEmptyLog()
 	late, _ := invite(tickets, 1, now)

@@ -41,7 +41,7 @@ func shortenings() []shortening {
 		{"agent/store/badger.go", "memTableBytes", "8 << 20", "256 << 10"},
 		{"agent/store/badger.go", "levelZeroTables", "4", "1"},
 		{"agent/store/checkpoint.go", "indexCommitBytes", "512 << 10", "16 << 10"},
-		{"hub/store/database.go", "levelZeroTables", "8", "1"},
+		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
 
 		// The limits of caches, which would otherwise fill throughout the hour.

@@ -200,6 +200,7 @@ func (s *Stream[P, T, C]) check(ctx context.Context) {
 	if prompt == nil {
 		return
 	}
+	prompt() // also first, because the check may wait for a lock
 	defer prompt()
 	began := time.Now()
 	end, states, err := s.feed.log.Check(ctx, s.Tables)

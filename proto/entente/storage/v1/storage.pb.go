@@ -653,7 +653,7 @@ type MembershipAgent struct {
 	TokenUsed      bool   `protobuf:"varint,9,opt,name=token_used,json=tokenUsed" json:"token_used,omitempty"`
 	// The fingerprint of the enrolled agent's keys for pacts, 32 bytes; zero if unknown.
 	Fingerprint []byte `protobuf:"bytes,10,opt,name=fingerprint" json:"fingerprint,omitempty"`
-	// The last token was part of an invitation.
+	// The last token was for a guest.
 	Guest         bool `protobuf:"varint,11,opt,name=guest" json:"guest,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
