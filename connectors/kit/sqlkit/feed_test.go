@@ -51,9 +51,12 @@ func TestOnlyATableThatWasCheckedAndIsUnchangedIsIdle(t *testing.T) {
 			tables[name] = f.Subscribe(name, 1, func() { notified = append(notified, name) })
 		}
 		time.Sleep(time.Second)
-		// check waits for the next check. The tables that it notifies then poll.
+		// check lets the tables poll, and waits for the next check.
 		check := func(stage string, wantIdle, wantNotified []string) {
 			t.Helper()
+			for _, s := range tables {
+				s.TakeAltered()
+			}
 			time.Sleep(checkInterval)
 			synctest.Wait()
 			var idle []string
@@ -61,7 +64,6 @@ func TestOnlyATableThatWasCheckedAndIsUnchangedIsIdle(t *testing.T) {
 				if next, age, ok := tables[name].Idle(1); ok && next == log.end && age < time.Second {
 					idle = append(idle, name)
 				}
-				tables[name].TakeAltered()
 			}
 			if !slices.Equal(idle, wantIdle) || !slices.Equal(notified, wantNotified) {
 				t.Errorf("%s: idle %v, notified %v; want %v and %v", stage, idle, notified, wantIdle, wantNotified)
