@@ -144,6 +144,7 @@ func TestRegressionSeeds(t *testing.T) {
 		740,    // two sites change a counter by the same amount while a store is stale
 		141,    // the agent's write empties a set that has a held mismatch
 		116904, // an older edit of the merge target arrives after the merge
+		537,    // a reference that a create left out is cleared before the create is confirmed; only this seed tests it
 	} {
 		if r := s.Run(seed, sim.Options{}); r.Violation != nil {
 			t.Errorf("SEED=%d violates %s", seed, r.Violation)

@@ -233,6 +233,7 @@ func confirmUnsetFields(p *planner, in *Intent) {
 		switch wanted, readable := r.readable(); {
 		case !r.IsZero() && readable && convertsTo(p, f, observed, wanted): // Update would adopt it only after the comments, and a user may be quicker
 			adoptRegister(p, f, observed, r)
+			closeIncomingHold(p, f)
 		case isStatus(p, f): // most copies pass through the initial status
 			setFirstValue(p, f, observed, "")
 		default:
