@@ -157,6 +157,22 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 	}
 }
 
+// Equal creation times could mean that the linked copy has moved, but not if the other record has never changed.
+func TestCreatesThatLandAtTheSameTimeLeaveOneRecord(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, _, _ := newLateWriteWorld(t, nil, memory.CallCreate, 0)
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Late, Calls: []memory.Call{memory.CallCreate}, Duration: 5 * time.Minute, Times: 2})
+	acme.createTicket("fan")
+	w.runFor(3 * time.Minute)
+	if n := globex.sys.LateWrites(); n != 2 {
+		t.Fatalf("%d creates are under way, want 2", n)
+	}
+	w.now += 10 * time.Minute.Milliseconds()
+	w.runFor(2 * time.Minute)
+	globex.wantTitles("fan", "printer")
+	globex.wantHoldCodes()
+}
+
 func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
 	t.Parallel()
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
@@ -332,6 +348,24 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestLateUpdateDoesNotBringBackARespelledLabel(t *testing.T) {
+	t.Parallel()
+	w, acme, globex, a, b := newLateWriteWorld(t, func(c *connectors.Capabilities) {
+		unconditional(c)
+		c.Normalizes = []string{"labels"}
+	}, memory.CallUpdate, 0)
+	globex.sys.SetFaults(
+		memory.Fault{Kind: memory.Late, Calls: []memory.Call{memory.CallUpdate}, Duration: time.Minute, Times: 1},
+		memory.Fault{Kind: memory.Normalize, Field: "labels", Form: memory.FormLower})
+	acme.setLabels(a, "Urgent")
+	w.runFor(10 * time.Second)
+	globex.wantLabels(b, "urgent")
+	acme.setLabels(a)
+	w.runFor(2 * time.Minute)
+	acme.wantLabels(a)
+	globex.wantLabels(b)
 }
 
 func TestEditThatALateUpdateOverwroteUnreadIsRecovered(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // A set is one local field, but one register per element. After [ExpandSets], each element is a field
@@ -100,8 +101,19 @@ func addSharedElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id cr
 	return err
 }
 
-// addIntentElements adds the elements of the open intent.
+// addIntentElements adds the elements of the open intent, and the spellings of those that a late update may still add.
 func addIntentElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+	unconfirmed, err := intents.UnconfirmedWrites(t, rc.System, id)
+	if err != nil {
+		return err
+	}
+	for _, late := range unconfirmed {
+		for f, w := range late.Fields.All() {
+			if e := b.elements[f]; e != nil {
+				e.adoptSpelling(w.Writes[string(f)])
+			}
+		}
+	}
 	in, err := intents.Load(t, rc.System, id)
 	if err != nil || in == nil {
 		return err
@@ -110,14 +122,21 @@ func addIntentElements(t *txn.Txn, b *expandedBinding, rc *record.Context, id cr
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == plan.IntentDone || in.Kind == connectors.WriteCreate
-			if text, forms := DecodeElementValue(w.Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
-				e.text, e.localForm = text, forms[0]
-			} else if e.set.refs { // its target may have another key by now
+			if forms, adopted := e.adoptSpelling(w.Writes[string(f)]); !adopted && e.set.refs { // its target may have another key by now
 				e.oldItems = forms
 			}
 		}
 	}
 	return nil
+}
+
+// adoptSpelling returns the items of a write of e, and takes their spelling if e has been removed since.
+func (e *setElement) adoptSpelling(written value.Value) (forms []string, adopted bool) {
+	text, forms := DecodeElementValue(written)
+	if adopted = !e.present && len(forms) > 0; adopted {
+		e.text, e.localForm = text, forms[0]
+	}
+	return forms, adopted
 }
 
 // CollapseSets combines the elements of a write into a delta if the system supports that, and

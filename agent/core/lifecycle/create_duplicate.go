@@ -85,7 +85,7 @@ func removeDuplicate(t *txn.Txn, rc *record.Context, d *duplicate) error {
 		reason = "the connector cannot delete records"
 	case d.Deleted:
 		reason = "it is still there after the agent deleted it"
-	case sh == nil || sh.State().IsDetached() || sh.Created == d.CreatedMillis:
+	case sh == nil || sh.State().IsDetached() || sh.Created == d.CreatedMillis && mayHaveMoved(rc.Rec):
 		reason = "it may be the only copy here"
 	case editedByUser(rc, d.Create):
 		reason = "a user has worked on it"
@@ -98,6 +98,11 @@ func removeDuplicate(t *txn.Txn, rc *record.Context, d *duplicate) error {
 		w.IfRevision = rc.Rec.Revision
 	}
 	return intents.StartWrite(t, rc.System, rc.Attempts, &plan.Intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: rc.Rec.Revision}, w)
+}
+
+// mayHaveMoved reports whether rec may have had another key. A move keeps the time of the create, but counts as an update.
+func mayHaveMoved(rec *connectors.Record) bool {
+	return rec.Created.IsZero() || !rec.Updated.Equal(rec.Created)
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.

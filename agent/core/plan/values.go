@@ -98,11 +98,12 @@ func differsOnlyInForm(p *planner, f crdt.Field, a, b model.Tuple) bool {
 }
 
 // sameConverted reports whether both local values convert to the same pact value, if f has a type
-// that systems parse and return in their own encoding: rich text, a structured value, or the value of an
-// SQL column.
+// that systems parse and return in their own encoding: rich text, a structured value, a set element, or the
+// value of an SQL column.
 func sameConverted(p *planner, f crdt.Field, a, b model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
-	if !ok || field.Type != pact.TypeRichText && field.Type != pact.TypeMoney && !field.Type.HasParts() && !field.Exact && !hasSQLForm(a) && !hasSQLForm(b) {
+	parsed := ok && (field.Type == pact.TypeRichText || field.Type == pact.TypeMoney || field.Type.HasParts() || field.Exact || hasSQLForm(a) || hasSQLForm(b))
+	if _, isElement := f.ElementOf(); !parsed && !isElement {
 		return false
 	}
 	first, problem := p.get(f, a)
