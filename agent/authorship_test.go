@@ -64,7 +64,7 @@ func (s *signedPact) op(keys keyring.Pact, author crdt.Site, key crdt.Key, v val
 	k := keyring.New(keys)
 	var err error
 	if ops[0].Value, err = k.Seal(&ops[0], v); err == nil {
-		err = k.Sign("tickets", ops, nil)
+		err = k.Sign("tickets", crdt.Pointers(ops))
 	}
 	if err != nil {
 		s.t.Fatal(err)
@@ -123,7 +123,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 	})
 	forged := value.Text("forged")
 	unsigned, raised := s.op(globex, "globex", title, forged), old
-	unsigned.Proof, raised.Stamp = nil, unsigned.Stamp+100
+	unsigned.Batch, raised.Stamp = nil, unsigned.Stamp+100
 	loser := crdt.NewRegister(s.op(initech, "globex", title, forged), crdt.Position{})
 	conflict := crdt.NewConflict(&loser, &loser)
 	hostile := []crdt.Op{
@@ -218,7 +218,7 @@ func TestOpsAreSignedBeforeTheyAreStored(t *testing.T) {
 	globex := keyring.New(s.keys("globex"))
 	for i := range published {
 		r := &published[i].Register
-		if err := globex.Verify("tickets", &r.Op, nil); err != nil {
+		if err := globex.Verify("tickets", &r.Op); err != nil {
 			t.Errorf("op %s: %v", r.Op.ID(), err)
 		}
 		if i < len(stored) && r.Digest != stored[i].Op.Digest() {

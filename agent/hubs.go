@@ -33,7 +33,7 @@ func (a *Agent) newHubDrivers(h Hub) *hubDrivers {
 	}
 	config := uplink.Config{
 		Addresses: h.Addresses, Dial: h.Dial, Site: c.Site, Software: c.Software, Pacts: d.pacts,
-		Engine: a.engine, Store: engine.NewOutbox(a.store, a.engine.ViewRecent),
+		Engine: a.engine, Store: engine.Queries{DB: a.store},
 		CheckDocument: c.CheckDocument, Pace: a.systems.PaceFeed, Now: c.Now, Log: log,
 		OnRevoked: sync.OnceFunc(func() { audit.New(c.Dir, c.Log, c.Now).Record(audit.ByHub, "revoked", "", details...) }),
 	}

@@ -62,7 +62,7 @@ func TestStatusReportsAMissingKeyUntilItArrives(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := partner.Sign("tickets", ops, nil); err != nil {
+	if err := partner.Sign("tickets", crdt.Pointers(ops)); err != nil {
 		t.Fatal(err)
 	}
 	h.append(ops[0])

@@ -17,7 +17,7 @@ var (
 )
 
 // AppendCanonical appends the canonical encoding of o to b, as specified in docs/develop/formats.md. An op
-// has exactly one, which does not include its proof. It is only hashed; see [AppendChanges] for the
+// has exactly one, which does not include its signature. It is only hashed; see [AppendChanges] for the
 // encoding that is sent and stored.
 func (o *Op) AppendCanonical(b []byte) []byte { return append(o.appendHeader(b), o.Value...) }
 
@@ -54,57 +54,3 @@ func appendAuthor(b []byte, a Author) []byte {
 func appendID(b []byte, id OpID) []byte {
 	return binary.AppendUvarint(appendAuthor(b, id.Author), uint64(id.Seq))
 }
-
-// decoder reads encoded changes. After a failure, the results of its methods are meaningless.
-type decoder struct {
-	b      []byte
-	at     int // of the next byte; at most len(b)
-	failed bool
-}
-
-// read returns the next n bytes, or nil if there are fewer.
-func (d *decoder) read(n int) []byte {
-	if uint(n) > uint(len(d.b)-d.at) {
-		d.failed = true
-		return nil
-	}
-	d.at += n
-	return d.b[d.at-n : d.at : d.at]
-}
-
-func (d *decoder) byte() byte {
-	if b := d.read(1); b != nil {
-		return b[0]
-	}
-	return 0
-}
-
-func (d *decoder) author() Author {
-	return Author{Site(d.name(NameBytesMax)), AgentName(d.name(NameBytesMax)), d.uvarint(1<<64 - 1)}
-}
-
-func (d *decoder) fixed64() uint64 {
-	if b := d.read(8); b != nil {
-		return binary.BigEndian.Uint64(b)
-	}
-	return 0
-}
-
-// uvarint rejects numbers above limit and overlong encodings, so that each value has one encoding.
-func (d *decoder) uvarint(limit uint64) uint64 {
-	if d.at < len(d.b) { // fast path
-		if v := uint64(d.b[d.at]); v < 0x80 && v <= limit {
-			d.at++
-			return v
-		}
-	}
-	v, n := binary.Uvarint(d.b[d.at:])
-	if n <= 0 || v > limit || n > 1 && d.b[d.at+n-1] == 0 {
-		d.failed = true
-		return 0
-	}
-	d.at += n
-	return v
-}
-
-func (d *decoder) name(bytesMax int) []byte { return d.read(int(d.uvarint(uint64(bytesMax)))) }

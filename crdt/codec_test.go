@@ -71,8 +71,8 @@ func TestVectorsOfFormat1(t *testing.T) {
 
 func TestDecodeOpRejectsNewerFormat(t *testing.T) {
 	b := crdt.EncodeOp(&crdttest.Vectors()[0].Op)
-	for format := crdt.ChangeFormat + 1; format <= 255; format++ {
-		b[0] = byte(format)
+	for format := 2; format < 32; format++ {
+		b[0] = byte(format<<3 | 2)
 		if _, err := crdt.DecodeOp(b); !errors.Is(err, crdt.ErrNewer) || errors.Is(err, crdt.ErrMalformed) {
 			t.Fatalf("format %d: %v", format, err)
 		}
@@ -168,12 +168,12 @@ func TestValidateRejectsInvalidOps(t *testing.T) {
 	}
 }
 
-func TestDigestOmitsOnlyTheProof(t *testing.T) {
+func TestDigestOmitsOnlyTheSignature(t *testing.T) {
 	op := changesOf(1, 1)[0]
 	for size := range 600 {
 		op.Value = make([]byte, size)
 		unsigned := op
-		unsigned.Proof = nil
+		unsigned.Batch = nil
 		if op.Digest() != sha256.Sum256(unsigned.AppendCanonical(nil)) {
 			t.Fatalf("wrong digest with a value of %d bytes", size)
 		}

@@ -58,7 +58,7 @@ const (
 	conflictHexDigits = 32
 
 	// conflictOverheadMax is a generous bound on the bytes that a conflict record adds to its
-	// loser's value: the rest of the loser with its proof, two OpRefs and the map keys.
+	// loser's value: the rest of its pruned batch, two OpRefs and the map keys.
 	conflictOverheadMax = 4 << 10
 )
 
@@ -101,7 +101,7 @@ func (f Field) ConflictOf() (field Field, ok bool) {
 func (c *Conflict) Op() Op {
 	o := c.Loser
 	o.Key.Field = ConflictField(c.Loser.Key.Field, c.Loser.Digest())
-	o.Seq, o.Proof = 0, nil
+	o.Seq, o.Batch, o.Opened = 0, nil, nil
 	if c.State == ConflictResolved {
 		o.Stamp, _ = o.Stamp.Next()
 	}

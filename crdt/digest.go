@@ -17,8 +17,16 @@ func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 // digestBufferBytes is enough for the header of any op with ordinary names, and for most whole ops.
 const digestBufferBytes = 512
 
-// Digest returns the digest of o.
-func (o *Op) Digest() (d Digest) {
+// Digest returns the digest of o. It is computed only once for an unmodified op of a [Batch].
+func (o *Op) Digest() Digest {
+	if i, ok := o.isInBatch(); ok {
+		at := o.Batch.ops[i].place
+		return o.Batch.change(at.change).digests[at.op]
+	}
+	return o.computeDigest()
+}
+
+func (o *Op) computeDigest() (d Digest) {
 	var buf [digestBufferBytes]byte
 	b := o.appendHeader(buf[:0])
 	if len(o.Value) <= cap(b)-len(b) {
@@ -55,6 +63,15 @@ func (m *Multiset) Remove(d Digest) {
 		m.sum[i], borrow = bits.Sub64(m.sum[i], binary.LittleEndian.Uint64(d[8*i:]), borrow)
 	}
 	m.count--
+}
+
+// Merge adds the ops that were added to other, and removes those that were removed from it.
+func (m *Multiset) Merge(other *Multiset) {
+	var carry uint64
+	for i := range m.sum {
+		m.sum[i], carry = bits.Add64(m.sum[i], other.sum[i], carry)
+	}
+	m.count += other.count
 }
 
 // Count returns the number of ops in m.

@@ -9,10 +9,12 @@
 // replaced. If the two are concurrent, the loser is kept as a [Conflict]. Unlike the join, this
 // verdict depends on the order of arrival, so only the hub computes it.
 //
+// Ops are signed, sent and stored in a [Batch].
+//
 // Sets, counters and the record's [Lifecycle] are built from registers. DESIGN.md in this directory
 // gives an overview.
 //
-// The package is deterministic: it uses no clock, randomness, goroutines, I/O or third-party code.
+// The package is deterministic: it uses no clock, randomness, goroutines or I/O.
 //
 // Within crdt, it may import value/...
 package crdt

@@ -57,3 +57,6 @@ func SplitEnvelope(envelope []byte) (keyID, body []byte, err error) {
 	}
 	return rest[:n:n], rest[n:], nil
 }
+
+// EnvelopeHeader returns a well-formed envelope without its body.
+func EnvelopeHeader(envelope []byte) []byte { return envelope[:2+envelope[1]] }

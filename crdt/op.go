@@ -75,7 +75,24 @@ type Op struct {
 	Binding     uint32 // revision of the author's binding
 	Evidence    Evidence
 	Value       []byte // an envelope; see Plain and package seal
-	Proof       *Proof // shared with the other ops of its change; nil until the op is signed
+	Batch       *Batch // in which the op was signed, or nil
+	// Opened is set only within an agent that has opened or sealed the envelope. It is never sent.
+	Opened *Opened
+}
+
+// Opened is the content of an op's envelope. An op that has it may have only the envelope's header as its Value; see
+// [EnvelopeHeader]. Such an op can be read, but neither hashed nor sent.
+type Opened struct {
+	Value         []byte // the canonical encoding
+	EnvelopeBytes int
+}
+
+// EnvelopeBytes returns the size of the op's whole envelope.
+func (o *Op) EnvelopeBytes() int {
+	if o.Opened != nil {
+		return o.Opened.EnvelopeBytes
+	}
+	return len(o.Value)
 }
 
 // ID returns the op's ID.

@@ -23,7 +23,7 @@ func (r *Register) IsZero() bool { return r.Op.Stamp == 0 }
 
 // Compare orders two versions of a register by stamp, author, sequence number and digest. It
 // returns 0 only for the same op, and does not allocate. The digest decides only if an author has
-// reused a sequence number. Copies of an op that differ only in their proofs are the same op.
+// reused a sequence number. Copies of an op that differ only in their batches are the same op.
 func (r *Register) Compare(s *Register) int {
 	if c := cmp.Compare(r.Op.Stamp, s.Op.Stamp); c != 0 {
 		return c

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
@@ -307,7 +306,7 @@ func TestErasedRecordLeavesAFollowerThatWasDown(t *testing.T) {
 		b.Ops[0].Key, b.Ops[0].Value = record.Sibling(field), crdt.Plain(v)
 		info, err := c.Leader().Hub().State().Pact("tickets")
 		requireReason(t, "pact", err, "")
-		requireReason(t, "sign", sign.Sign(identityOf(acme).SigningKey(), info.Ledger.Versions[0].Hash, b.Ops, nil), "")
+		requireReason(t, "sign", crdt.Sign(identityOf(acme).SigningKey(), info.Ledger.Versions[0].Hash, crdt.Pointers(b.Ops)), "")
 		result, err := publishOnce(t.Context(), client, b)
 		if err != nil || result.Results[0].Outcome != wire.OutcomeApplied {
 			t.Fatalf("publish: %+v, %v", result, err)

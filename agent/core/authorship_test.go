@@ -117,7 +117,7 @@ func TestHostileInventedConflict(t *testing.T) {
 	globex.wantField(b, "title", "seen and changed")
 }
 
-// An op in the outbox keeps its proof when the pact gets a new version. If that version replaces the
+// An op in the outbox keeps its signature when the pact gets a new version. If that version replaces the
 // agent's key, the hub refuses the op, and the agent issues it again.
 func TestOutboxAcrossPactVersions(t *testing.T) {
 	t.Parallel()
@@ -144,7 +144,7 @@ func TestOutboxAcrossPactVersions(t *testing.T) {
 		w.runUntilIdle()
 		globex.wantField(b, "title", "waiting")
 		for _, r := range w.hub.registers {
-			w.must(globex.cfg.Keyring.Verify("ops", &r.Op, nil))
+			w.must(globex.cfg.Keyring.Verify("ops", &r.Op))
 			if reissued := r.Op.PactVersion > tickets().Version; r.Op.Key.Field == "title" && reissued != replaced {
 				t.Errorf("key replaced: %v, but edit reissued: %v", replaced, reissued)
 			}

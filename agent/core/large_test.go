@@ -353,3 +353,28 @@ func TestDisclosureTakesSeveralSteps(t *testing.T) {
 		t.Errorf("%d comments and %d tickets, want %d", strings.Count(text, "remark "), strings.Count(text, "ticket "), n)
 	}
 }
+
+// newBulkWorld returns a world without histories in which acme has shared n records. They have the
+// same keys at both sites.
+func newBulkWorld(t *testing.T, seed uint64, n int) (w *world, keys []connectors.Key) {
+	caps := memory.All()
+	caps.History = false
+	w = newWorld(t, seed, caps)
+	for i := range n {
+		keys = append(keys, w.sites[0].createRecord("", fmt.Sprint("record ", i)))
+		w.runUntilIdle()
+	}
+	return w, keys
+}
+
+// editAtOnce sets a field of several records, and syncs them in one step.
+func (s *site) editAtOnce(keys []connectors.Key, field, text string) {
+	var items []connectors.Item
+	for _, key := range keys {
+		s.edit(key, field, text)
+		rec, err := s.conn.ReadOne(s.w.t.Context(), key)
+		s.w.must(err)
+		items = append(items, connectors.Item{Key: key, Revision: rec.Revision, Record: &rec})
+	}
+	s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: items, Current: true})
+}

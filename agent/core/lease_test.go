@@ -18,10 +18,8 @@ import (
 // tryStep is like step, but returns the error.
 func (s *site) tryStep(ev event.Event) (effects []effect.Effect, err error) {
 	err = s.store.Update(func(tx store.Tx) (err error) {
-		if effects, err = core.Step(tx, s.cfg, ev); err != nil {
-			return err
-		}
-		return core.SignOps(tx, s.cfg, &s.w.signatures)
+		effects, err = core.Step(tx, s.cfg, ev)
+		return err
 	})
 	return effects, err
 }

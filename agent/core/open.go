@@ -25,6 +25,9 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 			return err
 		}
 	}
+	if err := recoverEarlyWrites(t); err != nil {
+		return err
+	}
 	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
 		f, err := inbox.GetFeed(t.Tx, name)
 		if err != nil {

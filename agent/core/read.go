@@ -95,9 +95,6 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	if ok, err := canSkipQueue(t, e.System); err != nil || !ok {
 		return 0, err
 	}
-	if err := txn.PrefetchListed(t, e.System, e.Items); err != nil {
-		return 0, err
-	}
 	read := record.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}
 	for i, item := range e.Items {
 		if ok, err := canSyncListed(t, e.System, item); err != nil || !ok {

@@ -42,7 +42,8 @@ var (
 const maxJournalPrune = 2048
 
 // Step processes one event and returns its effects. An [effect.Read] may start at once; the others
-// must wait until tx has committed, which requires [SignOps]. On an error, such as a failing or corrupt store, the caller
+// must wait until tx has committed, except as [MayStartEarly] allows. If tx is a [table.Buffer], the caller flushes it.
+// On an error, such as a failing or corrupt store, the caller
 // must roll tx back. Step is deterministic: the same store, configuration and event give the same
 // writes and effects.
 func Step(tx store.Tx, cfg *model.Config, ev event.Event) ([]effect.Effect, error) {
@@ -68,10 +69,17 @@ func runStep(t *txn.Txn, ev event.Event) ([]effect.Effect, error) {
 		return nil, err
 	}
 	if t.Self.Superseded != 0 { // store the state, but discard all other effects
-		_, err := t.Finish()
+		_, err := finishStep(t)
 		return []effect.Effect{effect.Notice{Kind: effect.NoticeSuperseded}, effect.Wake{AtMillis: t.Now}}, err
 	}
 	if err := schedule(t, ev); err != nil {
+		return nil, err
+	}
+	return finishStep(t)
+}
+
+func finishStep(t *txn.Txn) ([]effect.Effect, error) {
+	if err := feed.SignOps(t); err != nil {
 		return nil, err
 	}
 	return t.Finish()

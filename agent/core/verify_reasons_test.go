@@ -70,7 +70,6 @@ func TestAValueThatStaysLocalIsIntendedOnlyByASetting(t *testing.T) {
 			sh.Fields.Set("title", f)
 			return shadow.Put(tx, "desk", sh)
 		}))
-		globex.cachedStore = nil
 		globex.wantVerified(c.want)
 		globex.wantCounts(c.counts)
 	}

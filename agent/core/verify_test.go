@@ -99,7 +99,6 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 		}
 		return shadow.Put(tx, "desk", sh)
 	}))
-	s.cachedStore = nil
 }
 
 func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {

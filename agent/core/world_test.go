@@ -2,7 +2,6 @@ package core_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -22,12 +21,10 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/identity"
 )
@@ -65,8 +62,7 @@ type world struct {
 	stockDeltas  map[crdt.RecordID]int64 // sum of the users' changes of the stock
 	stockEditors map[crdt.RecordID]map[crdt.Site]bool
 
-	transfers  fakeTransfers
-	signatures sign.Cache
+	transfers fakeTransfers
 }
 
 // edit is a value that a user entered, with the value that the user saw before.
@@ -84,8 +80,6 @@ type site struct {
 	w             *world
 	name          crdt.Site
 	store         store.Store
-	rows          table.Cache // of cachedStore
-	cachedStore   store.Store
 	cfg           *model.Config
 	sys           *memory.System
 	conn          memory.Client
@@ -220,16 +214,9 @@ func (s *site) stepEffects(ev event.Event) (effects []effect.Effect) {
 	if s.cfg.Keyring == s.defaultKeys && !maps.Equal(s.keyedPacts, s.cfg.Pacts) {
 		s.setKeys(s.rotations)
 	}
-	if s.cachedStore != s.store {
-		s.rows, s.cachedStore = table.Cache{}, s.store
-	}
-	err := s.store.Update(func(tx store.Tx) error {
-		return s.rows.Update(tx, ev.Now(), func(rows *table.Buffer) (err error) {
-			if effects, err = core.Step(rows, s.cfg, ev); err != nil {
-				return err
-			}
-			return errors.Join(core.SignOps(rows, s.cfg, &s.w.signatures), rows.Verify())
-		})
+	err := s.store.Update(func(tx store.Tx) (err error) {
+		effects, err = core.Step(tx, s.cfg, ev)
+		return err
 	})
 	if err != nil {
 		s.w.fatalf("%s: step %T: %v", s.name, ev, err)

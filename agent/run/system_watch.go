@@ -23,7 +23,7 @@ const probesPerRetry = 6
 func (set *Systems) watchLag(ctx context.Context) error {
 	for retry.Sleep(ctx, health.LagInterval) {
 		for _, s := range set.Running {
-			if err := s.Lag.Check(set.drivers.Engine.ViewRecent); err != nil {
+			if err := s.Lag.Check(set.drivers.Engine.View); err != nil {
 				set.config.Log.Debug("cannot measure the lag", "system", s.Name, "error", err)
 			}
 		}

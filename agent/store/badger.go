@@ -2,22 +2,18 @@ package store
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"github.com/entente-sync/entente/agent/store/rowlog"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
@@ -42,9 +38,12 @@ const formatFile = "FORMAT"
 
 // These sizes are small because an agent shares its machine with other programs.
 const (
+	// Badger limits a transaction to 15 percent of this.
 	memTableBytes = 8 << 20
+	// No value or transaction of Badger reaches valueBytesMax, which leaves its value log unused; see large.go.
+	valueBytesMax = memTableBytes / 8
 	// A compaction holds up to 13 tables in memory, and allocates twice their size.
-	tableBytes = 2 << 20
+	tableBytes = 4 << 20
 	blockBytes = 4 << 10
 	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
 	// size of level 0 keeps the number of levels low.
@@ -55,42 +54,20 @@ const (
 	levelZeroTablesMax = levelZeroTables + 3
 )
 
-// commitBytesMax leaves room in a frame of the log for the header and checksum of the last row.
-const commitBytesMax = rowlog.FrameBytesMax - 64
-
-// logFileBytes is the size of a file of the row log. Tests lower it.
-var logFileBytes int64 = 32 << 20
-
-// Badger is a Store in a directory. Every Update is synced before it returns. The rows are in a
-// [rowlog.Log], and a Badger database is their ordered index.
+// Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
-	dir   string // of the database and the log
+	dir   string // of the database
 	space badgerdir.SpaceFunc
 	db    *badger.DB
-	log   *rowlog.Log
 
-	stopCollector func()
-	written       atomic.Int64 // bytes that updates have written since the collector last checked
+	// commitMu makes a transaction's snapshot and its fronts belong to the same commit.
+	commitMu sync.RWMutex
+	fronts   fronts
 
-	// viewMu makes a view's snapshot of Badger no newer than the two fields below.
-	viewMu    sync.RWMutex
-	committed *committed
-	views     *sync.WaitGroup // the running views that began after the last removal of files
-
-	update       chan struct{} // held by the running update; guards the fields below
-	index        *index
-	moves        []move          // memory for updateTx.moves
-	checkpointed rowlog.Position // Badger has all commits before it
-	backlog      backlog
-	syncer       dirSyncer
-	guard        badgerdir.Guard
-	failed       error // set when the files may differ from the state in memory
-}
-
-// committed is the part of the index that views need, as of the last commit. It is never modified.
-type committed struct {
-	changes changes
-	starts  startList
+	update chan struct{} // held by the running update; guards the fields below
+	syncer dirSyncer
+	guard  badgerdir.Guard
+	failed error // set when the files may differ from the state in memory
 }
 
 // Open opens or creates the store in dir. Only one process may have it open. Open verifies the
@@ -122,7 +99,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 }
 
 func newBadger(dir string, space badgerdir.SpaceFunc) *Badger {
-	return &Badger{dir: dir, space: space, index: new(index), update: make(chan struct{}, 1), views: new(sync.WaitGroup), stopCollector: func() {}}
+	return &Badger{dir: dir, space: space, update: make(chan struct{}, 1)}
 }
 
 // openVerified repairs, opens and verifies the database. The caller has locked the store.
@@ -135,11 +112,7 @@ func (s *Badger) openVerified() error {
 	} else if err != nil {
 		return fmt.Errorf("agent store: %w", err)
 	}
-	if err := s.open(); err != nil {
-		return err
-	}
-	s.startCollector()
-	return nil
+	return s.open()
 }
 
 // open opens or creates the database.
@@ -148,22 +121,11 @@ func (s *Badger) open() error {
 	if err != nil {
 		return err
 	}
-	log, err := rowlog.Open(s.dir, logFileBytes)
-	if err != nil {
-		return errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
-	}
-	s.db, s.log = db, log
-	s.index, s.checkpointed, s.backlog = &index{liveBytes: map[uint32]int64{}, version: s.index.version + 1}, rowlog.Position{}, backlog{}
+	s.db, s.fronts = db, fronts{}
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
-	if err = errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
-		err = fmt.Errorf("agent store: %w", err)
-	} else {
-		err = s.load()
-	}
-	if err != nil {
-		s.failed = err // so that Close makes no checkpoint
-		return errors.Join(err, s.Close())
+	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
+		return errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
 	return nil
 }
@@ -184,95 +146,107 @@ func databaseOptions(dir string) badger.Options {
 		WithBlockCacheSize(0). // the data files are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
-		WithValueThreshold(1 << 10). // leaves Badger's own value log unused
+		WithValueThreshold(valueBytesMax).
 		WithValueLogFileSize(1 << 20).
 		WithCompression(options.None).
 		WithDetectConflicts(false) // updates are serialized
 }
 
-// Update implements Store. It returns ErrTooBig if fn writes more than 16 MiB.
+// Update implements Store. It returns ErrTooBig if fn writes more than TxBytesMax, or more than about 10,000 rows.
 func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() { // a hung Close never releases s.update
 		return ErrClosed
 	}
-	return s.locked(context.Background(), func() error {
-		size, err := s.runUpdate(func(tx *updateTx) error { return fn(tx) })
-		s.written.Add(int64(size))
-		return err
-	})
-}
-
-// locked calls fn while no update runs, unless ctx ends first or the store is closed or has failed.
-func (s *Badger) locked(ctx context.Context, fn func() error) error {
-	select {
-	case s.update <- struct{}{}:
-		defer func() { <-s.update }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	s.update <- struct{}{}
+	defer func() { <-s.update }()
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
 	if s.failed != nil {
 		return s.failed
 	}
-	return fn()
-}
-
-// beginUpdate returns a transaction that can write. The caller must hold s.update.
-func (s *Badger) beginUpdate() *updateTx {
-	tx := &updateTx{log: s.log, index: s.index, moves: s.moves[:0]}
-	tx.viewTx = viewTx{db: s.db, changes: &s.index.changes, starts: tx, read: s.log.ReadLatest}
-	return tx
-}
-
-// runUpdate commits the writes of fn, and returns their size. The caller must hold s.update.
-func (s *Badger) runUpdate(fn func(*updateTx) error) (size int, err error) {
-	if s.backlog.isFull() {
-		if err := s.checkpoint(); err != nil {
-			return 0, err
-		}
-	}
 	tx := s.beginUpdate()
 	defer tx.discard()
-	defer tx.rollBack(&s.committed.changes) // also after a panic
-	if err := cmp.Or(fn(tx), tx.failed); err != nil {
-		return 0, err
-	}
-	if size = s.log.PendingBytes(); size > 0 {
-		if err := s.commit(size); err != nil {
-			return 0, err
-		}
-	}
-	s.backlog.writes, s.backlog.bytes = s.backlog.writes+len(tx.moves), s.backlog.bytes+size
-	s.moves, tx.moves = tx.moves, nil
-	s.publish()
-	return size, nil
-}
-
-// commit makes the log's next frame durable, if the disk also has room for the next checkpoint.
-func (s *Badger) commit(size int) error {
-	if err := s.guard.Reserve(s.syncer.activeLog(), 0, int64(size+2*indexEntryBytes*s.backlog.writes)); err != nil {
+	if err := cmp.Or(fn(tx), s.failed); err != nil {
 		return err
 	}
-	err := s.log.Commit()
-	if atomicfile.IsNoSpace(err) {
-		err = fmt.Errorf("%w: %w", ErrDiskFull, err)
-	} else if err != nil {
-		err = fmt.Errorf("agent store: commit: %w", err)
-	}
-	if errors.Is(err, rowlog.ErrUncertain) {
-		s.failed = err
-	}
-	return err
+	return s.commit(tx.badgerTx)
 }
 
-// publish makes later views read the current index. The caller must hold s.update.
-func (s *Badger) publish() {
-	next := &committed{s.index.changes, slices.Concat(s.index.starts[:]...)}
-	s.viewMu.Lock()
-	defer s.viewMu.Unlock()
-	s.committed = next
+// updateTx is the transaction of an Update.
+type updateTx struct {
+	*badgerTx
+	store *Badger
+}
+
+func (s *Badger) beginUpdate() updateTx {
+	tx := s.begin()
+	tx.writes, tx.written = map[string][]byte{}, map[byte]*writtenKeys{}
+	return updateTx{tx, s}
+}
+
+// CommitRow implements EarlyTx.
+func (t updateTx) CommitRow(key, value []byte) error {
+	single := t.store.beginUpdate()
+	defer single.discard()
+	if err := single.Set(key, value); err != nil {
+		return err
+	}
+	single.fronts = t.fronts
+	if err := t.store.commit(single.badgerTx); err != nil {
+		return err
+	}
+	t.discard()
+	next := t.store.begin()
+	t.txn, t.iter, t.fronts = next.txn, nil, next.fronts
+	return nil
+}
+
+func (s *Badger) begin() *badgerTx {
+	s.commitMu.RLock()
+	defer s.commitMu.RUnlock()
+	return &badgerTx{txn: s.db.NewTransaction(false), fronts: s.fronts}
+}
+
+// commit makes the writes of tx durable. The caller must hold s.update.
+func (s *Badger) commit(tx *badgerTx) error {
+	changes, err := tx.changes()
+	if err == nil && len(changes) > 0 {
+		changes, err = s.fit(tx, changes)
+	}
+	if err != nil {
+		return err
+	}
+	tx.fronts.commit(tx)
+	return s.write(changes, tx.fronts)
+}
+
+// write commits and syncs one transaction of Badger, after which the store has the fronts next.
+func (s *Badger) write(changes []change, next fronts) (err error) {
+	txn := s.db.NewTransaction(true)
+	defer txn.Discard()
+	for i := range changes {
+		if err := changes[i].stage(txn); err != nil {
+			return err
+		}
+	}
+	if len(changes) > 0 {
+		if s.syncer.isFlushing() {
+			awaitCompactions(s.db)
+		}
+		if err := s.guard.Reserve(s.syncer.activeLog(), int64(sizeOf(changes))); err != nil {
+			return err
+		}
+	}
+	s.commitMu.Lock()
+	defer s.commitMu.Unlock()
+	if err = txn.Commit(); err == nil && len(changes) > 0 {
+		err = s.syncer.sync(s.db)
+	}
+	if s.fronts = next; err != nil {
+		s.fronts, s.failed = fronts{}, fmt.Errorf("agent store: commit: %w", err)
+	}
+	return s.failed
 }
 
 // View implements Store.
@@ -280,12 +254,7 @@ func (s *Badger) View(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	s.viewMu.RLock()
-	changes := s.committed.changes // a copy, because a search may sort a table
-	tx := &viewTx{txn: s.db.NewTransaction(false), changes: &changes, starts: s.committed.starts, read: s.log.Read}
-	s.views.Add(1)
-	defer s.views.Done()
-	s.viewMu.RUnlock()
+	tx := s.begin()
 	defer tx.discard()
 	return fn(tx)
 }
@@ -306,15 +275,7 @@ func (s *Badger) Close() error {
 		if err := badgerdir.CheckSpace(s.space, s.dir, badgerdir.NeededBytes(s.dir)); err != nil {
 			return err // closing writes a data file
 		}
-		var err error
-		if s.failed == nil {
-			err = s.checkpoint() // Open then detects the loss of any commit
-		}
-		if errors.Is(err, ErrDiskFull) {
-			return err
-		}
-		s.stopCollector()
-		return errors.Join(err, s.syncer.close(s.db), s.log.Close())
+		return s.syncer.close(s.db)
 	})
 	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)

@@ -1,17 +1,14 @@
 package store
 
 import (
-	"context"
 	"time"
 
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Damage copies a row's pointer to another key, as a corrupt database might.
+// Damage copies a row's value to another key, as a corrupt database might.
 func (s *Badger) Damage(from, to []byte) error {
-	if err := s.locked(context.Background(), s.checkpoint); err != nil {
-		return err
-	}
+	defer func() { s.fronts = fronts{} }()
 	return s.db.Update(func(txn *badger.Txn) error {
 		item, err := txn.Get(from)
 		if err != nil {

@@ -3,7 +3,6 @@ package store
 import (
 	"bytes"
 	"errors"
-	"iter"
 	"slices"
 	"sync"
 )
@@ -13,11 +12,10 @@ var ErrReadOnly = errors.New("agent store: write in a read-only transaction")
 
 // Memory is an in-memory Store for tests and the simulator. Create one with NewMemory.
 type Memory struct {
-	mu      sync.RWMutex
-	closed  bool
-	m       map[string][]byte
-	keys    []string // sorted
-	version uint64
+	mu     sync.RWMutex
+	closed bool
+	m      map[string][]byte
+	keys   []string // sorted
 }
 
 // NewMemory returns an empty store.
@@ -87,15 +85,6 @@ type undo struct {
 	had   bool
 }
 
-func (tx *memoryTx) Prefetch(iter.Seq[[]byte]) {}
-
-func (tx *memoryTx) Version() uint64 {
-	if !tx.writable {
-		return 0
-	}
-	return tx.s.version
-}
-
 func (tx *memoryTx) Get(key []byte) ([]byte, bool, error) {
 	v, ok := tx.s.m[string(key)]
 	return bytes.Clone(v), ok, nil
@@ -106,6 +95,14 @@ func (tx *memoryTx) Set(key, value []byte) error {
 		return ErrReadOnly
 	}
 	tx.saveUndo(string(key))
+	tx.s.put(string(key), append([]byte{}, value...))
+	return nil
+}
+
+func (tx *memoryTx) CommitRow(key, value []byte) error {
+	if !tx.writable {
+		return ErrReadOnly
+	}
 	tx.s.put(string(key), append([]byte{}, value...))
 	return nil
 }
@@ -155,7 +152,6 @@ func (tx *memoryTx) rollback() {
 }
 
 func (s *Memory) put(key string, value []byte) {
-	s.version++
 	if _, ok := s.m[key]; !ok {
 		i, _ := slices.BinarySearch(s.keys, key)
 		s.keys = slices.Insert(s.keys, i, key)
@@ -167,7 +163,6 @@ func (s *Memory) remove(key string) {
 	if _, ok := s.m[key]; !ok {
 		return
 	}
-	s.version++
 	delete(s.m, key)
 	if i, ok := slices.BinarySearch(s.keys, key); ok {
 		s.keys = slices.Delete(s.keys, i, i+1)

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,7 +27,7 @@ func (s *Badger) Rewrite() error { return s.KeepOnly([][]byte{nil}) }
 // KeepOnly is like [Badger.Rewrite], but keeps only the rows whose keys begin with one of the prefixes.
 // It deletes either all other rows or none.
 func (s *Badger) KeepOnly(prefixes [][]byte) error {
-	if err := s.locked(context.Background(), func() error { return nil }); err != nil {
+	if err := s.Update(func(Tx) error { return nil }); err != nil {
 		return err
 	}
 	dir := filepath.Dir(s.dir)
@@ -52,18 +51,8 @@ func (s *Badger) KeepOnly(prefixes [][]byte) error {
 
 // copyTo writes the rows with the prefixes to a new, durable database in dir.
 func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
-	var live int64
-	err := s.locked(context.Background(), func() error {
-		for _, size := range s.index.liveBytes {
-			live += size
-		}
-		return nil
-	})
-	if err != nil {
-		return err
-	}
 	// Badger crashes on a full disk. The copy needs its rows, tables and logs, and room for a compaction.
-	need := live + 2*badgerdir.NeededBytes(s.dir) + 3*memTableBytes
+	need := 2*badgerdir.NeededBytes(s.dir) + 3*memTableBytes
 	for _, table := range s.db.Tables() {
 		need += int64(table.OnDiskSize)
 	}
@@ -83,6 +72,9 @@ func (s *Badger) copyTo(dir string, prefixes [][]byte) error {
 	return atomicfile.SyncDir(dir)
 }
 
+// copyCommitBytes limits one transaction of copyRows, with 100 bytes for each row.
+const copyCommitBytes = memTableBytes / 32
+
 // copyRows copies the rows with one of the prefixes.
 func copyRows(to Store, from Tx, prefixes [][]byte) error {
 	var batch [][2][]byte
@@ -100,8 +92,8 @@ func copyRows(to Store, from Tx, prefixes [][]byte) error {
 	}
 	for _, prefix := range prefixes {
 		err := from.Scan(prefix, nil, func(key, value []byte) error {
-			next := len(key) + len(value)
-			if size+next > moveCommitBytes {
+			next := len(key) + len(value) + 100
+			if size+next > copyCommitBytes {
 				if err := commit(); err != nil {
 					return err
 				}

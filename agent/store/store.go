@@ -2,16 +2,18 @@
 // the on-disk implementation and [NewMemory] an in-memory one. The subpackages define typed tables
 // on top of a [Tx].
 //
-// Within agent, it may import rowlog.
+// It imports nothing else of agent.
 package store
 
 import (
 	"errors"
-	"iter"
 )
 
 // ErrClosed is returned by every call after Close.
 var ErrClosed = errors.New("agent store is closed")
+
+// TxBytesMax limits the keys and values that one Update writes.
+const TxBytesMax = 16 << 20
 
 // ErrTooBig is returned by an Update whose writes do not fit in one transaction. Nothing was
 // written, and the caller may retry in smaller parts.
@@ -29,12 +31,14 @@ type Tx interface {
 	// key). It includes the transaction's own writes, and fn may write. Scan stops at fn's first
 	// error and returns it, except that ErrStop becomes nil.
 	Scan(prefix, from []byte, fn func(key, value []byte) error) error
-	// Prefetch is a hint that the keys will be read soon, so that the disk can load their rows in parallel.
-	// It need not iterate over keys, and does not keep them.
-	Prefetch(keys iter.Seq[[]byte])
-	// Version returns a number that changes whenever an update of the store changes a row or is rolled
-	// back. A caller can thus detect the writes of other updates. It is 0 in a view.
-	Version() uint64
+}
+
+// EarlyTx is the Tx of an update that can commit a row ahead of its other writes.
+type EarlyTx interface {
+	Tx
+	// CommitRow puts one row on stable storage at once. It stays there even if the update fails. The update must not have
+	// written that key, and no scan may be running.
+	CommitRow(key, value []byte) error
 }
 
 // ErrStop is returned by a Scan callback to end the scan early.

@@ -107,10 +107,7 @@ func (a *agent) step(ev event.Event) bool {
 	a.w.steps++
 	crashes := a.w.faultOccurs(a.w.plan.Crashes, 250) || a.w.faultOccurs(a.w.plan.Crashes && a.w.plan.TornWrites, 40)
 	err := a.store.Update(func(tx store.Tx) (err error) {
-		if effects, err = core.Step(t.Tx(tx), a.cfg, ev); err != nil {
-			return err
-		}
-		if err = core.SignOps(t.Tx(tx), a.cfg, &a.w.signatures); err == nil && crashes {
+		if effects, err = core.Step(t.Tx(tx), a.cfg, ev); err == nil && crashes {
 			return tornstore.ErrCrash
 		}
 		return err

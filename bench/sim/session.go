@@ -249,7 +249,7 @@ func (a *agent) queueFeed() bool {
 	s.cursor = batch.Cursor
 	ev := event.FeedBatch{Pact: scenario.PactName, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
 	for _, e := range entries {
-		if err := a.cfg.Keyring.Verify(ev.Pact, &e.Register.Op, &a.w.signatures); err != nil {
+		if err := a.cfg.Keyring.Verify(ev.Pact, &e.Register.Op); err != nil {
 			a.w.fail("core", nil, "%s: op %s: %v", a.site(), e.Register.Op.ID(), err)
 		}
 		ev.Entries = append(ev.Entries, e.Register)

@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/bench/sim/trace"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 )
 
 // startMillis is the virtual time at which every run starts: 2026-01-01.
@@ -37,7 +36,6 @@ type world struct {
 	mergeState
 	unlinkState
 	hub           *hub
-	signatures    sign.Cache
 	agents        []*agent
 	systems       []*system
 	tornStores    []*tornstore.Store

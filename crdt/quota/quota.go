@@ -7,14 +7,13 @@ package quota
 import "github.com/entente-sync/entente/crdt"
 
 // versionOverhead is what a stored version costs besides its names and value: the fixed-size parts
-// of the op, and its index entries.
-const versionOverhead = 160
+// of the op, its share of a batch, and its index entries.
+const versionOverhead = 192
 
-// Size returns the bytes that a stored version of op counts for. The ops of a change share the
-// size of its proof.
+// Size returns the bytes that a stored version of op counts for.
 func Size(op *crdt.Op) int64 {
 	key, author, pred := &op.Key, &op.Author, &op.Base.Pred.Author
-	return int64(versionOverhead + len(key.Pact) + len(key.Type) + len(key.Field) + len(op.Value) + op.Proof.BytesPerOp() +
+	return int64(versionOverhead + len(key.Pact) + len(key.Type) + len(key.Field) + op.EnvelopeBytes() +
 		len(author.Site) + len(author.Agent) + len(pred.Site) + len(pred.Agent))
 }
 

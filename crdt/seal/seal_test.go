@@ -78,7 +78,7 @@ func TestPaddingHidesLengths(t *testing.T) {
 	}
 	const proofBytesMax = 400
 	if got := size(value.Text(strings.Repeat("x", seal.ValueBytesMax-4))); got+proofBytesMax > crdt.ValueBytesMax {
-		t.Errorf("the largest value has %d bytes and leaves no room for a proof", got)
+		t.Errorf("the largest value has %d bytes and leaves no room for its envelope", got)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 
 // Limits of the canonical encoding of a value that [Value.Abbreviated] replaces.
 const (
-	// InlineBytesMax leaves room in an op for the envelope and the proof.
+	// InlineBytesMax leaves room in an op for the envelope.
 	InlineBytesMax = 63 << 10
 	LargeBytesMax  = 64 << 20
 )

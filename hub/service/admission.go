@@ -8,7 +8,6 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
@@ -69,7 +68,6 @@ type Admission struct {
 	cfg        AdmissionConfig
 	quotas     *quotas
 	rejections rejections
-	signatures sign.Cache
 }
 
 // NewAdmission returns an Admission. On a follower, it redirects agents to the leader.

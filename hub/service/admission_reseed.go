@@ -8,7 +8,7 @@ import (
 )
 
 // AdmitReseed is like Admit for a reseed batch. If the batch is split, the command with b.End is
-// left for Pending.Wait to propose. Registers without a valid proof are refused here, and
+// left for Pending.Wait to propose. Registers without a valid signature are refused here, and
 // state.Machine.Apply checks the others against the pact.
 func (a *Admission) AdmitReseed(agent identity.Agent, b wire.ReseedBatch) *Pending {
 	results := len(b.Registers)

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/disk"
@@ -63,7 +62,7 @@ func reseedOf(n, valueBytes int) wire.ReseedBatch {
 		op.Stamp, op.PactVersion, op.Evidence.Class = 5, 1, crdt.EvidencePoll
 		op.Value = crdt.Plain(value.Text(strings.Repeat("v", valueBytes)))
 	}
-	if err := sign.Sign(ledgertest.Identity("globex", "main").SigningKey(), tickets.Versions[0].Hash, ops, nil); err != nil {
+	if err := crdt.Sign(ledgertest.Identity("globex", "main").SigningKey(), tickets.Versions[0].Hash, crdt.Pointers(ops)); err != nil {
 		panic(err)
 	}
 	for _, op := range ops {

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/wire"
@@ -37,7 +36,7 @@ func (p *Pending) removeForged(l *ledger.Ledger, c *command.Reseed) {
 // verify returns the reason to refuse a reseeded op, or "" if it is signed with the key that its
 // version of the pact lists for its author.
 func (a *Admission) verify(l *ledger.Ledger, op *crdt.Op) wire.Reason {
-	op, err := sign.Authored(op)
+	op, err := crdt.Authored(op)
 	if err != nil {
 		return wire.ReasonOpMalformed
 	}
@@ -45,7 +44,7 @@ func (a *Admission) verify(l *ledger.Ledger, op *crdt.Op) wire.Reason {
 		return wire.ReasonPactVersion
 	}
 	key, listed := l.AuthorKey(op.Author, op.PactVersion)
-	if !listed || sign.Verify(key.Signing[:], l.Versions[0].Hash, op, &a.signatures) != nil {
+	if !listed || crdt.Verify(key.Signing[:], l.Versions[0].Hash, op) != nil {
 		return wire.ReasonAuthorForged
 	}
 	return ""

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/state/command"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
@@ -19,7 +18,7 @@ func TestHostileReseedOfForgedOps(t *testing.T) {
 			Key: crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"}, Stamp: 5, Seq: 1, PactVersion: version,
 			Author: crdt.Author{Site: "globex", Agent: "main", Incarnation: 1}, Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Null()),
 		}}
-		if err := sign.Sign(ledgertest.Identity(by, "main").SigningKey(), pactID, ops, nil); err != nil {
+		if err := crdt.Sign(ledgertest.Identity(by, "main").SigningKey(), pactID, crdt.Pointers(ops)); err != nil {
 			t.Fatal(err)
 		}
 		return ops[0]
@@ -32,7 +31,7 @@ func TestHostileReseedOfForgedOps(t *testing.T) {
 	id := tickets.Versions[0].Hash
 	genuine, forged := signed("globex", id, 1), signed("acme", id, 1)
 	unsigned, lease, malformed := genuine, genuine, lost(genuine)
-	unsigned.Proof, lease.Key.Record = nil, crdt.LeaseRecord()
+	unsigned.Batch, lease.Key.Record = nil, crdt.LeaseRecord()
 	malformed.Stamp += 2
 	const refused = wire.ReasonAuthorForged
 	for name, tc := range map[string]struct {
@@ -69,7 +68,7 @@ func TestHostileReseedOfForgedOps(t *testing.T) {
 			t.Errorf("%s: the log has %d registers and the cursors %v", name, len(c.Registers), c.End.Cursors)
 		}
 		for i := range c.Registers {
-			if op, err := sign.Authored(&c.Registers[i].Op); err != nil || op.Digest() != genuine.Digest() {
+			if op, err := crdt.Authored(&c.Registers[i].Op); err != nil || op.Digest() != genuine.Digest() {
 				t.Errorf("%s: register %d in the log is not genuine; error %v", name, i, err)
 			}
 		}
@@ -81,7 +80,7 @@ func TestHostileTombstoneWithoutSignature(t *testing.T) {
 		b := batchOf(1)
 		op := &b.Ops[0]
 		op.Key.Field, op.PactVersion, op.Value = crdt.TombstoneField("acme", "main"), 1, crdt.Plain(value.Bool(false))
-		if err := sign.Sign(ledgertest.Identity(signer, "main").SigningKey(), tickets.Versions[0].Hash, b.Ops, nil); err != nil {
+		if err := crdt.Sign(ledgertest.Identity(signer, "main").SigningKey(), tickets.Versions[0].Hash, crdt.Pointers(b.Ops)); err != nil {
 			t.Fatal(err)
 		}
 		log := &fakeLog{maxProposed: 9}

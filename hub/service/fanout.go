@@ -17,7 +17,7 @@ import (
 
 // Limits of one batch. They leave enough margin for message overhead within wire.MaxFeedBytes.
 const (
-	maxBatchEntries = 512
+	maxBatchEntries = wire.MaxFeedEntries
 	maxBatchBytes   = 512 << 10 // of ops
 )
 
@@ -108,7 +108,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 			return err
 		}
 		sub.setMark(&batch, readAt)
-		if len(batch.Versions) > 0 || sendEmpty || !slices.Equal(sentFull, batch.Full) {
+		if len(batch.Entries) > 0 || sendEmpty || !slices.Equal(sentFull, batch.Full) {
 			var lineage crdt.Lineage
 			if !slices.Equal(sentLineage, batch.Lineage) {
 				sentLineage, lineage = batch.Lineage, batch.Lineage

@@ -47,20 +47,20 @@ func TestLag(t *testing.T) {
 		synctest.Wait()
 		time.Sleep(2 * time.Second)
 		want("new subscriber is blocked", Lag{Sent: 0, Behind: 2 * time.Second})
-		feed.grow(f, 600) // more than one batch
+		feed.grow(f, 1100) // more than one batch
 		time.Sleep(time.Second)
 		want("feed grows while it is blocked", Lag{Sent: 0, Behind: 3 * time.Second})
 		gate <- struct{}{} // the first batch was read three seconds ago
 		want("first batch delivered", Lag{Sent: 5, Behind: 3 * time.Second})
 		time.Sleep(time.Second)
 		gate <- struct{}{}
-		want("second batch delivered", Lag{Sent: 517, Behind: 4 * time.Second})
+		want("second batch delivered", Lag{Sent: 1029, Behind: 4 * time.Second})
 		gate <- struct{}{}
-		want("slow subscriber caught up", Lag{Sent: 605})
+		want("slow subscriber caught up", Lag{Sent: 1105})
 		feed.grow(f, 1)
 		synctest.Wait()
 		time.Sleep(time.Second)
-		want("slow subscriber is one version behind", Lag{Sent: 605, Behind: time.Second})
+		want("slow subscriber is one version behind", Lag{Sent: 1105, Behind: time.Second})
 		end := func(cancel context.CancelFunc) {
 			t.Helper()
 			cancel()
@@ -69,9 +69,9 @@ func TestLag(t *testing.T) {
 			}
 		}
 		end(leave)
-		want("slow subscriber disconnected", Lag{Sent: 606})
+		want("slow subscriber disconnected", Lag{Sent: 1106})
 		feed.grow(f, 1)
-		want("other subscriber continues", Lag{Sent: 607})
+		want("other subscriber continues", Lag{Sent: 1107})
 		last := time.Now().UnixMilli()
 		end(cancel)
 		time.Sleep(time.Hour)

@@ -8,10 +8,9 @@ import (
 
 // sendBatch sends one batch. lineage is nil unless it changed.
 func sendBatch(s *state.FeedBatch, lineage crdt.Lineage, send func(wire.FeedBatch) error) error {
-	entries := make([]wire.Entry, len(s.Versions))
-	for i := range s.Versions {
-		v := &s.Versions[i]
-		entries[i] = wire.Entry{Offset: v.Offset, Register: crdt.DecodedRegister(&v.Op, v.Origin)}
+	encoded := &wire.EncodedEntries{Changes: s.Changes}
+	for _, e := range s.Entries {
+		encoded.Add(e.Offset, e.Origin)
 	}
-	return send(wire.FeedBatch{Entries: entries, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: lineage, Full: s.Full})
+	return send(wire.FeedBatch{Encoded: encoded, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: lineage, Full: s.Full})
 }

@@ -40,9 +40,10 @@ func (feed *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) 
 	}
 	s := state.FeedBatch{Cursor: after, Head: feed.head}
 	s.Cursor.Epoch = 1
-	for s.Cursor.Offset < feed.head && len(s.Versions) < maxEntries {
+	for s.Cursor.Offset < feed.head && len(s.Entries) < maxEntries {
 		s.Cursor.Offset++
-		s.Versions = append(s.Versions, state.FeedVersion{Offset: s.Cursor.Offset})
+		s.Entries = append(s.Entries, state.FeedEntry{Offset: s.Cursor.Offset})
+		s.Changes = crdt.AppendChanges(s.Changes, []crdt.Op{{Key: crdt.Key{Pact: "p", Type: "t", Field: "f"}}})
 	}
 	return s, nil
 }
@@ -64,14 +65,14 @@ func TestCoalescing(t *testing.T) {
 		ended := make(chan error, 1)
 		serve := func() error {
 			return f.Serve(ctx, "p", "acme", crdt.Position{}, allow, func(s wire.FeedBatch) error {
-				if len(s.Entries) > 0 {
-					first, end := s.Entries[0].Offset, s.Entries[len(s.Entries)-1].Offset
-					if first != last+1 || end-last != crdt.Offset(len(s.Entries)) {
-						t.Errorf("%d offsets %d to %d after %d", len(s.Entries), first, end, last)
+				if len(entriesOf(s)) > 0 {
+					first, end := entriesOf(s)[0].Offset, entriesOf(s)[len(entriesOf(s))-1].Offset
+					if first != last+1 || end-last != crdt.Offset(len(entriesOf(s))) {
+						t.Errorf("%d offsets %d to %d after %d", len(entriesOf(s)), first, end, last)
 					}
 					last = end
 				}
-				sizes = append(sizes, len(s.Entries))
+				sizes = append(sizes, len(entriesOf(s)))
 				time.Sleep(100 * time.Millisecond)
 				return nil
 			})
@@ -103,7 +104,7 @@ func TestHeartbeat(t *testing.T) {
 		defer cancel()
 		heartbeats := 0
 		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, allow, func(s wire.FeedBatch) error {
-			if len(s.Entries) != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
+			if len(entriesOf(s)) != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
 			heartbeats++
@@ -138,7 +139,7 @@ func TestCursorAhead(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() {
 			ended <- f.Serve(t.Context(), "p", "acme", cursor, allow, func(s wire.FeedBatch) error {
-				got <- s.Entries[0].Offset
+				got <- entriesOf(s)[0].Offset
 				return stop
 			})
 		}()
@@ -165,7 +166,7 @@ func TestAuthorizationIsCheckedForEachBatch(t *testing.T) {
 		go func() {
 			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return authErr },
 				func(s wire.FeedBatch) error {
-					if len(s.Entries) > 0 {
+					if len(entriesOf(s)) > 0 {
 						t.Error("an entry was sent")
 					}
 					return nil
@@ -237,4 +238,13 @@ func TestPactIsRecheckedOnceUpToDate(t *testing.T) {
 	if !errors.Is(err, served) {
 		t.Error(err)
 	}
+}
+
+// entriesOf returns the entries of a batch as its subscriber gets them.
+func entriesOf(s wire.FeedBatch) []wire.Entry {
+	entries, err := s.Encoded.Decode("p")
+	if err != nil {
+		panic(err)
+	}
+	return entries
 }

@@ -26,8 +26,8 @@ type batch struct {
 	lastRecord  *record // ops come in runs
 	changes     map[changeID]*change
 	changeBytes int     // read into changes
-	open        *change // the row that takes the next version of openRecord, or nil
-	openRecord  *record
+	open        *change // the row that takes the next version of openBatch, or nil
+	openBatch   *crdt.Batch
 	openBytes   int
 
 	dirtyRecords []*record
@@ -193,9 +193,17 @@ func (b *batch) retire(p *pactState, reg *register) {
 func (b *batch) appendVersion(rec *record, op *crdt.Op, v storedVersion, millis int64) versionRef {
 	p := rec.pact
 	f := b.feedMap(p, v.offset)
-	if b.open == nil || b.openRecord != rec || v.offset-b.open.first >= maxChangeVersions || b.openBytes >= maxChangeBytes ||
-		v.offset == feedMapStart(v.offset) {
-		b.open, b.openRecord, b.openBytes = &change{first: v.offset, millis: millis, pact: p}, rec, 0
+	if op.Batch != b.openBatch && !op.Key.Field.IsConflict() {
+		b.open, b.openBatch = nil, op.Batch
+	}
+	if v.offset == feedMapStart(v.offset) && b.open != nil {
+		f.continued = b.open.first
+	}
+	if b.open == nil || v.offset-b.open.first >= maxChangeVersions || b.openBytes >= maxChangeBytes {
+		b.open, b.openBytes = &change{first: v.offset, millis: millis, pact: p}, 0
+		if op.Batch != nil {
+			b.open.versions, b.open.ops = make([]storedVersion, 0, op.Batch.Len()), make([]crdt.Op, 0, op.Batch.Len())
+		}
 		b.changes[changeID{p, v.offset}] = b.open
 		b.markChange(b.open)
 		f.starts.add(v.offset)
@@ -355,7 +363,7 @@ func emptied[T any](s []T) []T {
 func (b *batch) end() error {
 	b.flush()
 	clear(b.records)
-	b.lastRecord, b.openRecord = nil, nil
+	b.lastRecord, b.openBatch = nil, nil
 	return b.err
 }
 

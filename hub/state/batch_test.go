@@ -85,11 +85,11 @@ func TestFeedBatchByteLimit(t *testing.T) {
 		op = edit(author("acme", 1), crdt.Seq(i+1), key(i+1, "title"), 0, "x")
 		l.publish(epochOne, crdt.OpID{}, op)
 	}
-	size := int(quota.Size(&op))
+	size := len(crdt.EncodeOp(&op))
 	for maxBytes, want := range map[int]int{0: 1, size - 1: 1, 2 * size: 2, 3*size - 1: 2, 10 * size: 5} {
 		b, err := l.m.Feed(tickets, crdt.Position{}, 100, maxBytes)
-		if err != nil || len(b.Versions) != want || b.Cursor.Offset != crdt.Offset(want) {
-			t.Errorf("limit %d: %d versions, cursor %d, %v; want %d", maxBytes, len(b.Versions), b.Cursor.Offset, err, want)
+		if err != nil || len(b.Entries) != want || b.Cursor.Offset != crdt.Offset(want) {
+			t.Errorf("limit %d: %d versions, cursor %d, %v; want %d", maxBytes, len(b.Entries), b.Cursor.Offset, err, want)
 		}
 	}
 }

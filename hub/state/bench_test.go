@@ -100,7 +100,7 @@ func BenchmarkFeed(b *testing.B) {
 		for after := (crdt.Position{}); ; {
 			s, err := l.m.Feed(tickets, after, 512, 512<<10)
 			check(b, err)
-			n += len(s.Versions)
+			n += len(s.Entries)
 			if after = s.Cursor; after.Offset == s.Head {
 				break
 			}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -11,11 +12,11 @@ import (
 
 // A change row takes no more versions once it has reached one of these limits.
 const (
-	maxChangeVersions = 2 * crdt.ChangeOpsMax
-	maxChangeBytes    = 32 << 10
+	maxChangeVersions = crdt.BatchOpsMax
+	maxChangeBytes    = 2 * crdt.ValueBytesMax
 )
 
-// change is the row that holds the ops of one record at consecutive offsets, usually one signed change.
+// change is the row that holds the ops at consecutive offsets. Usually they are one signed batch, in the bytes that its author sent.
 // The feed and the history both read it. A version stays in it while it is current or in the history.
 type change struct {
 	first    crdt.Offset // identifies the row, even after that version is gone
@@ -47,7 +48,7 @@ type versionRef struct {
 }
 
 func (r versionRef) append(b []byte) []byte {
-	return append(command.AppendUvarint(b, uint64(r.offset)), byte(r.offset-r.change))
+	return command.AppendUvarint(command.AppendUvarint(b, uint64(r.offset)), uint64(r.offset-r.change))
 }
 
 func readVersionRef(in *command.Reader) versionRef {
@@ -117,8 +118,8 @@ func (c *change) decodeOps() error {
 
 // find returns the index of a version that must be in the row.
 func (c *change) find(offset crdt.Offset) (int, error) {
-	i := slices.IndexFunc(c.versions, func(v storedVersion) bool { return v.offset == offset })
-	if i < 0 {
+	i, ok := slices.BinarySearchFunc(c.versions, offset, func(v storedVersion, o crdt.Offset) int { return cmp.Compare(v.offset, o) })
+	if !ok {
 		return 0, fmt.Errorf("%w: the version at offset %d is missing", ErrDamaged, offset)
 	}
 	return i, nil

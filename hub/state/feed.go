@@ -21,12 +21,13 @@ type StoredRegister struct {
 }
 
 func (v *FeedVersion) register() *StoredRegister {
-	return &StoredRegister{crdt.DecodedRegister(&v.Op, v.Origin), v.Offset}
+	return &StoredRegister{crdt.NewRegister(v.Op, v.Origin), v.Offset}
 }
 
 // FeedBatch is one part of a feed.
 type FeedBatch struct {
-	Versions    []FeedVersion // ascending by offset
+	Changes     []byte        // the ops of the versions, in the encoding of package crdt
+	Entries     []FeedEntry   // one for each op, ascending by offset
 	Cursor      crdt.Position // where to resume
 	Head        crdt.Offset
 	PactVersion uint32
@@ -34,11 +35,21 @@ type FeedBatch struct {
 	Full        []quota.Full // immutable
 }
 
-// Registers returns the versions of the batch with their digests.
+// FeedEntry is the part of a FeedVersion that the hub has added to its op.
+type FeedEntry struct {
+	Offset crdt.Offset
+	Origin crdt.Position
+}
+
+// Registers decodes the versions of the batch. It is meant for simulations, and panics if the state is damaged.
 func (b *FeedBatch) Registers() []*StoredRegister {
-	out := make([]*StoredRegister, len(b.Versions))
-	for i := range b.Versions {
-		out[i] = b.Versions[i].register()
+	ops, err := crdt.DecodeChanges(nil, b.Changes)
+	if err != nil {
+		panic(err)
+	}
+	out := make([]*StoredRegister, len(ops))
+	for i, e := range b.Entries {
+		out[i] = &StoredRegister{crdt.NewRegister(ops[i], e.Origin), e.Offset}
 	}
 	return out
 }
@@ -47,31 +58,67 @@ func (b *FeedBatch) Registers() []*StoredRegister {
 const maxFeedSpan = 256 * feedMapSpan
 
 // Feed returns the current versions after a cursor. Overwritten versions are skipped. The batch has at
-// most maxEntries versions and maxBytes bytes by quota.Size, but neither limit applies to the first
-// version. It can be empty although its cursor has advanced and is not yet at the head.
+// most maxEntries versions and maxBytes of ops, but neither limit applies to the first
+// version. A signed batch whose ops are all current is passed on as it is stored; any other is pruned.
+// It can be empty although its cursor has advanced and is not yet at the head.
 //
 // Offset 0 reads from the start, in any epoch. Any other cursor must be in the current epoch
 // (ErrEpoch) and not beyond the head (ErrCursor). Other errors are ErrPactUnknown and read errors.
 func (m *Machine) Feed(name crdt.Pact, after crdt.Position, maxEntries, maxBytes int) (FeedBatch, error) {
-	batch, r, err := m.openFeed(name, after, max(maxEntries, 1))
+	batch, r, err := m.openFeed(name, after, max(maxEntries, 1)+1)
 	if err != nil {
 		return FeedBatch{}, m.reportDamage(err)
 	}
 	defer r.view.Close()
-	batch.Versions = make([]FeedVersion, 0, len(r.refs))
-	var bytes int64
-	for i, ref := range r.refs {
-		v, err := r.version(ref)
+	batch.Entries = make([]FeedEntry, 0, len(r.refs))
+	for refs := r.refs; len(refs) > 0; {
+		n := 1
+		for n < len(refs) && refs[n].change == refs[0].change {
+			n++
+		}
+		added, err := batch.addRow(r, refs[:n], maxEntries, maxBytes)
 		if err != nil {
 			return FeedBatch{}, m.reportDamage(err)
 		}
-		if bytes += quota.Size(&v.Op); i > 0 && bytes > int64(maxBytes) {
-			batch.Cursor.Offset = r.refs[i-1].offset
+		if added < n {
+			batch.Cursor.Offset = batch.Entries[len(batch.Entries)-1].Offset
 			break
 		}
-		batch.Versions = append(batch.Versions, v)
+		refs = refs[n:]
 	}
 	return batch, nil
+}
+
+// addRow adds as many of some versions of one row as fit, and returns their number.
+func (b *FeedBatch) addRow(r *feedReader, refs []versionRef, maxEntries, maxBytes int) (n int, err error) {
+	c, err := r.change(refs[0].change)
+	if err != nil {
+		return 0, err
+	}
+	isWhole := slices.EqualFunc(refs, c.versions, func(ref versionRef, v storedVersion) bool { return ref.offset == v.offset })
+	if fits := len(b.Entries)+len(refs) <= maxEntries; isWhole && fits && len(b.Changes)+len(c.encoded) <= maxBytes {
+		for _, v := range c.versions {
+			b.Entries = append(b.Entries, FeedEntry{v.offset, v.origin})
+		}
+		b.Changes = append(b.Changes, c.encoded...)
+		return len(refs), nil
+	} else if len(b.Entries) > 0 && (isWhole || !fits) {
+		return 0, nil // a row that is divided must be encoded again
+	}
+	var ops []crdt.Op
+	bytes := int64(len(b.Changes))
+	for _, ref := range refs {
+		v, err := c.version(ref.offset)
+		if err != nil {
+			return 0, err
+		}
+		if bytes += quota.Size(&v.Op); len(b.Entries) > 0 && (len(b.Entries) >= maxEntries || bytes > int64(maxBytes)) {
+			break
+		}
+		ops, b.Entries = append(ops, v.Op), append(b.Entries, FeedEntry{v.Offset, v.Origin})
+	}
+	b.Changes = crdt.AppendChanges(b.Changes, ops)
+	return len(ops), nil
 }
 
 // feedReader reads the versions of one FeedBatch.
@@ -123,7 +170,11 @@ func (p *pactState) currentVersions(v View, after crdt.Offset, n int) (refs []ve
 		if len(refs) == n {
 			return refs, refs[n-1].offset, nil
 		}
-		refs = append(refs, f.ref(o))
+		if last := len(refs) - 1; last >= 0 && refs[last].offset == o-1 && !f.starts.has(o) {
+			refs = append(refs, versionRef{o, refs[last].change})
+		} else {
+			refs = append(refs, f.ref(o))
+		}
 	}
 	return refs, end, nil
 }

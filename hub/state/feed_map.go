@@ -12,12 +12,14 @@ import (
 const feedMapSpan = 1024
 
 // feedMap lists which of feedMapSpan consecutive offsets are in the feed. Replacing a version therefore
-// need not touch its change row, and a reader notices if such a row is missing. No row spans two maps.
+// need not touch its change row, and a reader notices if such a row is missing.
 type feedMap struct {
 	last    crdt.Offset // the highest offset that was assigned, which exposes a stale row
 	current offsetSet   // the current versions
 	starts  offsetSet   // the first offset of each change row
-	stored  rowSum
+	// continued is the first offset of the row that reaches into this map from the previous one, if any.
+	continued crdt.Offset
+	stored    rowSum
 }
 
 // offsetSet is a set of the offsets in one feedMap.
@@ -32,20 +34,24 @@ func feedMapStart(o crdt.Offset) crdt.Offset { return o - o%feedMapSpan }
 
 // ref locates the version at an offset of the map.
 func (f *feedMap) ref(o crdt.Offset) versionRef {
-	first := o
-	for !f.starts.has(first) && first > feedMapStart(o) {
-		first--
+	for first := o; ; first-- {
+		if f.starts.has(first) {
+			return versionRef{o, first}
+		}
+		if first == feedMapStart(o) {
+			return versionRef{o, f.continued}
+		}
 	}
-	return versionRef{o, first}
 }
 
 func (f *feedMap) append(b []byte) []byte {
-	return append(append(command.AppendUvarint(b, uint64(f.last)), f.current[:]...), f.starts[:]...)
+	b = command.AppendUvarint(command.AppendUvarint(b, uint64(f.last)), uint64(f.continued))
+	return append(append(b, f.current[:]...), f.starts[:]...)
 }
 
 func decodeFeedMap(content []byte) (*feedMap, error) {
 	in := command.NewReader(content)
-	f := &feedMap{last: crdt.Offset(in.Uvarint(math.MaxUint64))}
+	f := &feedMap{last: crdt.Offset(in.Uvarint(math.MaxUint64)), continued: crdt.Offset(in.Uvarint(math.MaxUint64))}
 	copy(f.current[:], in.Take(len(f.current)))
 	copy(f.starts[:], in.Take(len(f.starts)))
 	if !in.Done() {

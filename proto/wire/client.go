@@ -158,6 +158,10 @@ func (c *Client) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Posi
 
 // FeedClient is one subscription. It is not safe for concurrent use.
 type FeedClient struct {
+	// IsOwn, if not nil, is called for the first op of each signed batch. If it reports that the subscriber has made
+	// that batch itself, the entries are marked as Own and get no digests.
+	IsOwn func(first *crdt.Op) bool
+
 	stream syncv1.SyncService_SubscribeClient
 	pact   crdt.Pact
 	used   uint32 // batches received since the last grant of credits
@@ -179,5 +183,5 @@ func (f *FeedClient) Recv() (FeedBatch, error) {
 		return FeedBatch{}, fromStatus(err)
 	}
 	f.used++
-	return decodeFeedBatch(f.pact, m)
+	return decodeFeedBatch(f.pact, m, f.IsOwn)
 }

@@ -57,7 +57,7 @@ func TestFeedBatchRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeFeedBatch(testPact, m)
+		got, err := decodeFeedBatch(testPact, m, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -147,7 +147,7 @@ func TestMalformedBatches(t *testing.T) {
 		"pact":            {request(func(m *syncv1.PublishRequest) { m.Pact = "Not A Name" }), ReasonMalformed},
 		"after":           {request(func(m *syncv1.PublishRequest) { m.After = &syncv1.OpID{Author: &syncv1.Author{Site: long}} }), ReasonOpMalformed},
 		"truncated":       {request(func(m *syncv1.PublishRequest) { m.Changes = m.Changes[:len(m.Changes)-1] }), ReasonOpMalformed},
-		"newer":           {request(func(m *syncv1.PublishRequest) { m.Changes[0]++ }), ReasonVersionNewer},
+		"newer":           {request(func(m *syncv1.PublishRequest) { m.Changes[0] += 1 << 3 }), ReasonVersionNewer},
 		"other pact":      {op(1, func(o *crdt.Op) { o.Key.Pact = "other" }), ReasonOpMalformed},
 		"no type":         {op(1, func(o *crdt.Op) { o.Key.Type = "" }), ReasonOpMalformed},
 		"long type":       {op(1, func(o *crdt.Op) { o.Key.Type = crdt.Type(long[:64]) }), ReasonOpMalformed},
@@ -213,13 +213,13 @@ func TestMalformedFeedBatches(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := decodeFeedBatch(testPact, m); ReasonOf(err) != ReasonMalformed {
+		if _, err := decodeFeedBatch(testPact, m, nil); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	for _, runs := range [][]*syncv1.EntryRun{nil, {{Offset: 1, Following: 1}}, {{Offset: 1, Following: 1<<32 - 1}}, {{Offset: 1}, {Offset: 2}}} {
 		m := &syncv1.SubscribeResponse{Changes: crdt.EncodeOp(&op), Runs: runs, Cursor: &syncv1.Position{Epoch: 1, Offset: 5}}
-		if _, err := decodeFeedBatch(testPact, m); ReasonOf(err) != ReasonMalformed {
+		if _, err := decodeFeedBatch(testPact, m, nil); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("one op with the runs %v: %v", runs, err)
 		}
 	}
@@ -300,7 +300,7 @@ func FuzzDecodeFeedBatch(f *testing.F) {
 		if proto.Unmarshal(b, &m) != nil {
 			return
 		}
-		s, err := decodeFeedBatch(testPact, &m)
+		s, err := decodeFeedBatch(testPact, &m, nil)
 		if err != nil {
 			if !ReasonOf(err).Known() {
 				t.Fatalf("an error without a known reason: %v", err)

@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"sync"
+
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/quota"
@@ -15,35 +17,57 @@ func encodeFeedBatch(b FeedBatch) (*syncv1.SubscribeResponse, error) {
 	for _, f := range b.Full {
 		m.Full = append(m.Full, &syncv1.FullMember{Site: string(f.Site), Code: f.Code})
 	}
-	if n := len(b.Entries); n > MaxFeedEntries {
-		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, MaxFeedEntries)
-	}
-	ops, size := make([]*crdt.Op, len(b.Entries)), 0
-	for i := range b.Entries {
-		e := &b.Entries[i]
-		ops[i], size = &e.Register.Op, size+len(e.Register.Op.Value)
-		if i > 0 && e.follows(&b.Entries[i-1]) {
-			m.Runs[len(m.Runs)-1].Following++
-		} else {
-			m.Runs = append(m.Runs, &syncv1.EntryRun{Offset: uint64(e.Offset), Origin: encodePosition(e.Register.Origin)})
+	encoded := b.Encoded
+	if encoded == nil {
+		encoded = new(EncodedEntries)
+		ops, size := make([]*crdt.Op, len(b.Entries)), 0
+		for i := range b.Entries {
+			e := &b.Entries[i]
+			ops[i], size = &e.Register.Op, size+len(e.Register.Op.Value)
+			encoded.Add(e.Offset, e.Register.Origin)
 		}
+		if size > MaxFeedBytes && len(ops) > 1 {
+			return nil, Errorf(ReasonOversize, "feed batch has %d bytes, limit %d", size, MaxFeedBytes)
+		}
+		encoded.Changes = crdt.AppendChangesOf(nil, ops)
 	}
-	if size > MaxFeedBytes && len(ops) > 1 {
-		return nil, Errorf(ReasonOversize, "feed batch has %d bytes, limit %d", size, MaxFeedBytes)
+	if encoded.count > MaxFeedEntries {
+		return nil, Errorf(ReasonOversize, "%d entries, limit %d", encoded.count, MaxFeedEntries)
 	}
-	m.Changes = crdt.AppendChangesOf(make([]byte, 0, size+len(ops)*opOverheadBytes), ops)
+	m.Changes, m.Runs = encoded.Changes, encoded.runs
 	return m, nil
 }
 
-// follows reports whether e continues a run that ends with previous.
-func (e *Entry) follows(previous *Entry) bool {
-	origin := previous.Register.Origin
-	origin.Offset++
-	return e.Offset == previous.Offset+1 && e.Register.Origin == origin
+// EncodedEntries holds the entries of a feed batch for a sender that has their ops in encoded form.
+type EncodedEntries struct {
+	Changes []byte // see crdt.AppendChanges
+	runs    []*syncv1.EntryRun
+	count   int
+	offset  crdt.Offset // of the last entry
+	origin  crdt.Position
 }
 
-// decodeFeedBatch computes the digest of each op itself.
-func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse) (_ FeedBatch, err error) {
+// Add sets the offset and origin of the next op in Changes.
+func (e *EncodedEntries) Add(offset crdt.Offset, origin crdt.Position) {
+	if e.count > 0 && offset == e.offset+1 && origin == (crdt.Position{Epoch: e.origin.Epoch, Offset: e.origin.Offset + 1}) {
+		e.runs[len(e.runs)-1].Following++
+	} else {
+		e.runs = append(e.runs, &syncv1.EntryRun{Offset: uint64(offset), Origin: encodePosition(origin)})
+	}
+	e.count, e.offset, e.origin = e.count+1, offset, origin
+}
+
+// Decode returns the entries as a subscriber to a pact gets them.
+func (e *EncodedEntries) Decode(pact crdt.Pact) ([]Entry, error) {
+	b, err := decodeFeedBatch(pact, &syncv1.SubscribeResponse{Changes: e.Changes, Runs: e.runs, Cursor: &syncv1.Position{Offset: uint64(e.offset)}}, nil)
+	return b.Entries, err
+}
+
+// opBuffers holds zero ops for decodeFeedBatch.
+var opBuffers = sync.Pool{New: func() any { return new([MaxFeedEntries]crdt.Op) }}
+
+// decodeFeedBatch computes the digest of each op itself. For isOwn, see FeedClient.IsOwn.
+func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse, isOwn func(first *crdt.Op) bool) (_ FeedBatch, err error) {
 	if n := len(m.GetLineage()); n > MaxLineage {
 		return FeedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
@@ -54,12 +78,17 @@ func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse) (_ FeedBatch, 
 	if out.Full, err = decodeFull(m.GetFull()); err != nil {
 		return FeedBatch{}, err
 	}
-	ops, err := decodeOps(pact, m.GetChanges(), MaxFeedEntries)
+	buffer := opBuffers.Get().(*[MaxFeedEntries]crdt.Op)
+	ops, err := appendOps(buffer[:0], pact, m.GetChanges(), MaxFeedEntries)
 	if err != nil {
 		return FeedBatch{}, err
 	}
+	defer opBuffers.Put(buffer)
+	defer clear(ops)
 	out.Entries = make([]Entry, 0, len(ops))
 	last := crdt.Offset(0)
+	var batch *crdt.Batch
+	own := false
 	for _, run := range m.GetRuns() {
 		if uint64(run.GetFollowing()) >= uint64(len(ops)) {
 			return FeedBatch{}, Errorf(ReasonMalformed, "feed batch has more offsets than ops")
@@ -69,7 +98,14 @@ func decodeFeedBatch(pact crdt.Pact, m *syncv1.SubscribeResponse) (_ FeedBatch, 
 			if offset <= last {
 				return FeedBatch{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", len(out.Entries), offset, last)
 			}
-			out.Entries = append(out.Entries, Entry{Offset: offset, Register: crdt.DecodedRegister(&ops[0], origin)})
+			op := &ops[0]
+			if op.Batch != batch {
+				batch, own = op.Batch, op.Batch != nil && isOwn != nil && isOwn(op)
+			}
+			out.Entries = append(out.Entries, Entry{Offset: offset, Register: crdt.Register{Op: *op, Origin: origin}, Own: own})
+			if !own {
+				out.Entries[len(out.Entries)-1].Register.Digest = op.Digest()
+			}
 			ops, last = ops[1:], offset
 			offset++
 			origin.Offset++

@@ -14,14 +14,19 @@ func encodeOps(pact crdt.Pact, ops []crdt.Op) ([]byte, error) {
 		if ops[i].Key.Pact != pact {
 			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s belongs to pact %s", i, pact, ops[i].Key.Pact)
 		}
-		size += OpBytes(&ops[i])
+		size += OpBytes(&ops[i]) - opOverheadBytes
 	}
 	return crdt.AppendChanges(make([]byte, 0, size), ops), nil
 }
 
-// decodeOps decodes at most limit ops of pact. Their values alias changes.
+// decodeOps decodes at most limit ops of pact. Their batches alias changes.
 func decodeOps(pact crdt.Pact, changes []byte, limit int) ([]crdt.Op, error) {
-	ops, err := crdt.DecodeChangesUpTo(make([]crdt.Op, 0, min(limit, len(changes)/typicalOpBytes+1)), changes, limit)
+	return appendOps(make([]crdt.Op, 0, min(limit, len(changes)/typicalOpBytes+1)), pact, changes, limit)
+}
+
+// appendOps is like decodeOps, but uses the memory of buffer, which must be empty.
+func appendOps(buffer []crdt.Op, pact crdt.Pact, changes []byte, limit int) ([]crdt.Op, error) {
+	ops, err := crdt.DecodeChangesUpTo(buffer, changes, limit)
 	switch {
 	case errors.Is(err, crdt.ErrTooMany):
 		return nil, Errorf(ReasonBatchOversize, "too many ops, limit %d", limit)
@@ -46,7 +51,7 @@ func decodeOps(pact crdt.Pact, changes []byte, limit int) ([]crdt.Op, error) {
 }
 
 // typicalOpBytes is a low estimate of the size of an encrypted op in a change.
-const typicalOpBytes = 110
+const typicalOpBytes = 100
 
 func encodeAuthor(a crdt.Author) *syncv1.Author {
 	if a.IsZero() {

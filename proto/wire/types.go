@@ -35,7 +35,7 @@ const (
 )
 
 // OpBytes returns the size of op for limits and quotas: the length of its names and value, plus 192
-// bytes. It does not count the proof, which adds at most 1.3 KiB.
+// bytes. It does not count the hashes of a pruned batch, which add at most 2.4 KiB.
 func OpBytes(op *crdt.Op) int {
 	author, pred := op.Author, op.Base.Pred.Author
 	return opOverheadBytes + len(op.Key.Type) + len(op.Key.Field) + len(op.Value) +
@@ -155,12 +155,14 @@ type ReseedEnd struct {
 type Entry struct {
 	Offset   crdt.Offset
 	Register crdt.Register
+	Own      bool // see FeedClient.IsOwn; it is not transmitted
 }
 
 // FeedBatch is one part of a feed. A batch without entries is a heartbeat.
 type FeedBatch struct {
-	Entries     []Entry       // ascending by offset
-	Cursor      crdt.Position // where to resume
+	Entries     []Entry         // ascending by offset
+	Encoded     *EncodedEntries // if not nil, it is sent in place of Entries
+	Cursor      crdt.Position   // where to resume
 	Head        crdt.Offset
 	PactVersion uint32
 	Lineage     crdt.Lineage // set in the first batch and whenever it has changed

@@ -56,6 +56,8 @@ type Write struct {
 	Replaced []crdt.Field
 	// Unguarded is nil unless the write can lose a user's edit.
 	Unguarded *Unguarded
+	// EndsBatch is set by the engine if it waits for the results of this write and of the earlier ones, so that no more will follow.
+	EndsBatch bool
 	// Priority ranks the call when the API quota runs low.
 	Priority connectors.Priority
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -202,7 +203,32 @@ func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
 	if err := db.Update(func(tx store.Tx) error { return journal.EraseFromUndos(tx, name, s.records) }); err != nil {
 		return err
 	}
+	if err := pruneLog(db, name); err != nil {
+		return err
+	}
 	return pactrows.EraseRecords(db, name, s.records, s.keys)
+}
+
+// pruneLog removes all ops from a pact's log that are no longer current, such as those of erased records.
+func pruneLog(db store.Store, name crdt.Pact) error {
+	err := db.Update(func(tx store.Tx) error {
+		f, err := inbox.GetFeed(tx, name)
+		if err != nil {
+			return err
+		}
+		f.Reseed.Next = nil // the pruning moves that position
+		if err := inbox.PutFeed(tx, name, f); err != nil {
+			return err
+		}
+		return inbox.StartPruning(tx, name)
+	})
+	for more := true; more && err == nil; {
+		err = db.Update(func(tx store.Tx) (err error) {
+			more, err = outbox.PruneLog(tx, name)
+			return err
+		})
+	}
+	return err
 }
 
 // closeHolds reads all holds, because that of an entry names its record only by the local key.

@@ -39,7 +39,8 @@ type FeedBatch struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	// Entries have their origins. The driver must have checked them with Keyring.Verify, and moved
-	// those that failed to Unverified.
+	// those that failed to Unverified. Those of a batch that it has found in the outbox need neither that nor a digest.
+	// It may set Op.Opened, to save the step that work.
 	Entries    []crdt.Register
 	Unverified []UnverifiedOp
 	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is
@@ -89,6 +90,7 @@ type OpResult struct {
 	Outcome Outcome
 	Reason  string      // of a refusal: a stable code such as "stamp.future"
 	Offset  crdt.Offset // of an applied op: the feed position that covers it
+	Sent    *crdt.Op    // the op itself, or nil; it saves decoding the outbox
 }
 
 // Acked is the hub's response to a published batch. It may be delivered more than once.

@@ -284,7 +284,23 @@ func discloseMerge(t *txn.Txn, p *pact.Pact, key crdt.Key) error {
 	if err != nil {
 		return err
 	}
-	return publish(t, key, "", txn.Keys(t).Disclose(&r.Op, &r.Op, t.Config.Agent))
+	disclosure, err := disclose(t, &r.Op, &r.Op)
+	if err != nil {
+		return err
+	}
+	return publish(t, key, "", disclosure)
+}
+
+// disclose returns the result of [keyring.Keyring.Disclose] for the current op of a register, which may lack its envelope.
+func disclose(t *txn.Txn, op, sharing *crdt.Op) ([]byte, error) {
+	if t.Config.Keyring.PredatesMember(op) && len(op.Value) < op.EnvelopeBytes() {
+		signed, err := inbox.Signed(t.Tx, op.Key)
+		if err != nil {
+			return nil, err
+		}
+		op = &signed.Op
+	}
+	return txn.Keys(t).Disclose(op, sharing, t.Config.Agent), nil
 }
 
 // discloseValues publishes the keys of the current values of one record or entry.
@@ -307,7 +323,11 @@ func discloseValues(t *txn.Txn, p *pact.Pact, key crdt.Key, sharing *crdt.Op) er
 		if f, ok := p.FieldForKey(op.Key); ok && len(f.Readers) > 0 && key.Type == p.Record {
 			limited = f.Name
 		}
-		byLimit[limited] = append(byLimit[limited], txn.Keys(t).Disclose(op, sharing, t.Config.Agent)...)
+		disclosure, err := disclose(t, op, sharing)
+		if err != nil {
+			return err
+		}
+		byLimit[limited] = append(byLimit[limited], disclosure...)
 	}
 	for _, limited := range slices.Sorted(maps.Keys(byLimit)) {
 		if err := publish(t, key, limited, byLimit[limited]); err != nil {

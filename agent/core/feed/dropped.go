@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 )
 
 // DropReceivedOp reports an op from a pact's feed that is not stored. It opens a hold, which blocks
@@ -22,7 +21,7 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 	if err := reports.RecordDropped(t, name, op.Key); err != nil {
 		return err
 	}
-	if inner, err := sign.Authored(op); err == nil {
+	if inner, err := crdt.Authored(op); err == nil {
 		op = inner
 	}
 	var site crdt.Site // stays empty for invented names, which would open any number of holds

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -16,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -84,14 +86,14 @@ func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
 
 // receiveRegister stores one register from the feed and enqueues the work that it may cause.
 // caughtUp means that the feed had been read to its head before.
-func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp bool) error {
+func receiveRegister(t *txn.Txn, r *crdt.Register, to *inbox.Receiver, caughtUp bool) error {
 	key := &r.Op.Key
 	received, err := txn.ReceivedRecord(t, key)
 	if err != nil {
 		return err
 	}
 	if key.Field.IsErasure() || received.Erased() {
-		return receiveErased(t, received, r, usage)
+		return receiveErased(t, received, r, to)
 	}
 	var old crdt.OpID // includes pending ops, because this agent's own merge was applied when it was emitted
 	if key.Field == crdt.FieldMergedInto {
@@ -103,7 +105,7 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 		return err
 	}
 	var stored crdt.Register
-	changed, err := received.Put(r, &stored, usage)
+	changed, err := putReceived(t, to, received, r, &stored)
 	if err != nil {
 		return err
 	}
@@ -143,8 +145,37 @@ func receiveRegister(t *txn.Txn, r *crdt.Register, usage *inbox.Usage, caughtUp 
 	})
 }
 
+// complete returns r with its digest and its opened value, which the driver may have left out; see event.FeedBatch.
+func complete(t *txn.Txn, r *crdt.Register) *crdt.Register {
+	if r.Digest != (crdt.Digest{}) && (r.Op.Opened != nil || keyring.KeyID(&r.Op) == "") {
+		return r
+	}
+	r = new(crdt.NewRegister(r.Op, r.Origin))
+	r.Op.Opened = t.Config.Keyring.Opened(&r.Op)
+	return r
+}
+
+// putReceived calls [inbox.Receiver.Put].
+func putReceived(t *txn.Txn, to *inbox.Receiver, received inbox.Record, r, old *crdt.Register) (changed bool, err error) {
+	var position uint64
+	if t.IsOwnAuthor(r.Op.Author) {
+		o, err := t.Outbox(r.Op.Key.Pact)
+		if err != nil {
+			return false, err
+		}
+		e, err := o.Peek(r.Op.ID())
+		if err != nil {
+			return false, err
+		}
+		if e != nil && e.Op.Key == r.Op.Key && e.Op.Stamp == r.Op.Stamp && bytes.Equal(e.Op.Batch.Signature(), r.Op.Batch.Signature()) && bytes.Equal(e.Op.Value, r.Op.Value) {
+			position = e.Position
+		}
+	}
+	return to.Put(received, r, old, position)
+}
+
 // receiveErased is receiveRegister for a tombstone, its reports, and any register of an erased record.
-func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, usage *inbox.Usage) error {
+func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, to *inbox.Receiver) error {
 	key, before := r.Op.Key, received.Erased()
 	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
 		return DropReceivedOp(t, key.Pact, &r.Op, waits.CodeOpWithdrawnRight, "the pact does not allow it")
@@ -152,7 +183,7 @@ func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, usage *i
 	if err := endReplacedKeyWait(t, r); err != nil {
 		return err
 	}
-	changed, err := received.Put(r, new(crdt.Register), usage)
+	changed, err := putReceived(t, to, received, r, new(crdt.Register))
 	if err != nil || !received.Erased() {
 		return err
 	}
@@ -226,7 +257,8 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 		return receiveChild(t, p, r, a)
 	}
 	if a.changed || !a.caughtUp {
-		if err := links.IndexNaturalKey(t, p, r); err != nil {
+		received := func(key crdt.Key) (crdt.Register, error) { return txn.ReceivedRegister(t, key) }
+		if err := links.IndexNaturalKey(t, p, key, received); err != nil {
 			return err
 		}
 		if err := links.IndexIdentifiers(t, p, key.Record, key.Field); err != nil {

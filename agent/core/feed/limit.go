@@ -20,29 +20,34 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 	if len(e.Entries) == 0 {
 		return nil
 	}
-	usage, err := inbox.GetUsage(t.Tx, e.Pact)
+	to, err := inbox.NewReceiver(t.Tx, e.Pact)
 	if err != nil {
 		return err
 	}
 	if f.Offset == 0 {
-		if err := stopDropping(t, e.Pact, &usage); err != nil {
+		if err := stopDropping(t, e.Pact, &to.Usage); err != nil {
 			return err
 		}
 	}
-	txn.PrefetchReceived(t, e.Entries)
 	limit := memberLimit(t, e.Pact)
-	for i := range e.Entries {
-		r := &e.Entries[i]
-		if r.Op.Key.Pact != e.Pact {
+	for i := 0; i < len(e.Entries); i++ {
+		if e.Entries[i].Op.Key.Pact != e.Pact {
 			continue // a correct hub never sends this
 		}
-		site := usage.Of(r.Op.Author.Site)
+		if n, err := receiveEcho(t, to, e.Entries[i:]); err != nil {
+			return err
+		} else if n > 0 {
+			i += n - 1
+			continue
+		}
+		r := complete(t, &e.Entries[i])
+		site := to.Of(r.Op.Author.Site)
 		fits, err := fitsLimit(t, r, site, limit)
 		if err != nil {
 			return err
 		}
 		if fits {
-			err = receiveRegister(t, r, &usage, f.CaughtUp)
+			err = receiveRegister(t, r, to, f.CaughtUp)
 		} else {
 			site.DroppingAt = limit
 			err = DropReceivedOp(t, e.Pact, &r.Op, waits.CodeOpOverLimit, fmt.Sprintf("that site has reached this agent's limit of %d bytes", limit))
@@ -51,7 +56,7 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 			return err
 		}
 	}
-	return inbox.PutUsage(t.Tx, e.Pact, usage)
+	return to.Close()
 }
 
 func memberLimit(t *txn.Txn, name crdt.Pact) int64 {

@@ -51,11 +51,11 @@ func HandleAcked(t *txn.Txn, e event.Acked) error {
 	}
 	for i := range e.Results {
 		result := &e.Results[i]
-		entry, err := o.Peek(result.Op)
+		entry, found, err := o.PeekSent(result.Op, result.Sent)
 		switch {
-		case err != nil || entry == nil:
+		case err != nil || !found:
 		case result.Outcome == event.OutcomeApplied:
-			err = handleAppliedOp(t, o, entry, result.Offset)
+			err = handleAppliedOp(t, o, &entry, result.Offset)
 		case result.Outcome == event.OutcomeRefused:
 			var refused outbox.Entry
 			if refused, _, err = outbox.Find(t.Tx, e.Pact, result.Op); err == nil {
@@ -118,7 +118,7 @@ func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
 	return err
 }
 
-// HandleWoken continues the trimming of outboxes that did not fit in earlier steps, and emits the
+// HandleWoken continues the trimming of outboxes that did not fit in earlier steps, prunes the logs, and emits the
 // value keys and heads that are due.
 func HandleWoken(t *txn.Txn) error {
 	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
@@ -137,6 +137,14 @@ func HandleWoken(t *txn.Txn) error {
 		}
 		if err := reports.HandleWoken(t, name, &f); err != nil {
 			return err
+		}
+		if f.Reseed.Active { // pruning would move its position
+			continue
+		}
+		if more, err := outbox.PruneLog(t.Tx, name); err != nil {
+			return err
+		} else if more {
+			t.AddEffect(effect.Wake{AtMillis: t.Now})
 		}
 	}
 	return nil

@@ -70,7 +70,7 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 	}
 	part.Next, part.End = f.Reseed.Next, true
 	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Reseed.Head}, 0
-	err = inbox.Scan(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
+	err = inbox.ScanSigned(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
 		if r.Origin.IsZero() || f.Lineage.Covers(at, r.Origin) {
 			return nil
 		}

@@ -13,7 +13,7 @@ import (
 )
 
 var (
-	openIntents        = table.Convert(table.Intents, Encode, Decode).Retained(2 << 20)
+	openIntents        = table.Convert(table.Intents, Encode, Decode).Buffered()
 	suspendedIntents   = table.Convert(table.SuspendedIntents, Encode, Decode)
 	unconfirmedIntents = table.Convert(table.UnconfirmedIntents, Encode, Decode)
 )

@@ -148,7 +148,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 			return copied, waits.EnqueueSoon(t, system, waits.RecordItem(source))
 		}
 		t.SpendRow()
-		t.SpendBytes(len(from.Op.Value))
+		t.SpendBytes(from.Op.EnvelopeBytes())
 		base, err := t.ShadowVersionOf(&to)
 		if err != nil {
 			return false, err

@@ -73,18 +73,17 @@ func keyValues(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (
 	return values, len(values) > 0, nil
 }
 
-// IndexNaturalKey indexes a record by its natural key if r is part of that key. Most records
-// need no entry, because their ID is derived from that key.
-func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
-	if !slices.Contains(p.Key, r.Op.Key.Field) {
+// IndexNaturalKey indexes a record by its natural key, in the registers that load returns, if the register key is part of
+// that. Most records need no entry, because their ID is derived from that key.
+func IndexNaturalKey(t *txn.Txn, p *pact.Pact, key crdt.Key, load func(crdt.Key) (crdt.Register, error)) error {
+	if !slices.Contains(p.Key, key.Field) {
 		return nil
 	}
-	received := func(key crdt.Key) (crdt.Register, error) { return txn.ReceivedRegister(t, key) }
-	natural, ok, err := naturalKeyIn(t, p, r.Op.Key.Record, received) // a pending op is indexed at its echo
-	if err != nil || !ok || natural == r.Op.Key.Record {
+	natural, ok, err := naturalKeyIn(t, p, key.Record, load)
+	if err != nil || !ok || natural == key.Record && !p.PrimaryKey {
 		return err
 	}
-	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, r.Op.Key.Record)
+	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, key.Record)
 }
 
 // ReindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of a natural
@@ -128,7 +127,9 @@ func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID
 	if err != nil {
 		return nil, err
 	}
-	known = append(known, natural) // the index omits that ID
+	if !p.PrimaryKey {
+		known = append(known, natural) // the index omits that ID
+	}
 	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
 	var out []crdt.RecordID
 	for _, id := range slices.Compact(known) {

@@ -403,6 +403,9 @@ func setBySystem(p *planner, f crdt.Field) bool {
 
 // storedValue returns the local values that a write of f left, before automations changed them.
 func storedValue(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
+	if len(p.Rec.History) == 0 {
+		return observed
+	}
 	locals := p.Sys.Binding.Locals(f)
 	if actual, _ := model.TupleOf(p.Rec.Fields, locals); !model.EqualTuple(observed, actual) {
 		return observed

@@ -57,7 +57,7 @@ func listOutdated(p *planner) (outdated []crdt.Field) {
 		if want.IsZero() {
 			continue
 		}
-		size += len(sh.Observed) + len(want.Op.Value)
+		size += len(sh.Observed) + want.Op.EnvelopeBytes()
 		if sh.Observed == "" || sh.Debounce != nil || size > maxFromShadowBytes || !isSelfContained(p, f) {
 			return nil
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -153,6 +154,9 @@ func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) error {
 			op.Value, err = t.Config.Keyring.SealAsOf(op, v, end.PactVersion)
 		default:
 			op.Value, err = t.Config.Keyring.Seal(op, v)
+		}
+		if id, _ := seal.KeyID(op.Value); len(id) > 0 && !private {
+			op.Opened = &crdt.Opened{Value: v.Append(nil), EnvelopeBytes: len(op.Value)}
 		}
 		return err
 	})

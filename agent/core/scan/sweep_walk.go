@@ -100,11 +100,6 @@ func HandleSweepListed(t *txn.Txn, e event.JobListed) error {
 // visitListed compares the records of a page, or adds them to Pending.
 func (r *run) visitListed(e *event.JobListed) error {
 	r.t.RenewBudget()
-	if r.t.PactOf(r.system) != nil {
-		if err := txn.PrefetchListed(r.t, r.system, e.Items); err != nil {
-			return err
-		}
-	}
 	for _, item := range e.Items {
 		sh, err := r.shadowOf(item.Key)
 		if err != nil {

@@ -2,7 +2,6 @@ package txn
 
 import (
 	"errors"
-	"iter"
 	"slices"
 	"strings"
 
@@ -61,10 +60,6 @@ type overlayTx struct {
 func newOverlay(base store.Tx) *overlayTx {
 	return &overlayTx{base: base, changed: map[string][]byte{}}
 }
-
-func (o *overlayTx) Prefetch(iter.Seq[[]byte]) {}
-
-func (o *overlayTx) Version() uint64 { return 0 }
 
 func (o *overlayTx) Get(key []byte) ([]byte, bool, error) {
 	if v, ok := o.changed[string(key)]; ok {

@@ -89,10 +89,6 @@ func (t *Txn) DesiredRegister(key crdt.Key) (r crdt.Register, err error) {
 	case err != nil:
 	case pending == nil:
 		err = t.registers.last.received.Register(&key, &r)
-	case pending.Value == nil:
-		var e outbox.Entry
-		e, _, err = outbox.Find(t.Tx, key.Pact, pending.ID())
-		r.Op = e.Op
 	default:
 		r.Op = *pending
 	}
@@ -186,17 +182,32 @@ func TrimOutbox(t *Txn, name crdt.Pact, cursor crdt.Offset, release func(*outbox
 		return false, err
 	}
 	more, err = o.DropCovered(cursor, release)
-	for _, c := range t.registers.records { // order does not matter
-		for ; c != nil; c = c.next {
-			c.hasPending, c.numAppended = false, 0
-		}
-	}
+	ForgetRegisters(t)
 	return more, err
 }
 
-// markAppliedOps sets [outbox.Entry.Applied] for the step's ops. Their echo in the feed then need not
+// ForgetRegisters must be called after [outbox.Outbox.Echo] has stored registers.
+func ForgetRegisters(t *Txn) {
+	for _, c := range t.registers.records { // order does not matter
+		for ; c != nil; c = c.next {
+			c.hasReceived, c.hasPending, c.numAppended = false, false, 0
+		}
+	}
+}
+
+// EmittedPacts returns the pacts in which the step has emitted ops, sorted.
+func EmittedPacts(t *Txn) (names []crdt.Pact) {
+	for _, c := range t.registers.appended {
+		if i, found := slices.BinarySearch(names, c.key.Pact); !found {
+			names = slices.Insert(names, i, c.key.Pact)
+		}
+	}
+	return names
+}
+
+// MarkAppliedOps sets [outbox.Entry.Applied] for the step's ops. Their echo in the feed then need not
 // read the shadows.
-func markAppliedOps(t *Txn) error {
+func MarkAppliedOps(t *Txn) error {
 	for _, c := range t.registers.appended {
 		entries := c.pending[len(c.pending)-c.numAppended:]
 		if !slices.ContainsFunc(entries, func(e *outbox.Entry) bool { return mayBeApplied(&e.Op) }) {

@@ -83,7 +83,7 @@ func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error
 			return t.shadows.set(system, &r).record, nil
 		}
 	}
-	r, ok, err := shadow.GetShared(t.Tx, system, id)
+	r, ok, err := shadow.Get(t.Tx, system, id)
 	if err != nil {
 		return nil, err
 	}
@@ -101,6 +101,11 @@ func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) { t.shadows.set(s
 // finds it within this step.
 func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
 	t.shadows.set(system, r).stored = r.Index()
+	if p := t.PactOf(system); p != nil {
+		if err := shadow.SetRecordType(t.Tx, system, p.Name, p.Record); err != nil {
+			return err
+		}
+	}
 	return shadow.PutIndex(t.Tx, system, r)
 }
 

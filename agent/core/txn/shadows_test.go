@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -11,7 +12,7 @@ import (
 
 func TestForkHasItsOwnCopyOfUnsavedShadow(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		step := New(tx, nil, 0)
+		step := New(tx, new(model.Config), 0)
 		sh := &shadow.Record{ID: crdt.RecordID{1}, Key: "12"}
 		sh.Fields.Set("title", shadow.Field{Reverts: 1})
 		if err := step.LinkShadow("tracker", sh); err != nil {

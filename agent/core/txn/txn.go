@@ -86,9 +86,6 @@ func (t *Txn) Finish() ([]effect.Effect, error) {
 	if t.err != nil {
 		return nil, t.err
 	}
-	if err := markAppliedOps(t); err != nil {
-		return nil, err
-	}
 	if err := t.shadows.flush(t.Tx); err != nil {
 		return nil, err
 	}

@@ -80,19 +80,41 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 	defer e.startMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
 		writes := &countingTx{Tx: tx}
-		return e.rows.Update(writes, e.startMillis.Load(), func(rows store.Tx) error {
-			for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
-				n++
-				if err := e.run(rows, writes, e.pending[n-1]); err != nil {
-					splittable = true
-					return err
-				}
+		rows := core.Buffer(writes)
+		early, canStartEarly := tx.(store.EarlyTx)
+		isEarly := func(c *call) bool { return canStartEarly && !c.writesStarted && e.mayStartEarly(e.eventOf(c)) }
+		if isEarly(e.pending[0]) {
+			n, err = e.runEarly(early, writes, rows, limit)
+			limit = n
+		}
+		for err == nil && n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
+			if n > 0 && isEarly(e.pending[n]) {
+				break // it begins the next transaction
 			}
-			if e.config.Guard != nil {
-				return e.config.Guard()
+			n++
+			err = e.run(rows, e.pending[n-1])
+			if err == nil {
+				err = rows.Flush()
 			}
-			return nil
-		})
+			if err == nil && writes.bytes < txBytesMax {
+				e.startReads(e.pending[n-1])
+			}
+		}
+		for _, c := range e.pending[:n] {
+			if c.earlyRow != nil && err == nil {
+				err = rows.Delete(c.earlyRow)
+			}
+		}
+		if err == nil {
+			err = rows.Flush()
+		}
+		if splittable = err != nil; splittable {
+			return err
+		}
+		if e.config.Guard != nil {
+			return e.config.Guard()
+		}
+		return nil
 	})
 	splittable = splittable || errors.Is(err, store.ErrTooBig)
 	if err != nil {
@@ -101,22 +123,26 @@ func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
 	return max(n, 1), splittable, err
 }
 
-// run runs one step and starts its reads. Reads change nothing, so they need not wait for the
-// commit: their results are later steps, which are lost if this one is. A repeated step has the
-// same effects, so its reads are not started again. In a large transaction reads do wait, because
-// the step may be replaced by a smaller one.
-func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
+// eventOf returns the event of c, which it builds at the first call.
+func (e *Engine) eventOf(c *call) event.Event {
 	if c.event == nil {
 		c.event = c.build(e.config.Now().UnixMilli())
 	}
-	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
-		return err
-	}
-	if err := core.SignOps(tx, e.config.Core, &e.signatures); err != nil {
-		return err
-	}
-	if c.readsStarted || writes.bytes >= txBytesMax {
-		return nil
+	return c.event
+}
+
+func (e *Engine) run(tx store.Tx, c *call) (err error) {
+	c.effects, err = core.Step(tx, e.config.Core, e.eventOf(c))
+	return err
+}
+
+// startReads starts the reads of a step that has run. Reads change nothing, so they need not wait for the
+// commit: their results are later steps, which are lost if this one is. A repeated step has the
+// same effects, so its reads are not started again. In a large transaction reads do wait, because
+// the step may be replaced by a smaller one.
+func (e *Engine) startReads(c *call) {
+	if c.readsStarted {
+		return
 	}
 	c.readsStarted = true
 	for _, eff := range c.effects {
@@ -125,10 +151,17 @@ func (e *Engine) run(tx store.Tx, writes *countingTx, c *call) (err error) {
 		}
 	}
 	e.config.Flush()
-	return nil
 }
 
 func isRead(eff effect.Effect) bool { _, is := eff.(effect.Read); return is }
+
+// isStarted reports whether the sink has received an effect of c before the commit.
+func (e *Engine) isStarted(c *call, eff effect.Effect) bool {
+	if w, ok := eff.(effect.Write); ok {
+		return c.writesStarted && core.MayStartEarly(e.config.Core, w)
+	}
+	return c.readsStarted && isRead(eff)
+}
 
 // finish passes the effects of calls to the sink and wakes their callers. An error stops the
 // engine.
@@ -148,7 +181,7 @@ func (e *Engine) finish(calls []*call, err error) {
 				e.config.Committed(c.event)
 			}
 			for _, eff := range c.effects {
-				if !c.readsStarted || !isRead(eff) {
+				if !e.isStarted(c, eff) {
 					e.config.Sink(eff)
 				}
 			}
@@ -166,18 +199,27 @@ func (e *Engine) stopErr() error {
 	return e.err
 }
 
-// countingTx counts the bytes written.
+// rowBytes is charged for each written row, because the store also limits their number.
+const rowBytes = 100
+
+// countingTx counts the bytes that are written, and those that Get returns.
 type countingTx struct {
 	store.Tx
-	bytes int
+	bytes, readBytes int
+}
+
+func (c *countingTx) Get(key []byte) ([]byte, bool, error) {
+	value, ok, err := c.Tx.Get(key)
+	c.readBytes += len(value)
+	return value, ok, err
 }
 
 func (c *countingTx) Set(key, value []byte) error {
-	c.bytes += len(key) + len(value)
+	c.bytes += len(key) + len(value) + rowBytes
 	return c.Tx.Set(key, value)
 }
 
 func (c *countingTx) Delete(key []byte) error {
-	c.bytes += len(key)
+	c.bytes += len(key) + rowBytes
 	return c.Tx.Delete(key)
 }

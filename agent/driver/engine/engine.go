@@ -7,14 +7,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 )
 
 // ErrStopped is wrapped by the error of the first failed Step and of all later ones. After a
@@ -22,7 +20,8 @@ import (
 var ErrStopped = errors.New("agent engine stopped")
 
 // Sink receives the effects of a step. It gets reads as soon as the step has run, before View shows
-// its writes, and the other effects in order after the commit. It must not block or call Step.
+// its writes, and so does it get early writes; see early.go. It gets the other effects in order after the commit.
+// It must not block or call Step.
 type Sink func(effect.Effect)
 
 // Config configures an Engine.
@@ -47,25 +46,26 @@ type Engine struct {
 
 	turn    chan struct{} // a lock, held by the goroutine that commits; a channel so that Step can select on it
 	pending []*call       // dequeued but not finished; guarded by turn
-	rows    core.RowCache // guarded by turn
 	mu      sync.Mutex    // guards queue, err and config.Core
 	queue   []*call       // in order of arrival
 	err     error         // why the engine stopped
 	failed  chan struct{}
+	queued  chan struct{} // has a value if queue may have grown
 
 	startMillis atomic.Int64 // start of the running transaction, or 0
 	steps       atomic.Uint64
-	signatures  sign.Cache
 }
 
 // call is a pending call of Step.
 type call struct {
-	build        func(nowMillis int64) event.Event
-	event        event.Event // nil until build is called
-	effects      []effect.Effect
-	readsStarted bool // its reads were started before the commit
-	err          error
-	done         chan struct{} // closed when effects and err are final
+	build         func(nowMillis int64) event.Event
+	event         event.Event // nil until build is called
+	effects       []effect.Effect
+	readsStarted  bool   // its reads were started before the commit
+	writesStarted bool   // so were those of its writes that may start early
+	earlyRow      []byte // lists the early writes of this and earlier calls, or is nil
+	err           error
+	done          chan struct{} // closed when effects and err are final
 }
 
 // New returns an engine. It starts no goroutines.
@@ -73,10 +73,10 @@ func New(c Config) *Engine {
 	if c.Flush == nil {
 		c.Flush = func() {}
 	}
-	return &Engine{config: c, turn: make(chan struct{}, 1), failed: make(chan struct{})}
+	return &Engine{config: c, turn: make(chan struct{}, 1), failed: make(chan struct{}), queued: make(chan struct{}, 1)}
 }
 
-// Step calls build with the current time, passes the event to the core, commits the result and
+// Step calls build with the current time, perhaps more than once, passes the event to the core, commits the result and
 // sends the effects to the sink. An error leaves the store unchanged and stops the engine
 // permanently, because the same event would fail again.
 func (e *Engine) Step(build func(nowMillis int64) event.Event) error {
@@ -106,6 +106,10 @@ func (e *Engine) step(builds ...func(nowMillis int64) event.Event) (last *call) 
 		e.queue = append(e.queue, last)
 	}
 	e.mu.Unlock()
+	select {
+	case e.queued <- struct{}{}:
+	default:
+	}
 	for {
 		select {
 		case <-last.done:
@@ -145,32 +149,21 @@ func (e *Engine) Core() *model.Config {
 }
 
 // Verify checks the authorship of an op from the hub with the current keyring, and returns the errors
-// of Keyring.Verify. It runs in the caller's goroutine and does not delay steps. It remembers the
-// signatures that the engine has made or verified.
+// of Keyring.Verify. It runs in the caller's goroutine and does not delay steps, so it also opens the value.
 func (e *Engine) Verify(pact crdt.Pact, r *crdt.Register) error {
 	c := e.Core()
-	err := c.Keyring.VerifyRegister(pact, r, &e.signatures)
+	err := c.Keyring.Verify(pact, &r.Op)
 	if p := c.Pacts[pact]; err == nil && c.Keyring != nil && p != nil && r.Op.PactVersion > p.Version {
 		return keyring.ErrNewerVersion // the keyring was replaced before the pact
+	}
+	if err == nil {
+		r.Op.Opened = c.Keyring.Opened(&r.Op)
 	}
 	return err
 }
 
 // View calls fn with a read-only snapshot of the store.
 func (e *Engine) View(fn func(store.Tx) error) error { return e.config.Store.View(fn) }
-
-// ViewRecent is like View, but takes turns with the steps, and shares their decoded rows. It is for
-// short reads of rows that they have just written. fn must not write.
-func (e *Engine) ViewRecent(fn func(store.Tx) error) error {
-	e.turn <- struct{}{}
-	defer func() { <-e.turn }()
-	if err := e.stopErr(); err != nil {
-		return err
-	}
-	return e.config.Store.Update(func(tx store.Tx) error {
-		return e.rows.Update(tx, e.config.Now().UnixMilli(), fn)
-	})
-}
 
 // Wait blocks until ctx ends and returns nil, or until the engine stops and returns the cause.
 func (e *Engine) Wait(ctx context.Context) error {

@@ -46,76 +46,26 @@ func (r Queries) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 	return at, err
 }
 
-// Outbox implements uplink.Store. Only one goroutine at a time may call Pending.
-type Outbox struct {
-	Queries
-	view func(func(store.Tx) error) error
-	// ahead holds the ops of each pact that follow the last batch. A call of view may wait for a
-	// transaction that adds many batches.
-	ahead map[crdt.Pact]readAhead
-}
-
-// NewOutbox returns the uplink's queries of db. view is usually [Engine.ViewRecent].
-func NewOutbox(db store.Store, view func(func(store.Tx) error) error) *Outbox {
-	return &Outbox{Queries{db}, view, map[crdt.Pact]readAhead{}}
-}
-
-type readAhead struct {
-	outbox.Run // starts at the position after the last batch
-	// sent is the position after all batches so far. An entry before it is always read again, because a
-	// late refusal may have removed it.
-	sent uint64
-}
-
-const readAheadBatches = 8
-
-// Pending implements uplink.Store. It returns only consecutive ops, because a batch
-// names a single predecessor.
-func (r *Outbox) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
-	ahead := r.ahead[pact]
-	run := ahead.Run
-	switch {
-	case from < ahead.sent:
-		run, err = r.readUnacked(pact, from, maxOps, maxBytes)
-	case len(run.Ops) == 0 || run.Position != from:
-		run, err = r.readUnacked(pact, from, readAheadBatches*maxOps, readAheadBatches*maxBytes)
-	default:
-		err = r.DB.View(func(tx store.Tx) error {
-			allowed, err := maySend(tx, pact)
-			if !allowed {
-				run = outbox.Run{}
-			}
-			return err
-		})
-	}
-	if err != nil || len(run.Ops) == 0 {
-		r.ahead[pact] = readAhead{sent: ahead.sent}
-		return after, nil, 0, err
-	}
-	n := 1
-	for bytes := wire.OpBytes(&run.Ops[0]); n < min(len(run.Ops), maxOps); n++ {
-		if bytes += wire.OpBytes(&run.Ops[n]); bytes > maxBytes {
-			break
-		}
-	}
-	next = run.Position + uint64(n)
-	ahead = readAhead{sent: max(ahead.sent, next)}
-	if n < len(run.Ops) {
-		ahead.Run = outbox.Run{Position: next, After: run.Ops[n-1].ID(), Ops: run.Ops[n:]}
-	}
-	r.ahead[pact] = ahead
-	return run.After, run.Ops[:n:n], next, nil
-}
-
-func (r *Outbox) readUnacked(pact crdt.Pact, from uint64, maxOps, maxBytes int) (run outbox.Run, err error) {
-	err = r.view(func(tx store.Tx) error {
+// Pending implements uplink.Store.
+func (r Queries) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
+	var run outbox.Run
+	err = r.DB.View(func(tx store.Tx) error {
 		if allowed, err := maySend(tx, pact); err != nil || !allowed {
 			return err
 		}
-		run, err = outbox.UnackedRun(tx, pact, from, maxOps, maxBytes)
+		run, err = outbox.UnackedRun(tx, pact, from, maxOps, maxBytes, wire.OpBytes)
 		return err
 	})
-	return run, err
+	return run.After, run.Ops, run.Next, err
+}
+
+// IsOwnBatch implements uplink.Store.
+func (r Queries) IsOwnBatch(op *crdt.Op) (own bool) {
+	err := r.DB.View(func(tx store.Tx) (err error) {
+		own, err = outbox.HasBatch(tx, op)
+		return err
+	})
+	return own && err == nil
 }
 
 // maySend reports false during a reseed, which precedes all new ops, and in a superseded agent.

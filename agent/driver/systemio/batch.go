@@ -68,6 +68,16 @@ func (b *Batcher[T]) Add(item T) (opened *Batch[T]) {
 	return opened
 }
 
+// EndBatch makes the open batch, if there is one, count as full.
+func (b *Batcher[T]) EndBatch() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.open != nil {
+		close(b.open.full)
+		b.open = nil
+	}
+}
+
 // Run waits until a batch is complete, calls run with its items and returns run's error.
 func (b *Batcher[T]) Run(current *Batch[T], run func([]T) error) error {
 	b.wait(current)

@@ -133,6 +133,9 @@ func NewPoller(c PollerConfig) *Poller {
 	if c.Listed == nil {
 		c.Listed = &ListedRecords{}
 	}
+	if c.Shadows != nil {
+		c.Listed.readBack = map[connectors.Key]string{}
+	}
 	if c.AwaitRun == nil {
 		c.AwaitRun = func(context.Context) {}
 	}
@@ -449,6 +452,7 @@ func (l *Poller) commitParts(parts []*event.Listed, began time.Time, current boo
 	steps := make([]func(int64) event.Event, len(parts))
 	for i, e := range parts {
 		steps[i] = func(now int64) event.Event {
+			e.Items = l.config.Listed.withoutReadBack(e.Items)
 			e.NowMillis, e.Elapsed, e.Current = now, l.config.Now().Sub(began), current && l.config.Listed.holdsAll(e.Items)
 			return *e
 		}

@@ -26,6 +26,9 @@ type ListedRecords struct {
 	mu       sync.Mutex
 	records  map[connectors.Key]listedRecord
 	listings []*listing // in progress
+	// readBack has the revision of each row that the core has got as the result of a write, until it is next listed, read
+	// or written. It is nil unless the system is a table.
+	readBack map[connectors.Key]string
 }
 
 // listing is one call of Changes.
@@ -47,6 +50,44 @@ func (l *ListedRecords) Invalidate(key connectors.Key) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.invalidate(key)
+	delete(l.readBack, key)
+}
+
+// maxReadBack limits ListedRecords.readBack, in case the writes are never listed.
+const maxReadBack = 16 << 10
+
+// noteReadBack must be called after Invalidate if the result of a write has its record, which may be nil.
+func (l *ListedRecords) noteReadBack(r *connectors.Record) {
+	if l == nil || r == nil || r.Revision == "" {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.readBack) == maxReadBack {
+		clear(l.readBack)
+	}
+	if l.readBack != nil {
+		l.readBack[r.Key] = r.Revision
+	}
+}
+
+// withoutReadBack returns the items except those whose revisions the core has already got as results of writes.
+func (l *ListedRecords) withoutReadBack(items []connectors.Item) []connectors.Item {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.readBack) == 0 {
+		return items
+	}
+	var news []connectors.Item
+	for _, item := range items {
+		revision, ok := l.readBack[item.Key]
+		if delete(l.readBack, item.Key); ok && item.Revision == revision && item.Deleted == nil && !item.Provisional {
+			delete(l.records, item.Key)
+		} else {
+			news = append(news, item)
+		}
+	}
+	return news
 }
 
 func (l *ListedRecords) invalidate(key connectors.Key) {

@@ -111,7 +111,11 @@ func (l *Writer) Write(ctx context.Context, w effect.Write) (run func() error) {
 	} else if w.Write.Kind == connectors.WriteUpdate && l.blocked.has(w.Intent.Record) {
 		writes = &l.swaps
 	}
-	if batch := writes.Add(&w); batch != nil {
+	batch := writes.Add(&w)
+	for i := 0; w.EndsBatch && i < len(l.writes); i++ {
+		l.writes[i].EndBatch()
+	}
+	if batch != nil {
 		return func() error {
 			return writes.Run(batch, func(all []*effect.Write) error { return l.writeBatch(ctx, all) })
 		}
@@ -276,6 +280,9 @@ func (l *Writer) report(batch []*effect.Write, results []connectors.WriteResult,
 			l.config.Failures.Record(result.Err)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
+		if fault == nil {
+			l.config.Listed.noteReadBack(result.Record)
+		}
 		if i == 0 || !sameKeys(w.Write.Fields, batch[i-1].Write.Fields) || !sameKeys(w.Write.Deltas, batch[i-1].Write.Deltas) {
 			described = describeCalls(calls, &w.Write)
 		}

@@ -253,7 +253,7 @@ func (a *agent) Step(build func(int64) event.Event) error {
 	return nil
 }
 
-func (a *agent) Verify(p crdt.Pact, r *crdt.Register) error { return a.keys.VerifyRegister(p, r, nil) }
+func (a *agent) Verify(p crdt.Pact, r *crdt.Register) error { return a.keys.Verify(p, &r.Op) }
 
 func (a *agent) Incarnation() (uint64, error) { return 1, nil }
 
@@ -380,3 +380,5 @@ func eof(err error) error {
 	}
 	return err
 }
+
+func (*fixture) IsOwnBatch(*crdt.Op) bool { return false }

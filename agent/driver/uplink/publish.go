@@ -28,7 +28,7 @@ const (
 type sentBatch struct {
 	id         uint64
 	pact       crdt.Pact
-	ops        []crdt.OpID
+	ops        []crdt.Op
 	generation uint64
 }
 
@@ -123,10 +123,7 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 		return false, nil
 	}
 	p.nextBatch++
-	s := sentBatch{id: p.nextBatch, pact: pact, generation: generation, ops: make([]crdt.OpID, len(ops))}
-	for i := range ops {
-		s.ops[i] = ops[i].ID()
-	}
+	s := sentBatch{id: p.nextBatch, pact: pact, generation: generation, ops: ops}
 	select {
 	case p.inFlight <- s:
 	case <-ctx.Done():
@@ -284,7 +281,7 @@ func (p *publisher) toEvent(s sentBatch, result *wire.BatchResult) (event.Acked,
 			delayed = cmp.Or(r.Reason, wire.ReasonSeqGap)
 		}
 		acked.Results = append(acked.Results, event.OpResult{
-			Op: s.ops[i], Outcome: event.Outcome(r.Outcome),
+			Op: s.ops[i].ID(), Sent: &s.ops[i], Outcome: event.Outcome(r.Outcome),
 			Reason: string(r.Reason), Offset: r.Offset,
 		})
 	}

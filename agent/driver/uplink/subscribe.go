@@ -1,6 +1,7 @@
 package uplink
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/quota"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -39,40 +41,51 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	if err != nil {
 		return fmt.Errorf("subscribe to %s: %w", pact, markIfHandshakeNeeded(err))
 	}
+	stream.IsOwn = func(op *crdt.Op) bool { return op.Author.Site == l.config.Site && l.config.Store.IsOwnBatch(op) }
 	timeout := time.AfterFunc(idleTimeout, func() { cancel(errFeedTimeout) })
 	defer timeout.Stop()
-	recv := func() (*wire.FeedBatch, error) {
+	recv := func() (verifiedBatch, error) {
 		timeout.Reset(idleTimeout)
 		batch, err := stream.Recv()
 		timeout.Stop() // local processing does not count toward the timeout
 		if err != nil {
-			return nil, fmt.Errorf("subscribe to %s: %w", pact, streamError(ctx, err))
+			return verifiedBatch{}, fmt.Errorf("subscribe to %s: %w", pact, streamError(ctx, err))
 		}
 		l.recordContact()
-		return &batch, nil
+		return l.verifyChunks(pact, &batch), nil
 	}
-	return readAhead(func() { cancel(nil) }, recv, func(batches []*wire.FeedBatch) error {
+	return readAhead(func() { cancel(nil) }, recv, func(batches []verifiedBatch) error {
 		return l.deliverFeedBatch(pact, batches...)
 	})
+}
+
+// verifiedBatch is a batch of the feed, divided into events.
+type verifiedBatch struct {
+	events  []event.FeedBatch // at least one
+	awaited *wire.Entry       // the entry at which addVerified has stopped, or nil
+	full    []quota.Full
 }
 
 // Limits of one feed event, which must fit in a transaction of the agent's store.
 const (
 	chunkEntriesMax = 256
 	chunkBytesMax   = 256 << 10
-	chunkRecordsMax = 128 // each rewrites a row of up to inbox.RecordBytesMax
+	chunkRecordsMax = 64 // each rewrites a row of up to inbox.RecordBytesMax, and its shadows
 )
 
-// chunkLen returns how many of the entries go into the next event.
+// chunkLen returns how many of the entries go into the next event. It divides a signed batch only if that alone exceeds the limits.
 func chunkLen(entries []wire.Entry) int {
-	bytes, records := 0, 0
+	bytes, records, whole := 0, 0, 0
 	for n := range entries {
 		op := &entries[n].Register.Op
 		if n == 0 || op.Key.Record != entries[n-1].Register.Op.Key.Record {
 			records++
 		}
+		if n > 0 && (op.Batch == nil || op.Batch != entries[n-1].Register.Op.Batch) {
+			whole = n
+		}
 		if bytes += wire.OpBytes(op); n > 0 && (n == chunkEntriesMax || bytes > chunkBytesMax || records > chunkRecordsMax) {
-			return n
+			return cmp.Or(whole, n)
 		}
 	}
 	return len(entries)
@@ -81,11 +94,11 @@ func chunkLen(entries []wire.Entry) int {
 // deliverFeedBatch passes consecutive batches to the core in chunks. A batch without entries (a
 // heartbeat) is passed on too, because it has the cursor and the head, which is the feed's newest
 // offset. It returns keyring.ErrNewerVersion if it has stopped before an op that cannot be verified yet.
-func (l *Loop) deliverFeedBatch(pact crdt.Pact, batches ...*wire.FeedBatch) error {
+func (l *Loop) deliverFeedBatch(pact crdt.Pact, batches ...verifiedBatch) error {
 	var events []event.FeedBatch
 	var awaited *wire.Entry
 	for _, batch := range batches {
-		if events, awaited = l.appendChunks(events, pact, batch); awaited != nil {
+		if events, awaited = append(events, batch.events...), batch.awaited; awaited != nil {
 			break
 		}
 	}
@@ -100,12 +113,14 @@ func (l *Loop) deliverFeedBatch(pact crdt.Pact, batches ...*wire.FeedBatch) erro
 	if awaited != nil {
 		return keyring.ErrNewerVersion
 	}
-	l.updateFull(pact, batches[len(batches)-1].Full)
+	l.updateFull(pact, batches[len(batches)-1].full)
 	return nil
 }
 
-// appendChunks appends at least one event for a batch. It stops at an entry that addVerified returns.
-func (l *Loop) appendChunks(events []event.FeedBatch, pact crdt.Pact, batch *wire.FeedBatch) (_ []event.FeedBatch, awaited *wire.Entry) {
+// verifyChunks divides a batch into events and verifies their entries.
+func (l *Loop) verifyChunks(pact crdt.Pact, batch *wire.FeedBatch) verifiedBatch {
+	var events []event.FeedBatch
+	var awaited *wire.Entry
 	for rest := batch.Entries; ; {
 		n := chunkLen(rest)
 		ev := event.FeedBatch{Pact: pact, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
@@ -116,7 +131,7 @@ func (l *Loop) appendChunks(events []event.FeedBatch, pact crdt.Pact, batch *wir
 		}
 		events = append(events, ev)
 		if rest = rest[n:]; len(rest) == 0 || awaited != nil {
-			return events, awaited
+			return verifiedBatch{events, awaited, batch.Full}
 		}
 	}
 }
@@ -127,7 +142,11 @@ func (l *Loop) addVerified(ev *event.FeedBatch, entries []wire.Entry) (awaited *
 	ev.Entries = make([]crdt.Register, 0, len(entries))
 	for i := range entries {
 		r := &entries[i].Register
-		switch err := l.config.Engine.Verify(ev.Pact, r); {
+		var err error
+		if !entries[i].Own {
+			err = l.config.Engine.Verify(ev.Pact, r)
+		}
+		switch {
 		case err == nil:
 			ev.Entries = append(ev.Entries, *r)
 		case errors.Is(err, keyring.ErrNewerVersion):

@@ -45,7 +45,7 @@ func TestLargeFeedBatchIsSplit(t *testing.T) {
 			Offset: crdt.Offset(1000 + i), Register: crdt.Register{Op: crdt.Op{Value: value}},
 		})
 	}
-	if err := l.deliverFeedBatch("p", &batch); err != nil {
+	if err := l.deliverFeedBatch("p", l.verifyChunks("p", &batch)); err != nil {
 		t.Fatal(err)
 	}
 	total := 0
@@ -67,7 +67,7 @@ func TestLargeFeedBatchIsSplit(t *testing.T) {
 		t.Errorf("%d entries in %d chunks", total, len(engine.events))
 	}
 	engine.events = nil
-	if err := l.deliverFeedBatch("p", &wire.FeedBatch{Cursor: batch.Cursor, Head: 3001}); err != nil || len(engine.events) != 1 {
+	if err := l.deliverFeedBatch("p", l.verifyChunks("p", &wire.FeedBatch{Cursor: batch.Cursor, Head: 3001})); err != nil || len(engine.events) != 1 {
 		t.Errorf("a heartbeat caused %d events, %v", len(engine.events), err)
 	}
 }

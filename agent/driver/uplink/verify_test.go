@@ -21,7 +21,7 @@ func TestHostileHistory(t *testing.T) {
 	ops[0].Key.Pact = helpdesk
 	self := identity.Agent{Site: ops[0].Author.Site, Name: ops[0].Author.Agent}
 	keys := keyring.New(keyringtest.Keys(&pact.Pact{Name: helpdesk, Version: 1}, self, []identity.Agent{self}, 0))
-	if err := keys.Sign(helpdesk, ops, nil); err != nil {
+	if err := keys.Sign(helpdesk, crdt.Pointers(ops)); err != nil {
 		t.Fatal(err)
 	}
 	genuine, forged := ops[0], ops[0]

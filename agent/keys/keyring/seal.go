@@ -160,11 +160,31 @@ func (k *Keyring) open(op *crdt.Op) (value.Value, error) {
 	if c == nil {
 		return crdt.OpenPlain(op.Value)
 	}
+	if op.Opened != nil {
+		return value.Decode(op.Opened.Value)
+	}
 	v, err := c.Open(op)
 	if errors.Is(err, seal.ErrForged) {
 		return value.Value{}, fmt.Errorf("%w: it was modified or belongs to another change", ErrForged)
 	}
 	return v, err
+}
+
+// Opened returns the value for op.Opened. It is nil unless one of the pact's keys opens the envelope.
+func (k *Keyring) Opened(op *crdt.Op) *crdt.Opened {
+	id, err := seal.KeyID(op.Value)
+	if err != nil || len(id) == 0 {
+		return nil
+	}
+	c, err := k.cipherFor(op, id)
+	if err != nil {
+		return nil
+	}
+	v, err := c.Open(op)
+	if err != nil {
+		return nil
+	}
+	return &crdt.Opened{Value: v.Append(nil), EnvelopeBytes: len(op.Value)}
 }
 
 // LacksKey reports whether Open would return ErrKeyMissing. It decrypts nothing unless op IsWithheld.

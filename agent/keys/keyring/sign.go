@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 )
 
 // Errors of Verify, to be matched with errors.Is.
@@ -20,9 +19,9 @@ var (
 	ErrForeignEntry = errors.New("the op changes an entry of another site")
 )
 
-// Sign sets the proof of authorship of each op, which must be complete. cache may be nil.
-// Sign fails if the keyring does not have the pact. A nil keyring signs nothing.
-func (k *Keyring) Sign(name crdt.Pact, ops []crdt.Op, cache *sign.Cache) error {
+// Sign calls [crdt.Sign] for complete ops.
+// It fails if the keyring does not have the pact. A nil keyring signs nothing.
+func (k *Keyring) Sign(name crdt.Pact, ops []*crdt.Op) error {
 	if k == nil {
 		return nil
 	}
@@ -30,32 +29,22 @@ func (k *Keyring) Sign(name crdt.Pact, ops []crdt.Op, cache *sign.Cache) error {
 	if p == nil {
 		return fmt.Errorf("sign ops: the keyring has no keys of pact %s", name)
 	}
-	return sign.Sign(p.Signer, p.ID, ops, cache)
+	return crdt.Sign(p.Signer, p.ID, ops)
 }
 
 // Verify checks that op belongs to the named pact, and is signed with the key that the op's version
-// of the pact lists for its author. A conflict record is verified by the op inside it. cache may be
-// nil. The error wraps ErrNewerVersion, ErrUnverified or ErrForeignEntry. A nil keyring accepts every
+// of the pact lists for its author. A conflict record is verified by the op inside it.
+// The error wraps ErrNewerVersion, ErrUnverified or ErrForeignEntry. A nil keyring accepts every
 // op.
 //
 // The key may since have been removed from the pact; see RetiredIn.
-func (k *Keyring) Verify(name crdt.Pact, op *crdt.Op, cache *sign.Cache) error {
-	return k.VerifyRegister(name, &crdt.Register{Op: *op, Digest: op.Digest()}, cache)
-}
-
-// VerifyRegister is like Verify, but does not hash the op again. r.Digest must have been computed
-// by this process.
-func (k *Keyring) VerifyRegister(name crdt.Pact, r *crdt.Register, cache *sign.Cache) error {
+func (k *Keyring) Verify(name crdt.Pact, op *crdt.Op) error {
 	if k == nil {
 		return nil
 	}
-	op, err := sign.Authored(&r.Op)
+	op, err := crdt.Authored(op)
 	if err != nil {
 		return fmt.Errorf("%w: its conflict record is malformed", ErrUnverified)
-	}
-	digest := r.Digest
-	if op != &r.Op {
-		digest = op.Digest()
 	}
 	p := k.pacts[name]
 	switch {
@@ -68,7 +57,7 @@ func (k *Keyring) VerifyRegister(name crdt.Pact, r *crdt.Register, cache *sign.C
 	if author == nil {
 		return fmt.Errorf("%w: version %d of the pact lists no key for that agent", ErrUnverified, op.PactVersion)
 	}
-	if err := sign.VerifyDigest(author.Key, p.ID, op, digest, cache); err != nil {
+	if err := crdt.Verify(author.Key, p.ID, op); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnverified, err)
 	}
 	if p.Terms.IsForeignEntryOp(op) {

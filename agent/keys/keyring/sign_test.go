@@ -9,7 +9,6 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/identity"
 )
@@ -62,28 +61,28 @@ func TestHostileAuthors(t *testing.T) {
 		if tc.change != nil {
 			tc.change(&ops[0])
 		}
-		if err := sign.Sign(key(tc.key), id, ops, nil); err != nil {
+		if err := crdt.Sign(key(tc.key), id, crdt.Pointers(ops)); err != nil {
 			t.Fatal(err)
 		}
 		r := crdt.NewRegister(ops[0], crdt.Position{})
 		conflict := crdt.NewConflict(&r, &r)
 		record := conflict.Op()
 		for _, op := range []*crdt.Op{&r.Op, &record} {
-			if err := k.Verify("ops", op, nil); !errors.Is(err, tc.want) {
+			if err := k.Verify("ops", op); !errors.Is(err, tc.want) {
 				t.Errorf("%s, %s: got %v, want %v", name, op.Key.Field, err, tc.want)
 			}
 		}
 		if got := k.RetiredIn(&r.Op); tc.want == nil && got != tc.retired {
 			t.Errorf("%s: retired in version %d, want %d", name, got, tc.retired)
 		}
-		if record.Stamp += 2; !errors.Is(k.Verify("ops", &record, nil), keyring.ErrUnverified) {
+		if record.Stamp += 2; !errors.Is(k.Verify("ops", &record), keyring.ErrUnverified) {
 			t.Errorf("%s: a conflict record with another stamp verifies", name)
 		}
 	}
 	if got := k.ListedSince("ops", crdt.Author{Site: "globex", Agent: "main"}); got != 3 {
 		t.Errorf("the key of globex is listed since version %d, want 3", got)
 	}
-	if err := k.Sign("bugs", nil, nil); err == nil {
+	if err := k.Sign("bugs", nil); err == nil {
 		t.Error("signed for an unknown pact")
 	}
 }

@@ -55,21 +55,31 @@ func updateBucket(tx store.Tx, old, r *crdt.Register) error {
 	if row.Row == nil {
 		row.Row = new([NumBuckets]Bucket)
 	}
-	b := &row.Row[index]
+	row.Row[index].replace(old, r)
+	return row.Save()
+}
+
+func (b *Bucket) replace(old, r *crdt.Register) {
 	if !old.IsZero() {
 		b.Ops.Remove(old.Digest)
 	}
 	b.Ops.Add(r.Digest)
+	b.Stamps.add(StampSum{Low: uint64(r.Op.Stamp - old.Op.Stamp)})
+}
+
+func (s *StampSum) add(o StampSum) {
 	var carry uint64
-	b.Stamps.Low, carry = bits.Add64(b.Stamps.Low, uint64(r.Op.Stamp-old.Op.Stamp), 0)
-	b.Stamps.High += carry
-	return row.Save()
+	s.Low, carry = bits.Add64(s.Low, o.Low, 0)
+	s.High += o.High + carry
 }
 
 var buckets = table.Convert(table.Buckets, encodeBuckets, decodeBuckets).Buffered()
 
 func encodeBuckets(all *[NumBuckets]Bucket) *agentv1.Buckets {
 	return &agentv1.Buckets{Buckets: table.Map(all[:], func(b Bucket) *agentv1.Bucket {
+		if b == (Bucket{}) {
+			return new(agentv1.Bucket)
+		}
 		ops := b.Ops.Bytes()
 		return &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low}
 	})}
@@ -83,7 +93,9 @@ func decodeBuckets(d *table.Decoder, m *agentv1.Buckets) *[NumBuckets]Bucket {
 	}
 	for i, b := range m.Buckets {
 		var ops [crdt.MultisetBytes]byte
-		d.Fixed(ops[:], b.Ops)
+		if b.Ops != nil {
+			d.Fixed(ops[:], b.Ops)
+		}
 		all[i] = Bucket{Ops: crdt.MultisetFrom(ops), Stamps: StampSum{High: b.StampsHigh, Low: b.StampsLow}}
 	}
 	return all

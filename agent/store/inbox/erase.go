@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/quota"
 )
 
 // tombstoneWeight is added to StampSum.High for an erased record. It exceeds the stamps that the
@@ -15,7 +14,7 @@ import (
 const tombstoneWeight = 1 << 32
 
 // Erased reports whether the record has a tombstone; see [crdt.TombstoneField].
-func (r Record) Erased() bool { return r.cell.Row.erased }
+func (r Record) Erased() bool { return r.erased }
 
 // erase marks the record as erased, and removes the registers that do not survive that. The caller
 // must save the row.
@@ -25,25 +24,25 @@ func (r Record) erase(record crdt.Key, usage *Usage) error {
 		return err
 	}
 	index, _ := BucketOf(record)
-	bucket, row := &all[index], &r.cell.Row
+	bucket := &all[index]
 	bucket.Stamps.High += tombstoneWeight
-	err = row.walk(r.tx, record.Sibling(""), func(old *crdt.Register) error {
+	err = r.walkWhole(record.Sibling(""), func(old *crdt.Register) error {
 		if old.Op.Key.Field.SurvivesErasure() {
 			return nil
 		}
-		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op)
+		usage.replace(old, new(crdt.Register))
 		bucket.Ops.Remove(old.Digest)
 		var borrow uint64
 		bucket.Stamps.Low, borrow = bits.Sub64(bucket.Stamps.Low, uint64(old.Op.Stamp), 0)
 		bucket.Stamps.High -= borrow
-		_, inline := row.index(old.Op.Key.Field)
+		_, inline := r.index(old.Op.Key.Field)
 		return deleteRowsOf(r.tx, &old.Op, !inline)
 	})
 	if err != nil {
 		return err
 	}
-	row.registers = slices.DeleteFunc(row.registers, func(old crdt.Register) bool { return !old.Op.Key.Field.SurvivesErasure() })
-	row.erased = true
+	r.registers = slices.DeleteFunc(r.registers, func(old version) bool { return !old.Op.Key.Field.SurvivesErasure() })
+	r.erased = true
 	if err := DeleteKeyWait(r.tx, record.Sibling(crdt.FieldLifecycle), DisclosureKeyID); err != nil {
 		return err
 	}

@@ -1,5 +1,6 @@
 // Package inbox stores the state that an agent has received from the hub: the position in each
-// pact's feed and the newest version of every register. Its functions operate on a [store.Tx] and
+// pact's feed, a log of the signed batches, and for each record a row with the newest version of every register. That
+// row also holds the record's shadows and its positions in the outbox, for the packages shadow and outbox. Its functions operate on a [store.Tx] and
 // make no sync decisions.
 //
 // Within agent, it may import keys/..., store and table.
@@ -9,7 +10,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/quota"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -103,45 +103,81 @@ func Pacts(tx store.Tx) (pacts []crdt.Pact, err error) {
 // PutFeed stores the position in a pact's feed.
 func PutFeed(tx store.Tx, pact crdt.Pact, f Feed) error { return feeds.At(string(pact)).Put(tx, f) }
 
-// Put calls [Record.Put] for r's record, without counting its usage.
+// Receiver stores registers from the feed of one pact within one transaction. Call Close after the last.
+type Receiver struct {
+	Usage
+	tx   store.Tx
+	pact crdt.Pact
+	rows map[*crdt.Batch]loggedBatch // the row of the log for the ops of each batch, or for the unsigned ones
+}
+
+// NewReceiver returns a Receiver with the stored usage of a pact.
+func NewReceiver(tx store.Tx, pact crdt.Pact) (*Receiver, error) {
+	usage, err := GetUsage(tx, pact)
+	return &Receiver{Usage: usage, tx: tx, pact: pact, rows: map[*crdt.Batch]loggedBatch{}}, err
+}
+
+// Close stores the usage.
+func (rc *Receiver) Close() error { return PutUsage(rc.tx, rc.pact, rc.Usage) }
+
+// Put is like [Receiver.Put] for a single register.
 func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 	rec, err := OpenRecord(tx, &r.Op.Key)
 	if err != nil {
 		return false, err
 	}
-	return rec.Put(r, new(crdt.Register), new(Usage))
+	rc, err := NewReceiver(tx, r.Op.Key.Pact)
+	if err != nil {
+		return false, err
+	}
+	if changed, err = rc.Put(rec, r, new(crdt.Register), 0); err != nil {
+		return false, err
+	}
+	return changed, rc.Close()
 }
 
-// Put merges next into the stored register with crdt.Join and reports whether the version changed. It
-// sets old, which must be zero, to the previous version. It also updates usage, which
-// the caller must store. A tombstone, which the caller must have validated, erases the record.
-func (r Record) Put(next, old *crdt.Register, usage *Usage) (changed bool, err error) {
+// Put merges next into its register of r with crdt.Join and reports whether the version changed. It sets old, which must be zero,
+// to the previous version. position is that of next in the outbox, or 0. A tombstone, which the caller must have validated,
+// erases the record.
+func (rc *Receiver) Put(r Record, next, old *crdt.Register, position uint64) (changed bool, err error) {
 	key := &next.Op.Key
 	if r.Erased() && !key.Field.SurvivesErasure() {
 		return false, nil
 	}
 	if !r.Erased() && key.Field.IsTombstone() {
-		if err := r.erase(*key, usage); err != nil {
+		if err := r.erase(*key, &rc.Usage); err != nil {
 			return false, err
 		}
 	}
-	if err := r.Register(key, old); err != nil {
+	found, err := r.find(key)
+	if err != nil {
 		return false, err
 	}
-	existed := !old.IsZero()
+	existed, v := found != nil, version{Register: *next, batch: position / PageSize}
+	if existed {
+		*old = found.Register
+	}
 	if existed && (crdt.Join(old, next) == old || next.Compare(old) == 0 && next.Origin == old.Origin) {
 		return false, nil
 	}
-	if changed = !existed || next.Compare(old) != 0; existed {
-		usage.Of(old.Op.Author.Site).Bytes -= quota.Size(&old.Op)
+	switch changed = !existed || next.Compare(old) != 0; {
+	case !changed:
+		v.batch = found.batch
+	case position == 0:
+		if v.batch, err = rc.appendToLog(&next.Op); err != nil {
+			return false, err
+		}
 	}
-	usage.Of(next.Op.Author.Site).Bytes += quota.Size(&next.Op)
-	if err := r.cell.Row.put(r.tx, next, existed); err != nil {
+	if err := r.cancelEchoes(key.Pact, func(*version) bool { return true }); err != nil {
 		return false, err
 	}
-	if err := r.cell.Save(); err != nil || !changed {
+	if err := r.put(&v, existed); err != nil {
 		return false, err
 	}
+	if err := r.save(); err != nil || !changed {
+		return false, err
+	}
+	rc.replace(old, next)
 	return true, updateIndexes(r.tx, old, next)
 }
 

@@ -117,11 +117,13 @@ func TestChildren(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	storetest.CheckRows(t, feeds, feed())
 	r := register(5, 7)
-	r.Op = sign(t, r.Op)[0]
-	row := recordRow{registers: []crdt.Register{r}}
-	storetest.CheckRows(t, spilled, row)
-	row.spilled = true
-	storetest.CheckRows(t, records, row)
+	r.Op.Key = crdt.Key{Field: r.Op.Key.Field} // the row's key has the rest
+	opened := version{Register: r, batch: 3, position: 800}
+	opened.Op.Opened, opened.Op.Base.Origin.Offset = &crdt.Opened{Value: []byte{1}, EnvelopeBytes: 90}, 4
+	storetest.CheckRows(t, spilled, &registerSet{registers: []version{{Register: r, batch: 2}}, expected: []version{opened}, pending: []uint64{800}, spilled: true, erased: true})
+	storetest.CheckRows(t, records, recordRow{encoded: []byte{0}})
+	storetest.CheckRows(t, echoes, echo{origin: r.Origin})
+	storetest.CheckRows(t, echoes, echo{buckets: &[NumBuckets]Bucket{3: {Stamps: StampSum{Low: 1}}}, usage: Usage{garbage: 5}, signature: []byte{1}})
 }
 
 // A bucket depends only on the newest versions, not on their order or on the versions they replaced.
@@ -158,6 +160,10 @@ func TestBucketsSummarizeTheNewestVersions(t *testing.T) {
 	schema := new(agentv1.Buckets)
 	for _, b := range want {
 		ops := b.Ops.Bytes()
+		if b == (Bucket{}) {
+			schema.Buckets = append(schema.Buckets, new(agentv1.Bucket))
+			continue
+		}
 		schema.Buckets = append(schema.Buckets, &agentv1.Bucket{Ops: ops[:], StampsHigh: b.Stamps.High, StampsLow: b.Stamps.Low})
 	}
 	storetest.CheckSchema(t, buckets, &want, table.Buckets, schema)

@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -9,16 +10,34 @@ import (
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
+// naturalKeys has the first record of each natural key. Most have only one, and a row is much cheaper to read than a range.
+var naturalKeys = table.NaturalKeys.Buffered()
+
 // IndexNaturalKey records that a record has a natural key, given as its natural ID (crdt.IDKey.NaturalID). Index
 // entries are never removed, so callers must check the record's current key.
 func IndexNaturalKey(tx store.Tx, pact crdt.Pact, natural, record crdt.RecordID) error {
-	return table.NaturalKeys.At(string(pact), table.ID(natural), table.ID(record)).Put(tx, nil)
+	row := naturalKeys.At(string(pact), table.ID(natural))
+	switch first, ok, err := row.Get(tx); {
+	case err != nil || first == record:
+		return err
+	case !ok:
+		return row.Put(tx, record)
+	}
+	return table.SharedKeys.At(string(pact), table.ID(natural), table.ID(record)).Put(tx, nil)
 }
 
 // ByNaturalKey returns the records that have or once had a natural key, ordered by ID. It may
 // leave out the record whose ID is natural.
 func ByNaturalKey(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
-	return table.NaturalKeys.Range(string(pact), table.ID(natural)).IDs(tx)
+	ids, err := table.SharedKeys.Range(string(pact), table.ID(natural)).IDs(tx)
+	if err != nil {
+		return nil, err
+	}
+	first, ok, err := naturalKeys.At(string(pact), table.ID(natural)).Get(tx)
+	if i, found := slices.BinarySearchFunc(ids, first, func(a, b crdt.RecordID) int { return bytes.Compare(a[:], b[:]) }); ok && !found {
+		ids = slices.Insert(ids, i, first)
+	}
+	return ids, err
 }
 
 // SetKeyFields stores the fields of a pact's natural key and reports whether they changed. If so,

@@ -3,7 +3,7 @@ package inbox
 import (
 	"bytes"
 	"crypto/ed25519"
-	"fmt"
+	"errors"
 	"maps"
 	"reflect"
 	"slices"
@@ -15,44 +15,15 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	signing "github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// sign signs ops as one tree, and returns them.
+// sign signs ops together, and returns them.
 func sign(t rapid.TB, ops ...crdt.Op) []crdt.Op {
-	if err := signing.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops, nil); err != nil {
+	if err := crdt.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, crdt.Pointers(ops)); err != nil {
 		t.Fatal(err)
 	}
 	return ops
-}
-
-// The ops of a new record share their proof, and replaced ops leave nothing behind.
-func TestRowIsCompact(t *testing.T) {
-	const fields = 8
-	err := store.NewMemory().Update(func(tx store.Tx) error {
-		for round := range 20 {
-			ops := make([]crdt.Op, crdt.ChangeOpsMax)
-			for i := range ops {
-				ops[i] = register(crdt.Stamp(round+1), 0).Op
-				ops[i].Key.Field, ops[i].Author.Incarnation, ops[i].Seq = crdt.Field(fmt.Sprint("f", i)), uint64(round+1), crdt.Seq(i+1)
-			}
-			whole := 0
-			for _, op := range sign(t, ops...)[:fields] {
-				if _, err := Put(tx, new(crdt.NewRegister(op, crdt.Position{}))); err != nil {
-					return err
-				}
-				whole += len(crdt.EncodeOp(&op))
-			}
-			if row, _, err := tx.Get(rowOf(&ops[0].Key).Key()); err != nil || len(row) > whole/2 {
-				t.Fatalf("round %d: ops of %d bytes take %d (%v)", round, whole, len(row), err)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // Every register is restored exactly. Whether it is spilled affects no result. The model maps positions to registers.
@@ -88,18 +59,23 @@ func TestRegistersMatchModel(t *testing.T) {
 			}
 			positions := slices.Sorted(maps.Keys(model))
 			for _, want := range model {
-				if got, err := Register(tx, want.Op.Key); err != nil || !reflect.DeepEqual(got, want) {
+				signed, err := Signed(tx, want.Op.Key)
+				if err != nil || signed.Origin != want.Origin || !bytes.Equal(crdt.EncodeOp(&signed.Op), crdt.EncodeOp(&want.Op)) {
+					t.Fatalf("Signed = %+v, %v, want %+v", signed, err, want)
+				}
+				got, err := Register(tx, want.Op.Key)
+				if got.Op.Batch, want.Op.Batch = nil, nil; err != nil || !reflect.DeepEqual(got, want) {
 					t.Fatalf("Register = %+v, %v, want %+v", got, err, want)
 				}
 				if row, _, err := tx.Get(rowOf(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)
 				}
 			}
+			if n, err := Count(tx, "ops", nil); err != nil || int(n) != len(positions) {
+				t.Fatalf("Count = %d, %v, want %d", n, err, len(positions))
+			}
 			var from []byte
 			for limit := rapid.IntRange(1, 9).Draw(t, "limit"); len(positions) > 0; {
-				if n, err := Count(tx, "ops", from); err != nil || int(n) != len(positions) {
-					t.Fatalf("Count = %d, %v, want %d", n, err, len(positions))
-				}
 				visited := 0
 				err := Scan(tx, "ops", from, func(at []byte, r crdt.Register) error {
 					if len(positions) == 0 || string(at) != positions[0] || r.Digest != model[string(at)].Digest {
@@ -122,4 +98,49 @@ func TestRegistersMatchModel(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
+}
+
+// Under endless edits, the log keeps every current op verifiable, and little else.
+func TestLogStaysBounded(t *testing.T) {
+	const records, rounds = 64, 400
+	db, key := store.NewMemory(), ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	for round := range rounds {
+		ops := make([]crdt.Op, 8)
+		for i := range ops {
+			ops[i] = register(crdt.Stamp(round+1), 0).Op
+			ops[i].Key.Record, ops[i].Seq = crdt.RecordID{1, byte((round*len(ops) + i) % records)}, crdt.Seq(round*len(ops)+i+1)
+			ops[i].Value = crdt.Plain(value.Text(strings.Repeat("x", 500)))
+		}
+		ops[0].Key.Record[2] = byte(round % 50) // keeps a part of some batches alive
+		err := db.Update(func(tx store.Tx) (err error) {
+			for _, op := range sign(t, ops...) {
+				_, putErr := Put(tx, new(crdt.NewRegister(op, crdt.Position{})))
+				err = errors.Join(err, putErr)
+			}
+			for more := true; more && err == nil; {
+				more, err = Prune(tx, "ops", nil)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	err := db.View(func(tx store.Tx) error {
+		logged, current := 0, 0
+		err := batches.Range("ops").Scan(tx, func(_ table.Key, ops []*crdt.Op) error { logged += len(ops); return nil })
+		err = errors.Join(err, ScanSigned(tx, "ops", nil, func(_ []byte, r crdt.Register) error {
+			current++
+			return crdt.Verify(key.Public().(ed25519.PublicKey), [32]byte{}, &r.Op)
+		}))
+		all := 0
+		err = errors.Join(err, Scan(tx, "ops", nil, func([]byte, crdt.Register) error { all++; return nil }))
+		if current != all || logged > current+garbageBytesMin/500 {
+			t.Errorf("the log has %d ops, and %d of the %d current ones", logged, current, all)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }

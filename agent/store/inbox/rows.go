@@ -1,10 +1,8 @@
 package inbox
 
 import (
-	"cmp"
 	"reflect"
 	"slices"
-	"sync"
 
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -13,8 +11,8 @@ import (
 
 var (
 	feeds   = table.Convert(table.Feeds, encodeFeed, decodeFeed).Buffered()
-	records = table.Convert(table.Records, encodeRecord, decodeRecord).Retained(4 << 20)
-	spilled = table.Convert(table.Registers, encodeRecord, decodeSpilled)
+	records = table.Convert(table.Records, encodeRecord, decodeRecord).Buffered()
+	spilled = table.Convert(table.Registers, encodeRegisters, decodeRegisters) // also encodes a part of a record's row
 )
 
 // keyParts returns the key parts of a register. The first three identify its record.
@@ -22,88 +20,77 @@ func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
 }
 
-// stackRegisters is the number of registers up to which the temporary lists of a row need no allocation.
-const stackRegisters = 48
+func encodeRecord(r recordRow) *agentv1.Record {
+	if r.encoded == nil && r.decoded != nil {
+		r.encoded, _ = spilled.Encode(r.decoded) // it has no field that can be invalid
+	}
+	return &agentv1.Record{Registers: r.encoded, Copies: r.copies}
+}
 
-func encodeRecord(r recordRow) *agentv1.RecordRegisters {
-	inOrder := make([]*crdt.Register, 0, stackRegisters) // the ops of each change become adjacent
-	for i := range r.registers {
-		inOrder = append(inOrder, &r.registers[i])
-	}
-	slices.SortStableFunc(inOrder, func(a, b *crdt.Register) int {
-		if a.Op.Author != b.Op.Author {
-			return a.Op.Author.Compare(b.Op.Author)
+func decodeRecord(_ *table.Decoder, m *agentv1.Record) recordRow {
+	return recordRow{encoded: m.Registers, copies: m.Copies}
+}
+
+// source is the part of a version that an agentv1.RecordRegisters_Source holds.
+type source struct {
+	author               crdt.Author
+	pactVersion, binding uint32
+	evidence             crdt.Evidence
+	stamp                crdt.Stamp
+	epoch                crdt.Epoch
+	batch                uint64
+}
+
+func encodeRegisters(r *registerSet) *agentv1.RecordRegisters {
+	all := make([]agentv1.RecordRegisters_Register, len(r.registers)+len(r.expected))
+	m := &agentv1.RecordRegisters{Registers: make([]*agentv1.RecordRegisters_Register, 0, len(all)), Pending: r.pending, Spilled: r.spilled, Erased: r.erased}
+	sources := make([]source, 0, 8)
+	for _, list := range [][]version{r.registers, r.expected} {
+		for i := range list {
+			v, op, out := &list[i], &list[i].Op, &all[len(m.Registers)]
+			s := source{op.Author, op.PactVersion, op.Binding, op.Evidence, op.Stamp, v.Origin.Epoch, v.batch}
+			number := slices.Index(sources, s)
+			if number < 0 {
+				number, sources = len(sources), append(sources, s)
+				m.Sources = append(m.Sources, &agentv1.RecordRegisters_Source{
+					Site: string(s.author.Site), Agent: string(s.author.Agent), Incarnation: s.author.Incarnation, PactVersion: s.pactVersion, Binding: s.binding,
+					EvidenceClass: uint32(s.evidence.Class), UncertaintyMs: s.evidence.UncertaintyMillis, Stamp: uint64(s.stamp), OriginEpoch: uint64(s.epoch), Batch: s.batch,
+				})
+			}
+			out.Field, out.Source, out.Seq, out.OriginOffset = string(op.Key.Field), uint32(number), uint64(op.Seq), uint64(v.Origin.Offset)
+			out.Digest, out.Envelope, out.Base, out.Position = v.Digest[:], op.Value, crdt.EncodeBase(op.Base), v.position
+			if op.Opened != nil {
+				out.Opened, out.EnvelopeBytes = op.Opened.Value, uint32(op.Opened.EnvelopeBytes)
+			}
+			m.Registers = append(m.Registers, out)
 		}
-		return cmp.Compare(a.Op.Seq, b.Op.Seq)
-	})
-	m := &agentv1.RecordRegisters{Spilled: r.spilled, Erased: r.erased}
-	ops := make([]*crdt.Op, 0, stackRegisters)
-	var expected crdt.Position
-	for i, next := range inOrder {
-		if ops = append(ops, &next.Op); i > 0 && next.Origin == expected {
-			m.Origins[len(m.Origins)-1].Following++
-		} else {
-			m.Origins = append(m.Origins, &agentv1.RecordRegisters_Origins{Epoch: uint64(next.Origin.Epoch), Offset: uint64(next.Origin.Offset)})
-		}
-		expected = crdt.Position{Epoch: next.Origin.Epoch, Offset: next.Origin.Offset + 1}
 	}
-	m.Changes = crdt.AppendChangesOf(make([]byte, 0, r.size()), ops)
 	return m
 }
 
-// opBuffers holds lists of zero ops for decodeRecord.
-var opBuffers = sync.Pool{New: func() any { return new([]crdt.Op) }}
-
-func decodeRecord(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {
-	buffer := opBuffers.Get().(*[]crdt.Op)
-	ops := d.AppendOps((*buffer)[:0], m.Changes)
-	r := recordRow{registers: toRegisters(ops, decodeOrigins(d, m.Origins, len(ops))), spilled: m.Spilled, erased: m.Erased}
-	clear(ops)
-	*buffer = ops
-	opBuffers.Put(buffer)
-	return r
-}
-
-// decodeOrigins returns the origins of n registers, or nil if runs has another number of them.
-func decodeOrigins(d *table.Decoder, runs []*agentv1.RecordRegisters_Origins, n int) []crdt.Position {
-	origins := make([]crdt.Position, 0, n)
-	for _, run := range runs {
-		if int(run.Following) >= n-len(origins) {
-			d.Fail("more origins than registers")
-			return nil
+// decodeRegisters leaves out the record's key, which the message lacks; see registerSet.setKey.
+func decodeRegisters(d *table.Decoder, m *agentv1.RecordRegisters) *registerSet {
+	all, opened, received := make([]version, len(m.Registers)), make([]crdt.Opened, len(m.Registers)), 0
+	for i, in := range m.Registers {
+		if int(in.Source) >= len(m.Sources) {
+			d.Fail("unknown source of a register")
+			break
 		}
-		for i := range 1 + uint64(run.Following) {
-			origins = append(origins, crdt.Position{Epoch: crdt.Epoch(run.Epoch), Offset: crdt.Offset(run.Offset + i)})
+		v, op, s := &all[i], &all[i].Op, m.Sources[in.Source]
+		op.Author = crdt.Author{Site: crdt.Site(s.Site), Agent: crdt.AgentName(s.Agent), Incarnation: s.Incarnation}
+		op.Key.Field, op.Seq, op.Stamp, op.Value = crdt.Field(in.Field), crdt.Seq(in.Seq), crdt.Stamp(s.Stamp), in.Envelope
+		op.PactVersion, op.Binding, op.Base = s.PactVersion, s.Binding, crdt.DecodeBase(in.Base)
+		op.Evidence = crdt.Evidence{Class: crdt.EvidenceClass(s.EvidenceClass), UncertaintyMillis: s.UncertaintyMs}
+		if in.Opened != nil {
+			opened[i], op.Opened = crdt.Opened{Value: in.Opened, EnvelopeBytes: int(in.EnvelopeBytes)}, &opened[i]
+		}
+		d.Fixed(v.Digest[:], in.Digest)
+		v.Origin, v.batch, v.position = crdt.Position{Epoch: crdt.Epoch(s.OriginEpoch), Offset: crdt.Offset(in.OriginOffset)}, s.Batch, in.Position
+		if v.position == 0 {
+			received++
 		}
 	}
-	if len(origins) < n {
-		d.Fail("fewer origins than registers")
-		return nil
-	}
-	return origins
-}
-
-// toRegisters returns a register for each origin and the decoded op with the same index, ordered by
-// compareFields. It sorts the indexes, because registers are expensive to move.
-func toRegisters(ops []crdt.Op, origins []crdt.Position) []crdt.Register {
-	order := make([]int, 0, stackRegisters)
-	for i := range origins {
-		order = append(order, i)
-	}
-	slices.SortFunc(order, func(a, b int) int { return compareFields(ops[a].Key.Field, ops[b].Key.Field) })
-	registers := make([]crdt.Register, len(order), len(order)+1)
-	for at, i := range order {
-		registers[at] = crdt.DecodedRegister(&ops[i], origins[i])
-	}
-	return registers
-}
-
-func decodeSpilled(d *table.Decoder, m *agentv1.RecordRegisters) recordRow {
-	r := decodeRecord(d, m)
-	if len(r.registers) != 1 {
-		d.Fail("the row of a spilled register has none or several")
-	}
-	return r
+	return &registerSet{registers: all[:received:received], expected: all[received:], pending: m.Pending, spilled: m.Spilled, erased: m.Erased}
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {

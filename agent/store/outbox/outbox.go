@@ -4,10 +4,11 @@
 // makes sync decisions.
 //
 // An op is immutable once it has a sequence number, because the hub may already have it under that
-// ID. To change an op, the agent reissues it as a new op at the end. Only its proof is added later,
-// by [Outbox.SignNew] in the same transaction.
+// ID. To change an op, the agent reissues it as a new op at the end. It is signed later in the same
+// transaction, by [Outbox.SignNew]. The signed batches are in the log of package inbox, where they stay when the feed
+// has returned them.
 //
-// Within agent, it may import store and table.
+// Within agent, it may import inbox, store and table.
 package outbox
 
 import (
@@ -17,14 +18,14 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // State is the bookkeeping of one pact's outbox.
 type State struct {
-	Next uint64 // position of the next entry, starting at 1
+	Next uint64 // position of the next entry; positions ascend, but with gaps
 	// Author and Seq identify the newest op ever appended.
 	Author crdt.Author
 	Seq    crdt.Seq
@@ -36,7 +37,6 @@ type State struct {
 	FirstUnsigned uint64
 	// No entry precedes the position first, and no unacknowledged one precedes firstUnacked.
 	first, firstUnacked uint64
-	indexed             uint64 // entries that have no tag; see index.go
 	appliedFrom         uint64 // Entry.Applied is outdated before this position
 }
 
@@ -76,11 +76,12 @@ var ErrAuthor = errors.New("outbox: author is older than the newest op")
 // Outbox is the outbox of one pact within one transaction. Several can be in use at once only if that
 // is a [table.Buffer].
 type Outbox struct {
-	tx       store.Tx
-	pact     crdt.Pact
-	stateRow *table.Cell[State]
-	state    *State // in stateRow
-	page     openPage
+	tx         store.Tx
+	pact       crdt.Pact
+	stateRow   *table.Cell[State]
+	state      *State             // in stateRow
+	page       *table.Cell[*page] // the one that was used last, or nil
+	pageNumber uint64
 }
 
 // Open returns the outbox of a pact.
@@ -89,7 +90,7 @@ func Open(tx store.Tx, pact crdt.Pact) (*Outbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	row.Row.Next = max(row.Row.Next, 1)
+	row.Row.Next = max(row.Row.Next, pageSize)
 	return &Outbox{tx: tx, pact: pact, stateRow: row, state: &row.Row}, nil
 }
 
@@ -102,131 +103,155 @@ func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 		if !s.Author.IsZero() && op.Author.Compare(s.Author) < 0 {
 			return nil, fmt.Errorf("%w: %s, newest %s", ErrAuthor, op.Author, s.Author)
 		}
-		if err := authorRow(o.pact, op.Author).Put(o.tx, &agentv1.OutboxAuthor{FirstPosition: s.Next}); err != nil {
-			return nil, err
-		}
 		seq = 1
 	}
-	at, err := o.newSlot()
+	e := &Entry{Op: *op, SinceMillis: nowMillis, After: s.Last}
+	if e.Op.Seq, e.Op.Batch, e.Op.Opened = seq, nil, nil; finish != nil {
+		if err := finish(&e.Op); err != nil {
+			return nil, err
+		}
+	}
+	if err := e.Op.Validate(); err != nil {
+		return nil, fmt.Errorf("outbox: %w", err)
+	}
+	if err := o.addToPage(e); err != nil {
+		return nil, err
+	}
+	s.Next, s.Len, s.Author, s.Seq, s.Last = e.Position+1, s.Len+1, op.Author, seq, e.Op.ID()
+	record, err := inbox.OpenRecord(o.tx, &e.Op.Key)
 	if err != nil {
 		return nil, err
 	}
-	at.Op = *op
-	if at.Op.Seq, at.Op.Proof = seq, nil; finish != nil {
-		if err := finish(&at.Op); err != nil {
-			return nil, err
-		}
-	}
-	if err := at.Op.Validate(); err != nil {
-		return nil, fmt.Errorf("outbox: %w", err)
-	}
-	at.Position, at.SinceMillis, at.After = s.Next, nowMillis, s.Last
-	s.Next, s.Len, s.Author, s.Seq, s.Last = s.Next+1, s.Len+1, op.Author, seq, at.Op.ID()
-	if err := at.setOp(o.tx, at.Op); err != nil {
+	if err := record.AddPending(e.Position); err != nil {
 		return nil, err
 	}
-	if err := o.addToIndex(at); err != nil {
-		return nil, err
-	}
-	if err := o.page.entries.Save(); err != nil {
-		return nil, err
-	}
-	return &at.Entry, o.stateRow.Save()
+	return e, o.stateRow.Save()
 }
 
-// SignNew passes the ops that were appended since its previous call to sign, if there are any, and
-// stores the proofs that sign sets.
-func (o *Outbox) SignNew(sign func([]crdt.Op) error) error {
-	const opsMax = 8 * pageSize // about one tree of new records, and small enough for the CPU's cache
+// SignNew calls sign for each batch of the entries that were appended since its previous call, and stores the
+// signatures that sign sets. If sign reports true, the batch can later be passed to [Outbox.Echo].
+func (o *Outbox) SignNew(sign func([]*Entry) (expectEcho bool, err error)) error {
 	s := o.state
-	var ops []crdt.Op
-	for from := max(s.FirstUnsigned, 1); from < s.Next; from = s.FirstUnsigned {
-		end := min(from+opsMax, s.Next)
-		ops = slices.Grow(ops[:0], int(end-from))
-		err := o.walk(from, end, func(at *slot) error {
-			op, err := at.wholeOp(o.tx)
-			ops = append(ops, op)
-			return err
-		})
+	for number := max(s.FirstUnsigned, s.first, pageSize) / pageSize; number*pageSize < s.Next; number++ {
+		entries, err := o.entriesOf(number)
 		if err != nil {
 			return err
 		}
-		if err := sign(ops); err != nil {
+		left := slices.DeleteFunc(slices.Clone(entries), func(e *Entry) bool { return e == nil })
+		if len(left) == 0 {
+			continue
+		}
+		expectEcho, err := sign(left)
+		if err != nil {
 			return err
 		}
-		signed := ops
-		err = o.walk(from, end, func(at *slot) error {
-			err := at.setOp(o.tx, signed[0])
-			signed = signed[1:]
-			return cmp.Or(err, o.page.entries.Save())
-		})
-		if s.FirstUnsigned = end; err != nil {
+		ops := table.Map(left, func(e *Entry) *crdt.Op { return &e.Op })
+		if err := inbox.PutOwnBatch(o.tx, o.pact, number, ops); err != nil {
 			return err
 		}
-		if err := o.stateRow.Save(); err != nil {
-			return err
+		if expectEcho && len(left) == len(entries) {
+			if err := inbox.ExpectEcho(o.tx, number, ops); err != nil {
+				return err
+			}
 		}
 	}
-	return nil
+	next := (s.Next + pageSize - 1) / pageSize * pageSize
+	if s.FirstUnsigned == next || s.Author.IsZero() {
+		return nil
+	}
+	s.Next, s.FirstUnsigned = next, next
+	return o.stateRow.Save()
 }
 
-// findSlot returns the slot of the op with the given ID, or nil.
-func (o *Outbox) findSlot(id crdt.OpID) (*slot, error) {
-	s := o.state
-	if s.Len == 0 {
-		return nil, nil
+// Echo stores the leading registers from the feed without reading their records, and returns their number, if they are
+// exactly one batch that expects that. Otherwise it returns 0.
+func (o *Outbox) Echo(to *inbox.Receiver, registers []crdt.Register) (int, error) {
+	first := &registers[0]
+	position, err := o.locate(first.Op.ID())
+	if position == 0 || position%pageSize != 0 || position < o.state.appliedFrom {
+		return 0, err
 	}
-	first := s.Next - uint64(s.Seq) // an author's ops have consecutive positions
-	if id.Author != s.Author {
-		author, ok, err := authorRow(o.pact, id.Author).Get(o.tx)
-		if err != nil || !ok {
-			return nil, err
+	m := o.page.Row.encode()
+	n := len(m.Flags)
+	if m.Echoed || len(registers) < n {
+		return 0, nil
+	}
+	for i := range registers[:n] {
+		r := &registers[i]
+		if r.Op.Batch != first.Op.Batch || r.Op.Author != first.Op.Author || r.Op.Seq != first.Op.Seq+crdt.Seq(i) ||
+			r.Origin != (crdt.Position{Epoch: first.Origin.Epoch, Offset: first.Origin.Offset + crdt.Offset(i)}) {
+			return 0, nil
 		}
-		first = author.FirstPosition
 	}
-	position := first + uint64(id.Seq) - 1
-	if position < s.first {
-		return nil, nil
+	if ok, err := to.PutEcho(position/pageSize, registers[:n]); err != nil || !ok {
+		return 0, err
 	}
-	at, err := o.slotAt(position)
-	if at == nil || at.Op.Seq != id.Seq || at.Op.Author != id.Author {
-		return nil, err
-	}
-	return at, nil
+	m.Echoed = true
+	return n, o.page.Save()
 }
 
 // Peek returns the entry of the op with the given ID, or nil. It must not be modified, and is valid until
-// it is removed or the transaction ends. Its op lacks its value and proof if the value is large; see [Find].
+// it is removed or the transaction ends.
 func (o *Outbox) Peek(id crdt.OpID) (*Entry, error) {
-	at, err := o.findSlot(id)
-	if at == nil {
+	position, err := o.locate(id)
+	if position == 0 {
 		return nil, err
 	}
-	return &at.Entry, nil
+	return o.entryAt(position)
+}
+
+// PeekSent is like Peek, but does not decode the op's batch if the caller passes the op as sent. It then sets only
+// Position, Op, Acked and Awaited.
+func (o *Outbox) PeekSent(id crdt.OpID, sent *crdt.Op) (e Entry, found bool, err error) {
+	position, err := o.locate(id)
+	if position == 0 {
+		return e, false, err
+	}
+	if sent != nil {
+		flags := o.page.Row.flags(position)
+		return Entry{Position: position, Op: *sent, Acked: flags&flagAcked != 0, Awaited: flags&flagAwaited != 0}, true, nil
+	}
+	at, err := o.entryAt(position)
+	if at == nil {
+		return e, false, err
+	}
+	return *at, true, nil
 }
 
 // PeekAll is like Peek for the entries of key's record, oldest first. It ignores key.Field.
 func (o *Outbox) PeekAll(key *crdt.Key) ([]*Entry, error) {
-	slots, err := o.slotsOf(key)
-	return table.Map(slots, func(at *slot) *Entry { return &at.Entry }), err
+	if o.state.Len == 0 {
+		return nil, nil
+	}
+	record, err := inbox.OpenRecord(o.tx, key)
+	if err != nil {
+		return nil, err
+	}
+	entries := slices.Grow([]*Entry(nil), len(record.Pending()))
+	for _, position := range record.Pending() {
+		e, err := o.entryAt(position)
+		if e == nil {
+			return nil, cmp.Or(err, fmt.Errorf("%w: outbox entry %d is missing", table.ErrCorrupt, position))
+		}
+		entries = append(entries, e)
+	}
+	return entries, nil
 }
 
 // Ack records that the hub applied the op at a position and that the feed covers it at offset. It
 // clears Entry.Awaited.
 func (o *Outbox) Ack(position uint64, offset crdt.Offset) error {
-	at, err := o.slotAt(position)
-	if at == nil {
+	p, err := o.pageWith(position)
+	if p == nil {
 		return err
 	}
-	at.Acked, at.Offset = true, offset
-	o.page.acks.Row[position%pageSize] = uint64(offset) + 1
-	if err := o.page.acks.Save(); err != nil {
-		return err
+	if i := position % pageSize; p.entries != nil {
+		p.entries[i].Acked, p.entries[i].Offset, p.entries[i].Awaited = true, offset, false
+	} else {
+		p.m.Flags[i], p.m.Offsets[i] = p.m.Flags[i]&^flagAwaited|flagAcked, uint64(offset)
 	}
-	if at.Awaited {
-		if err := o.update(position, func(at *slot) { at.Awaited = false }); err != nil {
-			return err
-		}
+	if err := o.page.Save(); err != nil {
+		return err
 	}
 	if err := o.seek(&o.state.firstUnacked, isUnacked); err != nil {
 		return err
@@ -234,17 +259,17 @@ func (o *Outbox) Ack(position uint64, offset crdt.Offset) error {
 	return o.stateRow.Save()
 }
 
-func isUnacked(at *slot) bool { return !at.Acked }
+func isUnacked(flags byte) bool { return flags&flagAcked == 0 }
 
 // MarkApplied sets Entry.Applied at a position.
 func (o *Outbox) MarkApplied(position uint64) error {
-	return o.update(position, func(at *slot) { at.Applied = true })
+	return o.update(position, func(at *Entry) { at.Applied = true })
 }
 
 // IsApplied reports whether op is in the outbox and MarkApplied has marked it, unless ForgetApplied was
 // called after the op was appended.
 func (o *Outbox) IsApplied(op *crdt.Op) (bool, error) {
-	at, err := o.findSlot(op.ID())
+	at, err := o.Peek(op.ID())
 	return at != nil && at.Applied && at.Position >= o.state.appliedFrom && at.Op.Stamp == op.Stamp && at.Op.Key == op.Key, err
 }
 
@@ -268,33 +293,36 @@ func (o *Outbox) NextSeq(author crdt.Author) crdt.Seq {
 
 // MarkAwaited records that a write is waiting for the hub's result for the op at a position.
 func (o *Outbox) MarkAwaited(position uint64) error {
-	return o.update(position, func(at *slot) { at.Awaited = true })
+	return o.update(position, func(at *Entry) { at.Awaited = true })
 }
 
 // Rebase sets the base that the op at a position gets if it is reissued.
 func (o *Outbox) Rebase(position uint64, base crdt.Base) error {
-	return o.update(position, func(at *slot) { at.Rebase = &base })
+	return o.update(position, func(at *Entry) { at.Rebase = &base })
 }
 
 // Drop removes the entry at a position.
-func (o *Outbox) Drop(position uint64) error { return o.dropRange(position, position+1) }
+func (o *Outbox) Drop(position uint64) error {
+	if err := o.remove(position); err != nil {
+		return err
+	}
+	return o.advance()
+}
 
-// dropRange removes the entries from the position from up to but excluding end.
-func (o *Outbox) dropRange(from, end uint64) error {
-	if err := o.remove(from, end); err != nil {
+// advance moves the start of the outbox past removed entries, and deletes the pages before it.
+func (o *Outbox) advance() error {
+	s := o.state
+	from := max(s.first, pageSize) / pageSize
+	if err := o.seek(&s.first, func(byte) bool { return true }); err != nil {
 		return err
 	}
-	oldFirst := o.state.first
-	first := oldFirst
-	if err := o.seek(&first, func(*slot) bool { return true }); err != nil {
+	if err := o.seek(&s.firstUnacked, isUnacked); err != nil {
 		return err
 	}
-	o.state.first = first
-	if err := o.seek(&o.state.firstUnacked, isUnacked); err != nil {
-		return err
-	}
-	if err := o.dropTags(oldFirst); err != nil {
-		return err
+	for number := from; number < s.first/pageSize; number++ {
+		if err := pageRow(o.pact, number).Delete(o.tx); err != nil {
+			return err
+		}
 	}
 	return o.stateRow.Save()
 }
@@ -304,23 +332,30 @@ const dropMax = 2048
 
 // DropCovered removes the leading acknowledged entries that the feed cursor has passed. It first passes
 // each to release, as Peek returns it, and stops if that returns false. release must not change the
-// outbox. DropCovered removes a limited number, and reports whether it reached that limit.
+// outbox. It is not called for an entry that Echo has stored, unless that is awaited. DropCovered removes a limited number, and reports whether it reached that limit.
 func (o *Outbox) DropCovered(cursor crdt.Offset, release func(*Entry) (bool, error)) (more bool, err error) {
-	end, n := o.state.first, 0
-	err = o.walk(o.state.first, o.state.firstUnacked, func(at *slot) error {
-		if at.Offset > cursor || n == dropMax {
+	n := 0
+	err = o.walkFlags(o.state.first, o.state.firstUnacked, func(position uint64, flags byte) error {
+		p := o.page.Row
+		if p.offset(position) > cursor || n == dropMax {
 			return store.ErrStop
 		}
-		if ok, err := release(&at.Entry); !ok || err != nil {
-			return cmp.Or(err, store.ErrStop)
+		if !p.m.Echoed || flags&flagAwaited != 0 {
+			e, err := o.entryAt(position)
+			if err != nil {
+				return err
+			}
+			if ok, err := release(e); !ok || err != nil {
+				return cmp.Or(err, store.ErrStop)
+			}
 		}
-		end, n = at.Position+1, n+1
-		return nil
+		n++
+		return o.remove(position)
 	})
 	if err != nil || n == 0 {
 		return false, err
 	}
-	return n == dropMax, o.dropRange(max(o.state.first, 1), end)
+	return n == dropMax, o.advance()
 }
 
 // ResetAcks marks every entry as unacknowledged and chains each to the entry before it. A hub with
@@ -330,18 +365,25 @@ func (o *Outbox) ResetAcks() (err error) {
 	if s.Last, err = Predecessor(o.tx, o.pact); err != nil {
 		return err
 	}
-	err = o.walk(s.first, s.Next, func(at *slot) error {
-		after := s.Last
-		at.Acked, at.Offset, s.Last = false, 0, at.Op.ID()
-		if err := o.page.acks.Delete(); err != nil || at.After == after {
-			return err
-		}
-		at.After = after
-		return o.page.entries.Save()
+	err = o.walk(s.first, s.Next, func(at *Entry) error {
+		at.Acked, at.Offset, at.After, s.Last = false, 0, s.Last, at.Op.ID()
+		return o.page.Save()
 	})
 	if err != nil {
 		return err
 	}
 	s.firstUnacked = s.first
 	return o.stateRow.Save()
+}
+
+// PruneLog calls [inbox.Prune], and keeps the ops that are in the outbox.
+func PruneLog(tx store.Tx, name crdt.Pact) (more bool, err error) {
+	o, err := Open(tx, name)
+	if err != nil {
+		return false, err
+	}
+	return inbox.Prune(tx, name, func(op *crdt.Op) (bool, error) {
+		e, err := o.Peek(op.ID())
+		return e != nil, err
+	})
 }

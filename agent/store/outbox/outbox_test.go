@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/storetest"
 
 	"pgregory.net/rapid"
@@ -15,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -46,12 +47,6 @@ func add(tx store.Tx, op crdt.Op) (crdt.Op, error) {
 
 func releaseAll(*Entry) (bool, error) { return true, nil }
 
-func sample() Entry {
-	o := op("title", 1)
-	o.Seq, o.Value = 1, nil
-	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Awaited: true, Applied: true, Rebase: &crdt.Base{Pred: o.ID()}}
-}
-
 // TestOutboxIsAQueue compares the outbox with a slice. Sequence numbers are contiguous per author,
 // After is the preceding op, and entries are removed from the front only once they are acknowledged
 // and covered by the cursor.
@@ -73,8 +68,8 @@ func TestOutboxIsAQueue(t *testing.T) {
 				case 1, 2:
 					field := rapid.SampledFrom([]crdt.Field{"title", "status"}).Draw(t, "field")
 					o := op(field, incarnation)
-					o.Value = crdt.Plain(value.Text(strings.Repeat("x", rapid.SampledFrom([]int{1, inlineBytesMax}).Draw(t, "size"))))
-					for range rapid.SampledFrom([]int{1, 1, pageSize - 1}).Draw(t, "count") {
+					o.Value = crdt.Plain(value.Text(strings.Repeat("x", rapid.SampledFrom([]int{1, 1 << 10}).Draw(t, "size"))))
+					for range rapid.SampledFrom([]int{1, 1, crdt.ChangeOpsMax + 1}).Draw(t, "count") {
 						got, err := add(tx, o)
 						if seq++; err != nil || got.Seq != seq {
 							t.Fatalf("seq %d, want %d (%v)", got.Seq, seq, err)
@@ -83,7 +78,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 						last = got.ID()
 					}
 				case 6:
-					for range min(len(model), rapid.SampledFrom([]int{1, 2 * pageSize}).Draw(t, "dropped")) {
+					for range min(len(model), rapid.SampledFrom([]int{1, 2 * crdt.ChangeOpsMax}).Draw(t, "dropped")) {
 						i := min(len(model)-1, 1)
 						e, _, err := Find(tx, "ops", model[i].Op.ID())
 						if err := errors.Join(err, open(tx).Drop(e.Position)); err != nil {
@@ -92,12 +87,11 @@ func TestOutboxIsAQueue(t *testing.T) {
 						model = slices.Delete(model, i, i+1)
 					}
 				case 7: // a scan of a buffer stores its rows first
-					rows := 0
-					if err := tx.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil }); err != nil {
+					if err := open(tx).SignNew(signAll(false)); err != nil {
 						return err
 					}
-					if authors, err := table.OutboxAuthors.Range().Count(tx); err != nil || len(model) == 0 && rows > authors+1 {
-						t.Fatalf("an empty outbox has %d rows and %d authors (%v)", rows, authors, err)
+					if pages, err := table.OutboxPages.Range().Count(tx); err != nil || len(model) == 0 && pages > 1 {
+						t.Fatalf("an empty outbox has %d pages (%v)", pages, err)
 					}
 				case 3:
 					if len(model) == 0 {
@@ -187,37 +181,17 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 }
 
 func TestRowsRoundTrip(t *testing.T) {
-	e := sample()
-	p := &[pageSize]slot{3: {Entry: e, spilled: true, indexed: true}}
-	storetest.CheckRows(t, pages, p)
-	p[4].Entry, p[5].Entry = Entry{Position: 4, Op: e.Op}, Entry{Position: 5, Op: e.Op, After: previousID(&e.Op)}
-	storetest.CheckRows(t, pages, p)
-	storetest.CheckRows(t, ackRows, acks{1: 300})
-	storetest.CheckRows(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1, first: 2, firstUnacked: 3, indexed: 1, appliedFrom: 3})
-
-	ops := []crdt.Op{op("a", 1), op("b", 1), op("c", 1)}
-	ops[0].Seq, ops[1].Seq, ops[2].Seq = 1, 2, 3
-	if err := sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops[:2], nil); err != nil {
-		t.Fatal(err)
-	}
-	p = new([pageSize]slot)
-	for i, position := range []uint64{1, 2, 31} {
-		p[position].Entry = Entry{Position: position, Op: ops[i], After: previousID(&ops[i])}
-	}
-	storetest.CheckRows(t, pages, p)
-	storetest.CheckRows(t, opRows, ops[0])
-	row := &tagRow{tags: []byte("abcd")}
-	row.addToFilter(row.tags)
-	storetest.CheckRows(t, tags, row)
+	first := crdt.OpID{Author: op("title", 1).Author, Seq: 2}
+	storetest.CheckRows(t, states, State{Next: 4, Author: first.Author, Seq: 2, Last: first, Len: 1, first: 2, firstUnacked: 3, appliedFrom: 3})
 }
 
-// While a long outbox drains and grows, its entries alternate between tagged and indexed.
 func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
-	ids := []crdt.RecordID{{0: 1, 8: 1}, {0: 2}, {8: 2}, {0: 3}} // the middle two have the same tag
+	ids := []crdt.RecordID{{0: 1, 8: 1}, {0: 2}, {8: 2}, {0: 3}}
+	const long = 3000
 	err := store.NewMemory().Update(func(raw store.Tx) error {
 		tx := table.BufferOf(raw)
 		var model []crdt.Op
-		for _, n := range []struct{ appended, dropped int }{{taggedMax + 100, 700}, {1000, taggedMax}, {10, 0}, {0, 410}} {
+		for _, n := range []struct{ appended, dropped int }{{long + 100, 700}, {1000, long}, {10, 0}, {0, 410}} {
 			for i := range n.appended {
 				o := op("title", 1)
 				o.Key.Record = ids[i/3%len(ids)]
@@ -251,10 +225,16 @@ func TestLongOutboxFindsTheOpsOfEachRecord(t *testing.T) {
 				}
 			}
 		}
+		for more := true; more; {
+			var err error
+			if more, err = PruneLog(raw, "ops"); err != nil {
+				return err
+			}
+		}
 		rows := 0
 		err := raw.Scan(nil, nil, func(_, _ []byte) error { rows++; return nil })
-		if rows != 2 {
-			t.Errorf("the empty outbox has %d rows, want its state and its author", rows)
+		if rows > 3 {
+			t.Errorf("the empty outbox has %d rows, want its state, its last page and the usage", rows)
 		}
 		return err
 	})
@@ -277,15 +257,16 @@ func (c *countingTx) Get(key []byte) ([]byte, bool, error) {
 // A view caches nothing.
 func TestBatchReadsEachRowOnce(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		for range pageSize - 1 {
-			if _, err := add(tx, op("title", 1)); err != nil {
+		o := open(tx)
+		for range crdt.ChangeOpsMax {
+			if _, err := o.Append(new(op("title", 1)), 0, nil); err != nil {
 				return err
 			}
 		}
 		view := &countingTx{Tx: tx}
 		_, err := Unacked(view, "ops", 0, pageSize)
 		if view.gets != 3 {
-			t.Errorf("%d reads, want those of the state, the page and its acknowledgments", view.gets)
+			t.Errorf("%d reads, want those of the state, the page and its batch", view.gets)
 		}
 		return err
 	})
@@ -294,28 +275,100 @@ func TestBatchReadsEachRowOnce(t *testing.T) {
 	}
 }
 
-// A proof may make a value too large for the row that it shares.
-func TestSignNewStoresEveryValue(t *testing.T) {
-	err := store.NewMemory().Update(func(tx store.Tx) error {
-		for _, size := range []int{1, inlineBytesMax - 10, inlineBytesMax} {
-			o := op("title", 1)
-			o.Value = crdt.Plain(value.Text(strings.Repeat("x", size)))
-			if _, err := add(tx, o); err != nil {
-				return err
-			}
-		}
-		var want []crdt.Op
-		err := open(tx).SignNew(func(ops []crdt.Op) error {
-			want = ops
-			return sign.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops, nil)
-		})
-		got, listErr := List(tx, "ops")
-		if len(got) != 3 || !slices.EqualFunc(got, want, func(e Entry, o crdt.Op) bool { return bytes.Equal(e.Op.Value, o.Value) }) {
-			t.Errorf("the outbox has %+v, want %+v", got, want)
-		}
-		return errors.Join(err, listErr)
-	})
-	if err != nil {
-		t.Fatal(err)
+func signAll(expectEcho bool) func([]*Entry) (bool, error) {
+	return func(entries []*Entry) (bool, error) {
+		ops := table.Map(entries, func(e *Entry) *crdt.Op { return &e.Op })
+		return expectEcho, crdt.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, ops)
 	}
+}
+
+// inboxState is everything that the echo of an op changes.
+type inboxState struct {
+	Registers []crdt.Register
+	Buckets   [inbox.NumBuckets]inbox.Bucket
+	Bytes     [2]int64
+}
+
+// The inbox is the same whether the agent's batches return as a whole or op by op, also if a partner's ops come between.
+func TestEchoEqualsReceivingEachOp(t *testing.T) {
+	echoes := 0
+	rapid.Check(t, func(t *rapid.T) {
+		script := rapid.SliceOfN(rapid.IntRange(0, 47), 1, 40).Draw(t, "script")
+		whole, n := runEchoScript(t, script, true)
+		if single, _ := runEchoScript(t, script, false); !reflect.DeepEqual(whole, single) {
+			t.Fatalf("with echoes:\n%+v\nwithout:\n%+v", whole, single)
+		}
+		echoes += n
+	})
+	if echoes == 0 {
+		t.Error("no batch returned as a whole")
+	}
+}
+
+// runEchoScript appends, signs and delivers ops as script says. It returns the inbox, and the number of whole echoes.
+func runEchoScript(t *rapid.T, script []int, expectEcho bool) (state inboxState, echoes int) {
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	check(store.NewMemory().Update(func(raw store.Tx) error {
+		tx, head, sent := table.BufferOf(raw), crdt.Offset(0), uint64(0)
+		deliver := func(ops []crdt.Op) {
+			to, err := inbox.NewReceiver(tx, "ops")
+			check(err)
+			registers := table.Map(ops, func(o crdt.Op) crdt.Register {
+				head++
+				return crdt.NewRegister(o, crdt.Position{Epoch: 1, Offset: head})
+			})
+			for len(registers) > 0 {
+				n, err := open(tx).Echo(to, registers)
+				if check(err); n == 0 {
+					record, err := inbox.OpenRecord(tx, &registers[0].Op.Key)
+					check(err)
+					e, _, err := Find(tx, "ops", registers[0].Op.ID())
+					check(err)
+					_, err = to.Put(record, &registers[0], new(crdt.Register), e.Position)
+					check(err)
+				}
+				registers, echoes = registers[max(n, 1):], echoes+min(n, 1)
+			}
+			check(to.Close())
+		}
+		for i, action := range append(script, 3) {
+			o := op(crdt.Field("ab"[action/4%2:][:1]), 1)
+			o.Key.Record[0], o.Stamp = byte(1+action/8%3), crdt.Stamp(10+i)
+			switch action % 4 {
+			case 0, 1:
+				_, err := add(tx, o)
+				check(err)
+				continue
+			case 2:
+				check(open(tx).SignNew(signAll(expectEcho)))
+				if o.Author.Site, o.Seq = "globex", crdt.Seq(i+1); action < 24 {
+					deliver([]crdt.Op{o})
+				}
+			case 3:
+				check(open(tx).SignNew(signAll(expectEcho)))
+				run, err := UnackedRun(tx, "ops", sent, 1000, 1<<20, func(*crdt.Op) int { return 1 })
+				check(err)
+				deliver(run.Ops)
+				sent = max(sent, run.Next)
+			}
+			check(tx.Flush())
+			tx = table.BufferOf(raw)
+		}
+		check(inbox.ScanSigned(tx, "ops", nil, func(_ []byte, r crdt.Register) error {
+			r.Op.Batch = nil
+			state.Registers = append(state.Registers, r)
+			return nil
+		}))
+		slices.SortFunc(state.Registers, func(a, b crdt.Register) int { return a.Op.Key.Compare(b.Op.Key) })
+		usage, err := inbox.GetUsage(tx, "ops")
+		check(err)
+		state.Bytes = [2]int64{usage.Of("acme").Bytes, usage.Of("globex").Bytes}
+		state.Buckets, err = inbox.Buckets(tx, "ops")
+		return err
+	}))
+	return state, echoes
 }

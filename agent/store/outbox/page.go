@@ -1,124 +1,193 @@
 package outbox
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Entries are appended, sent, acknowledged and removed in order, so consecutive ones share a row. Their
-// acknowledgments share another, so that a full page is usually written only once.
+// pageSize is the number of positions that belong to one page.
+const pageSize = inbox.PageSize
+
+// page holds the entries of one signed batch. Their positions have the same quotient by pageSize, which is the number of both
+// the page and the batch. An empty page stays until all earlier ones are gone, so that pages can be searched by op.
+type page struct {
+	first   crdt.OpID           // of the entry with index 0
+	m       *agentv1.OutboxPage // outdated if entries is set
+	entries []*Entry            // by index, and nil where removed; nil until the ops are needed
+	packer  *crdt.Packer        // set while the page can take further entries
+}
+
+// Flags of an entry.
 const (
-	pageSize = 32
-	// inlineBytesMax limits a value in a page. A larger one is spilled to a row of its own, so that
-	// appending to the page is cheap.
-	inlineBytesMax = 1 << 10
+	flagPresent = 1 << iota
+	flagAcked
+	flagAwaited
+	flagApplied
 )
 
-// page holds the entries whose positions have the same quotient by pageSize, by the remainder. It is nil
-// if there are none.
-type page *[pageSize]slot
-
-// acks holds 0 for each position of a page that is not acknowledged, and else its Entry.Offset plus 1.
-type acks [pageSize]uint64
-
-// slot is an entry, unless its position is 0.
-type slot struct {
-	Entry
-	spilled bool // Op lacks its value and proof, and spilledRow has the whole op
-	indexed bool // see index.go
+// flagsOf returns the flags of an entry, which may be nil.
+func flagsOf(e *Entry) (flags byte) {
+	if e == nil {
+		return 0
+	}
+	if e.Acked {
+		flags |= flagAcked
+	}
+	if e.Awaited {
+		flags |= flagAwaited
+	}
+	if e.Applied {
+		flags |= flagApplied
+	}
+	return flags | flagPresent
 }
 
-// openPage holds the rows of the page that an Outbox used last.
-type openPage struct {
-	number  uint64
-	entries *table.Cell[page]
-	acks    *table.Cell[acks]
+func (p *page) len() int { return max(len(p.entries), len(p.m.Flags)) }
+
+func (p *page) flags(position uint64) byte {
+	if p.entries != nil {
+		return flagsOf(p.entries[position%pageSize])
+	}
+	return p.m.Flags[position%pageSize]
 }
 
-func (s *slot) spilledRow() table.Row[crdt.Op] {
-	return opRows.At(string(s.Op.Key.Pact), table.Number(s.Position))
+// offset returns Entry.Offset of a present entry.
+func (p *page) offset(position uint64) crdt.Offset {
+	if p.entries != nil {
+		return p.entries[position%pageSize].Offset
+	}
+	return crdt.Offset(p.m.Offsets[position%pageSize])
 }
 
-// load sets e to the entry with its whole op.
-func (s *slot) load(tx store.Tx, e *Entry) (err error) {
-	*e = s.Entry
-	e.Op, err = s.wholeOp(tx)
-	return err
-}
-
-// wholeOp returns the entry's op with its value and proof.
-func (s *slot) wholeOp(tx store.Tx) (op crdt.Op, err error) {
-	if op = s.Op; s.spilled {
-		if op, err = s.spilledRow().Load(tx); err != nil {
-			return op, err
+// turnTo sets o.page, and returns its row, which is nil if there is no such page.
+func (o *Outbox) turnTo(number uint64) (*page, error) {
+	if o.page == nil || o.pageNumber != number {
+		cell, err := pageRow(o.pact, number).Cell(o.tx)
+		if err != nil {
+			return nil, err
 		}
+		o.page, o.pageNumber = cell, number
 	}
-	if len(op.Value) == 0 {
-		return op, fmt.Errorf("%w: the value of outbox entry %d is missing", table.ErrCorrupt, s.Position)
-	}
-	return op, nil
+	return o.page.Row, nil
 }
 
-// setOp sets the op of the entry. The caller saves its page.
-func (s *slot) setOp(tx store.Tx, op crdt.Op) error {
-	if s.Op, s.spilled = op, len(op.Value) > inlineBytesMax; !s.spilled {
-		return nil
-	}
-	s.Op.Value, s.Op.Proof = nil, nil
-	return s.spilledRow().Put(tx, op)
-}
-
-// turnTo sets o.page to the page of a position.
-func (o *Outbox) turnTo(position uint64) (err error) {
-	p := openPage{number: position / pageSize}
-	if o.page.entries != nil && o.page.number == p.number {
-		return nil
-	}
-	if p.entries, err = pages.At(string(o.pact), table.Number(p.number)).Cell(o.tx); err != nil {
-		return err
-	}
-	if p.acks, err = ackRows.At(string(o.pact), table.Number(p.number)).Cell(o.tx); err != nil {
-		return err
-	}
-	o.page = p
-	return nil
-}
-
-// slotAt returns the slot at a position, or nil, and turns to its page.
-func (o *Outbox) slotAt(position uint64) (*slot, error) {
-	if err := o.turnTo(position); err != nil || o.page.entries.Row == nil {
+// pageWith turns to the page of a position, and returns it if it has an entry there.
+func (o *Outbox) pageWith(position uint64) (*page, error) {
+	p, err := o.turnTo(position / pageSize)
+	if p == nil || position%pageSize >= uint64(p.len()) || p.flags(position)&flagPresent == 0 {
 		return nil, err
 	}
-	at := &o.page.entries.Row[position%pageSize]
-	if at.Position == 0 {
-		return nil, nil
-	}
-	ack := o.page.acks.Row[position%pageSize]
-	at.Acked, at.Offset = ack > 0, crdt.Offset(max(ack, 1)-1)
-	return at, nil
+	return p, nil
 }
 
-// update applies change to the slot at a position, if there is one.
-func (o *Outbox) update(position uint64, change func(*slot)) error {
-	at, err := o.slotAt(position)
-	if at == nil {
+// entriesOf turns to a page and returns its entries.
+func (o *Outbox) entriesOf(number uint64) ([]*Entry, error) {
+	p, err := o.turnTo(number)
+	if p == nil {
+		return nil, err
+	}
+	if p.entries == nil {
+		ops, err := inbox.OwnBatch(o.tx, o.pact, number)
+		if err != nil {
+			return nil, err
+		}
+		if err := p.decodeEntries(number, ops); err != nil {
+			return nil, err
+		}
+	}
+	return p.entries, nil
+}
+
+// entryAt returns the entry at a position, or nil, and turns to its page.
+func (o *Outbox) entryAt(position uint64) (*Entry, error) {
+	entries, err := o.entriesOf(position / pageSize)
+	if i := position % pageSize; i < uint64(len(entries)) {
+		return entries[i], nil
+	}
+	return nil, err
+}
+
+// addToPage sets the position of a new entry, and stores it.
+func (o *Outbox) addToPage(e *Entry) error {
+	e.Position = o.state.Next
+	p, err := o.turnTo(e.Position / pageSize)
+	if err != nil {
 		return err
 	}
-	change(at)
-	return o.page.entries.Save()
+	if p == nil || p.packer == nil || p.m.SinceMillis != e.SinceMillis || !p.packer.Add(&e.Op) {
+		e.Position = (e.Position + pageSize - 1) / pageSize * pageSize
+		if _, err := o.turnTo(e.Position / pageSize); err != nil {
+			return err
+		}
+		p = &page{first: e.Op.ID(), m: &agentv1.OutboxPage{First: table.EncodeOpID(e.Op.ID()), SinceMillis: e.SinceMillis}, packer: new(crdt.Packer)}
+		p.packer.Add(&e.Op)
+		o.page.Row = p
+	}
+	p.entries = append(p.entries, e)
+	if err := inbox.AddOwnOp(o.tx, o.pageNumber, &e.Op); err != nil {
+		return err
+	}
+	return o.page.Save()
 }
 
-// walk calls fn for the slots from the position from up to but excluding end, until fn returns
-// store.ErrStop. During each call, o.page is the slot's page.
-func (o *Outbox) walk(from, end uint64, fn func(*slot) error) error {
-	for position := max(from, o.state.first); position < end; position++ {
-		at, err := o.slotAt(position)
-		if at != nil {
-			err = fn(at)
+// locate returns the position of the entry with an op and turns to its page, or returns 0.
+func (o *Outbox) locate(id crdt.OpID) (uint64, error) {
+	s := o.state
+	if s.Len == 0 || id.Author.Site != s.Author.Site || id.Author.Agent != s.Author.Agent {
+		return 0, nil
+	}
+	low, high := max(s.first, pageSize)/pageSize, (s.Next-1)/pageSize
+	// Most searches are for the page that was used last, or for the next one.
+	for number, tries := min(max(o.pageNumber, low), high), 0; low <= high; tries++ {
+		p, err := o.turnTo(number)
+		if p == nil {
+			return 0, cmp.Or(err, fmt.Errorf("%w: outbox page %d is missing", table.ErrCorrupt, number))
+		}
+		switch position := number*pageSize + uint64(id.Seq-p.first.Seq); {
+		case cmp.Or(id.Author.Compare(p.first.Author), cmp.Compare(id.Seq, p.first.Seq)) < 0:
+			high = number - 1
+		case id.Author != p.first.Author || id.Seq-p.first.Seq >= crdt.Seq(p.len()):
+			low = number + 1
+		case p.flags(position)&flagPresent == 0:
+			return 0, nil
+		default:
+			return position, nil
+		}
+		if number = (low + high) / 2; tries == 0 {
+			number = low
+		}
+	}
+	return 0, nil
+}
+
+// update applies change to the entry at a position, if there is one.
+func (o *Outbox) update(position uint64, change func(*Entry)) error {
+	e, err := o.entryAt(position)
+	if e == nil {
+		return err
+	}
+	change(e)
+	return o.page.Save()
+}
+
+// walkFlags calls fn for the entries from the position from up to but excluding end, until fn returns
+// store.ErrStop. At each call, o.page is the entry's page.
+func (o *Outbox) walkFlags(from, end uint64, fn func(position uint64, flags byte) error) error {
+	for position := max(from, o.state.first, pageSize); position < end; position++ {
+		p, err := o.turnTo(position / pageSize)
+		switch {
+		case err != nil:
+		case p == nil || position%pageSize >= uint64(p.len()):
+			position |= pageSize - 1
+		case p.flags(position)&flagPresent != 0:
+			err = fn(position, p.flags(position))
 		}
 		if errors.Is(err, store.ErrStop) {
 			return nil
@@ -129,66 +198,54 @@ func (o *Outbox) walk(from, end uint64, fn func(*slot) error) error {
 	return nil
 }
 
-// seek moves *position up to the first entry that matches, or to the end of the outbox.
-func (o *Outbox) seek(position *uint64, match func(*slot) bool) error {
-	from := *position
-	*position = o.state.Next
-	return o.walk(from, o.state.Next, func(at *slot) error {
-		if !match(at) {
-			return nil
-		}
-		*position = at.Position
-		return store.ErrStop
-	})
-}
-
-// newSlot returns the empty slot for the next entry, and turns to its page.
-func (o *Outbox) newSlot() (*slot, error) {
-	if err := o.turnTo(o.state.Next); err != nil {
-		return nil, err
-	}
-	if o.page.entries.Row == nil {
-		o.page.entries.Row = new([pageSize]slot)
-	}
-	return &o.page.entries.Row[o.state.Next%pageSize], nil
-}
-
-// remove removes the entries from the position from up to but excluding end. The caller saves the state.
-func (o *Outbox) remove(from, end uint64) error {
-	for ; from < end; from += pageSize - from%pageSize {
-		if err := o.turnTo(from); err != nil {
-			return err
-		}
-		entries, kept := o.page.entries, false
-		for i := 0; entries.Row != nil && i < pageSize; i++ {
-			if at := &entries.Row[i]; at.Position < from || at.Position >= end {
-				kept = kept || at.Position != 0
-			} else if err := o.release(at); err != nil {
-				return err
-			}
-		}
-		var err error
-		if kept {
-			err = entries.Save()
-		} else {
-			err = errors.Join(entries.Delete(), o.page.acks.Delete())
-		}
+// walk is walkFlags for the whole entries.
+func (o *Outbox) walk(from, end uint64, fn func(*Entry) error) error {
+	return o.walkFlags(from, end, func(position uint64, _ byte) error {
+		e, err := o.entryAt(position)
 		if err != nil {
 			return err
 		}
-	}
-	return nil
+		return fn(e)
+	})
 }
 
-// release empties a slot, and removes what belongs to it outside of its page.
-func (o *Outbox) release(at *slot) error {
-	o.state.Len--
-	if at.spilled {
-		if err := at.spilledRow().Delete(o.tx); err != nil {
+// seek moves *position up to the first entry that matches, or to the end of the outbox.
+func (o *Outbox) seek(position *uint64, match func(flags byte) bool) error {
+	found := o.state.Next
+	err := o.walkFlags(*position, o.state.Next, func(at uint64, flags byte) error {
+		if !match(flags) {
+			return nil
+		}
+		found = at
+		return store.ErrStop
+	})
+	*position = found
+	return err
+}
+
+// remove removes the entry at a position, if there is one. The caller must then call advance.
+func (o *Outbox) remove(position uint64) error {
+	p, err := o.pageWith(position)
+	if p == nil {
+		return err
+	}
+	if !p.m.Echoed { // otherwise the record has forgotten the position already
+		e, err := o.entryAt(position)
+		if err != nil {
+			return err
+		}
+		record, err := inbox.OpenRecord(o.tx, &e.Op.Key)
+		if err != nil {
+			return err
+		}
+		if err := record.RemovePending(position, &e.Op); err != nil {
 			return err
 		}
 	}
-	err := o.removeFromIndex(at)
-	at.Position = 0
-	return err
+	if o.state.Len--; p.entries != nil {
+		p.entries[position%pageSize] = nil
+	} else {
+		p.m.Flags[position%pageSize] = 0
+	}
+	return o.page.Save()
 }

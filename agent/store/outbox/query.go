@@ -5,13 +5,15 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // GetState returns the state of a pact's outbox.
 func GetState(tx store.Tx, pact crdt.Pact) (State, error) {
 	s, err := states.At(string(pact)).Load(tx)
-	s.Next = max(s.Next, 1)
+	s.Next = max(s.Next, pageSize)
 	return s, err
 }
 
@@ -21,12 +23,20 @@ func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err erro
 	if err != nil {
 		return e, false, err
 	}
-	at, err := o.findSlot(id)
-	if at == nil {
-		return e, false, err
+	return o.PeekSent(id, nil)
+}
+
+// HasBatch reports whether op has arrived in the same bytes as one of the outbox's batches has.
+func HasBatch(tx store.Tx, op *crdt.Op) (bool, error) {
+	o, err := Open(tx, op.Key.Pact)
+	if err != nil {
+		return false, err
 	}
-	err = at.load(tx, &e)
-	return e, err == nil, err
+	position, err := o.locate(op.ID())
+	if position == 0 {
+		return false, err
+	}
+	return inbox.IsOwnBatch(tx, op.Key.Pact, position/pageSize, op.Batch)
 }
 
 // Pending returns the entries of one register, oldest first.
@@ -41,17 +51,8 @@ func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 	if err != nil {
 		return nil, err
 	}
-	slots, err := o.slotsOf(&key)
-	if len(slots) == 0 {
-		return nil, err
-	}
-	out = make([]Entry, len(slots))
-	for i, at := range slots {
-		if err := at.load(tx, &out[i]); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	entries, err := o.PeekAll(&key)
+	return table.Map(entries, func(e *Entry) Entry { return *e }), err
 }
 
 // Unacked returns at most limit unacknowledged entries, starting at position from (0 for the first).
@@ -63,33 +64,41 @@ func Unacked(tx store.Tx, pact crdt.Pact, from uint64, limit int) ([]Entry, erro
 	return o.list(max(from, o.state.firstUnacked), limit, isUnacked)
 }
 
-// Run is the ops at consecutive positions, each of which is the next one's Entry.After.
+// Run is a sequence of ops, each of which is the next one's Entry.After.
 type Run struct {
-	Position uint64    // of the first op
-	After    crdt.OpID // of the first op
-	Ops      []crdt.Op
+	After crdt.OpID // of the first op
+	Ops   []crdt.Op
+	Next  uint64 // the position after the last op
 }
 
-// UnackedRun returns the Run that starts with the first entry of [Unacked]. It ends after limit ops, or
-// once their values have bytesMax.
-func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int) (r Run, err error) {
+// UnackedRun returns the Run that starts with the first entry of [Unacked]. It has at most limit ops and bytesMax as measured
+// by size, but at least one op if there is any. It divides a signed batch only if that alone exceeds the limits.
+func UnackedRun(tx store.Tx, pact crdt.Pact, from uint64, limit, bytesMax int, size func(*crdt.Op) int) (r Run, err error) {
 	o, err := Open(tx, pact)
 	if err != nil {
 		return r, err
 	}
-	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *slot) error {
+	var whole Run // without the batch that is being added
+	err = o.walk(max(from, o.state.firstUnacked), o.state.Next, func(at *Entry) error {
 		n := len(r.Ops)
 		switch {
 		case n == 0 && at.Acked:
 			return nil
 		case n == 0:
-			r = Run{at.Position, at.After, make([]crdt.Op, 0, min(uint64(limit), o.state.Next-at.Position))}
-		case n == limit || bytesMax <= 0 || at.Acked || at.Position != r.Position+uint64(n) || at.After != r.Ops[n-1].ID():
+			r = Run{After: at.After, Ops: make([]crdt.Op, 0, min(uint64(limit), o.state.Len))}
+		case at.Acked || at.After != r.Ops[n-1].ID():
+			return store.ErrStop
+		case at.Op.Batch == nil || at.Op.Batch != r.Ops[n-1].Batch:
+			whole = r
+		}
+		if bytesMax -= size(&at.Op); n > 0 && (n == limit || bytesMax < 0) {
+			if whole.Ops != nil {
+				r = whole
+			}
 			return store.ErrStop
 		}
-		op, err := at.wholeOp(tx)
-		r.Ops, bytesMax = append(r.Ops, op), bytesMax-len(op.Value)
-		return err
+		r.Ops, r.Next = append(r.Ops, at.Op), at.Position+1
+		return nil
 	})
 	return r, err
 }
@@ -122,22 +131,21 @@ func listFirst(tx store.Tx, pact crdt.Pact, limit int) ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	return o.list(0, limit, func(*slot) bool { return true })
+	return o.list(0, limit, func(byte) bool { return true })
 }
 
 // list returns the first entries that match, from a position on.
-func (o *Outbox) list(from uint64, limit int, match func(*slot) bool) (out []Entry, err error) {
+func (o *Outbox) list(from uint64, limit int, match func(flags byte) bool) (out []Entry, err error) {
 	if o.state.Len == 0 || from >= o.state.Next {
 		return nil, nil
 	}
 	out = make([]Entry, 0, min(uint64(limit), o.state.Len, o.state.Next-from))
-	err = o.walk(from, o.state.Next, func(at *slot) error {
-		if !match(at) {
+	err = o.walk(from, o.state.Next, func(at *Entry) error {
+		if !match(flagsOf(at)) {
 			return nil
 		}
-		out = append(out, Entry{})
-		if err := at.load(o.tx, &out[len(out)-1]); err != nil || len(out) < limit {
-			return err
+		if out = append(out, *at); len(out) < limit {
+			return nil
 		}
 		return store.ErrStop
 	})

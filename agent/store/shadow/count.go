@@ -1,6 +1,8 @@
 package shadow
 
 import (
+	"cmp"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
@@ -29,6 +31,7 @@ func setLink(tx store.Tx, system string, key connectors.Key, next *link) error {
 	if err != nil {
 		return err
 	}
+	count.Type = cmp.Or(count.Type, system) // see SetRecordType
 	add := func(l link, n int64) {
 		count.Linked += n
 		if l.inactive {

@@ -3,7 +3,7 @@
 // that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
 // functions operate on a [store.Tx] and make no sync decisions.
 //
-// Within agent, it may import store and table.
+// Within agent, it may import inbox, store and table.
 //
 // # Lifecycle
 //

@@ -37,9 +37,12 @@ func IndexFollower(tx store.Tx, system string, r *Record) error {
 	return followerRow(system, r).Put(tx, nil)
 }
 
+// MayHaveFollowers reports false if it is known that no record has followers.
+func MayHaveFollowers(tx store.Tx) bool { return !table.Followers.IsKnownEmpty(tx) }
+
 // Followers returns the IDs of a record's followers in a system.
 func Followers(tx store.Tx, system string, id crdt.RecordID) ([]crdt.RecordID, error) {
-	if table.Followers.IsKnownEmpty(tx) {
+	if !MayHaveFollowers(tx) {
 		return nil, nil
 	}
 	return table.Followers.Range(system, table.ID(id)).IDs(tx)

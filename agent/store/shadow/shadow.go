@@ -2,6 +2,7 @@ package shadow
 
 import (
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -141,18 +142,26 @@ type Record struct {
 
 // Get returns the shadow of a record in one system.
 func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
-	return records.At(system, table.ID(id)).Get(tx)
+	key, err := keyOf(tx, system, id)
+	if err != nil {
+		return nil, false, err
+	}
+	encoded, ok, err := inbox.Copy(tx, key, system)
+	if !ok {
+		return nil, false, err
+	}
+	r, err := decodeCopy(tx, system, id, encoded)
+	return r, err == nil, err
 }
 
 // Exists reports whether a record is linked in a system.
 func Exists(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
-	return records.At(system, table.ID(id)).Exists(tx)
-}
-
-// GetShared is like Get, but a [table.Buffer] returns the same Record to every caller. One that changes it
-// must call PutIndexed.
-func GetShared(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
-	return sharedRecords.At(system, table.ID(id)).Get(tx)
+	key, err := keyOf(tx, system, id)
+	if err != nil {
+		return false, err
+	}
+	_, ok, err := inbox.Copy(tx, key, system)
+	return ok, err
 }
 
 // ByKey returns the record that a local key is linked to.
@@ -161,14 +170,8 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return l.record, ok, err
 }
 
-// Prefetch calls [store.Tx.Prefetch] for the shadows of records.
-func Prefetch(tx store.Tx, system string, ids []crdt.RecordID) {
-	table.Prefetch(tx, ids, func(id crdt.RecordID) table.Row[*Record] { return records.At(system, table.ID(id)) })
-}
-
 // LinkedRecords returns the records that any of the local keys are linked to.
 func LinkedRecords(tx store.Tx, system string, keys []connectors.Key) ([]crdt.RecordID, error) {
-	table.Prefetch(tx, keys, func(key connectors.Key) table.Row[link] { return links.At(system, string(key)) })
 	ids := make([]crdt.RecordID, 0, len(keys))
 	for _, key := range keys {
 		id, linked, err := ByKey(tx, system, key)
@@ -208,17 +211,24 @@ func PutIndex(tx store.Tx, system string, r *Record) error {
 	return indexNumber(tx, system, r)
 }
 
-// PutIndexed is the second half of Put. It suffices if the record's Index is stored already. A
-// [table.Buffer] keeps r for GetShared.
+// PutIndexed is the second half of Put. It suffices if the record's Index is stored already.
 func PutIndexed(tx store.Tx, system string, r *Record) error {
-	return sharedRecords.At(system, table.ID(r.ID)).Put(tx, r)
+	return putCopy(tx, system, r.ID, r)
 }
 
 // Sample returns the keys of up to n synced records. They are a random sample, because shadows are stored by
 // record ID. It looks at a bounded number of shadows.
 func Sample(tx store.Tx, system string, n int) (keys []connectors.Key, err error) {
 	left := 500 * n
-	err = records.Range(system).Scan(tx, func(_ table.Key, r *Record) error {
+	key, err := keyOf(tx, system, crdt.RecordID{})
+	if err != nil {
+		return nil, err
+	}
+	err = inbox.ScanCopies(tx, key, system, func(id crdt.RecordID, encoded []byte) error {
+		r, err := decodeCopy(tx, system, id, encoded)
+		if err != nil {
+			return err
+		}
 		if r.state == Synced {
 			keys = append(keys, r.Key)
 		}

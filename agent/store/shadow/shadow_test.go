@@ -50,7 +50,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	r.Fields.Set("with another source", Field{Version: Version{Origin: crdt.Position{Epoch: 6}}})
 	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})
 	r.Fields.Set("without a source", Field{Version: Version{Stamp: 1}})
-	storetest.CheckRows(t, records, r)
+	storetest.CheckRows(t, spilled, r)
 	storetest.CheckRows(t, links, link{record: r.ID, inactive: true})
 	storetest.CheckRows(t, entryLinks, EntryLink{
 		Child: r.ID, ObservedDigest: "o", SharedDigest: "s", MissingMillis: 1, Gone: true, AtMillis: -1, CreatedHere: true, Duplicate: true,
@@ -61,7 +61,7 @@ func TestRowsMatchSchema(t *testing.T) {
 	r := sample()
 	r.Number, r.KeySpace, r.FieldSerial, r.Partial = "INC12", "space", 3, true
 	r.Fields.Set("url", Field{Version: r.Fields.Get("title").Version, Reverts: 1})
-	storetest.CheckSchema(t, records, r, table.Shadows, &agentv1.Shadow{
+	storetest.CheckSchema(t, spilled, r, table.Shadows, &agentv1.Shadow{
 		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
 		State: uint32(OutOfScope), Exempt: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,
 		Sources: []*agentv1.Shadow_Source{{Site: "acme", Agent: "main", Incarnation: 1, Epoch: 4}},

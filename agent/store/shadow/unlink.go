@@ -62,7 +62,7 @@ func dropLink(tx store.Tx, system string, r *Record) error {
 	if err := setLink(tx, system, r.Key, nil); err != nil {
 		return err
 	}
-	return records.At(system, table.ID(r.ID)).Delete(tx)
+	return putCopy(tx, system, r.ID, nil)
 }
 
 // DropLeftoverEntries deletes a batch of leftover entry links and reports whether there were any.

@@ -1,8 +1,6 @@
 package table
 
 import (
-	"iter"
-
 	"github.com/entente-sync/entente/agent/store"
 )
 
@@ -14,19 +12,17 @@ import (
 type Buffer struct {
 	tx      store.Tx
 	dirty   []anyCell // in order of their first change, so that the writes are deterministic
-	added   []anyCell // since the end of the last transaction
 	tables  [256]tableState
 	scratch []byte // holds a key during one call of tx
 }
 
 // tableState is the part of a Buffer that belongs to one table.
 type tableState struct {
-	last     anyCell // the cell that was used last, or nil
-	lastKey  string
-	cells    map[string]anyCell
-	content  content
-	misses   uint8 // reads that found no row while content was unknown
-	retained retainedCells
+	last    anyCell // the cell that was used last, or nil
+	lastKey string
+	cells   map[string]anyCell
+	content content
+	misses  uint8 // reads that found no row while content was unknown
 }
 
 // content is whether a table has rows.
@@ -67,20 +63,6 @@ func (b *Buffer) Flush() error {
 	}
 	b.dirty = b.dirty[:0]
 	return nil
-}
-
-// Version implements store.Tx.
-func (b *Buffer) Version() uint64 { return b.tx.Version() }
-
-// Prefetch implements store.Tx. The keys must not be empty.
-func (b *Buffer) Prefetch(keys iter.Seq[[]byte]) {
-	b.tx.Prefetch(func(yield func([]byte) bool) {
-		for key := range keys {
-			if b.find(key) == nil && !yield(key) {
-				return
-			}
-		}
-	})
 }
 
 // Get implements store.Tx.

@@ -18,20 +18,15 @@ type Cell[R any] struct {
 
 type cellState struct {
 	key                    string
-	size                   int // of the stored row
 	exists, dirty, dropped bool
 }
 
 type anyCell interface {
 	state() *cellState
 	flush() error
-	retainedBytes() int
-	verify() error
 }
 
 func (c *Cell[R]) state() *cellState { return &c.cellState }
-
-func (c *Cell[R]) retainedBytes() int { return c.table.retainedBytes }
 
 // Cell returns the row as a Cell. If it does not exist, Cell.Row is as for [Row.Load].
 func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
@@ -39,7 +34,7 @@ func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
 	b := t.bufferOf(tx)
 	if b == nil {
 		row, size, err := t.decodeStored(get(tx, key))
-		return &Cell[R]{Row: row, table: t, tx: tx, cellState: cellState{key: string(key), size: size, exists: size > 0}}, err
+		return &Cell[R]{Row: row, table: t, tx: tx, cellState: cellState{key: string(key), exists: size > 0}}, err
 	}
 	c, err := t.findCell(b, key)
 	if c != nil || err != nil {
@@ -50,7 +45,7 @@ func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
 		return nil, err
 	}
 	c = t.newCell(b, key)
-	c.Row, c.exists, c.size = row, size > 0, size
+	c.Row, c.exists = row, size > 0
 	return c, nil
 }
 
@@ -95,7 +90,6 @@ func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 		return err
 	}
 	defer rowBuffers.Put(buf)
-	c.size = len(*buf)
 	return tx.Set(key, *buf)
 }
 
@@ -125,9 +119,9 @@ func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error
 		return c.Row, c.exists, nil
 	}
 	row, size, err := t.decodeStored(b.getStored(key))
-	if err == nil && size > 0 {
+	if err == nil && b.tables[t.prefix].content != contentNone {
 		c := t.newCell(b, key)
-		c.Row, c.exists, c.size = row, true, size
+		c.Row, c.exists = row, size > 0
 	}
 	return row, size > 0, err
 }
@@ -153,6 +147,5 @@ func (t *Table[R]) newCell(b *Buffer, key []byte) *Cell[R] {
 		table.cells = map[string]anyCell{}
 	}
 	table.cells[c.key], table.last, table.lastKey = c, c, c.key
-	b.added = append(b.added, c)
 	return c
 }

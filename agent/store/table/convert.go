@@ -111,29 +111,15 @@ func (d *Decoder) Base(m *agentv1.Base) crdt.Base {
 	return crdt.Base{Pred: d.OpID(m.GetPred()), Origin: d.Position(m.GetOrigin())}
 }
 
-// Changes decodes the result of [crdt.AppendChanges]. A newer format gives [store.ErrNewer]. The ops'
-// values alias b.
-func (d *Decoder) Changes(b []byte) []crdt.Op { return d.AppendOps(nil, b) }
-
-// AppendOps is like Changes, but appends to ops. It returns nil if b is invalid.
-func (d *Decoder) AppendOps(ops []crdt.Op, b []byte) []crdt.Op {
-	ops, err := crdt.DecodeChanges(ops, b)
+// Changes decodes the result of [crdt.AppendChanges]. A newer format gives [store.ErrNewer].
+func (d *Decoder) Changes(b []byte) []crdt.Op {
+	ops, err := crdt.DecodeChanges(nil, b)
 	if errors.Is(err, crdt.ErrNewer) {
 		d.err = fmt.Errorf("%w: %w", store.ErrNewer, err)
 	} else if err != nil {
 		d.Fail("invalid change")
 	}
 	return ops
-}
-
-// Op is like Changes for exactly one op.
-func (d *Decoder) Op(b []byte) crdt.Op {
-	ops := d.Changes(b)
-	if len(ops) != 1 {
-		d.Fail("want exactly one op")
-		return crdt.Op{}
-	}
-	return ops[0]
 }
 
 // Value reverses EncodeValue.

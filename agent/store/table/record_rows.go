@@ -12,13 +12,17 @@ import (
 // keptAtErasure has the prefixes of the tables that RecordFilters leaves out, because their rows are
 // counted, are needed after an erasure, or are removed by their owners. A new table is thus erased by default.
 var keptAtErasure = []byte{
-	Records.prefix, Registers.prefix, KeyWaits.prefix, OutboxRecords.prefix, Shadows.prefix, Links.prefix, UnlinkedRecords.prefix,
+	Records.prefix, Registers.prefix, KeyWaits.prefix, Shadows.prefix, Links.prefix, UnlinkedRecords.prefix,
 	NaturalIDs.prefix, Holds.prefix, Intents.prefix, JobItems.prefix, Erasures.prefix, DueErasures.prefix, DuePurges.prefix, ErasedKeys.prefix,
 }
 
 // RecordFilters selects the rows of a pact and of its systems whose keys have one of the IDs. keys has
 // an entry for each system, with the local and correlation keys whose rows are selected too.
 func RecordFilters(name string, ids map[crdt.RecordID]bool, keys map[string]map[string]bool) (all []Filter) {
+	all = append(all, Filter{NaturalKeys.At(name).Key(), func(tx store.Tx, key Key) (bool, error) {
+		first, err := NaturalKeys.At(name, key.Text(1)).Load(tx)
+		return ids[first], err
+	}})
 	for _, t := range registry {
 		if slices.Contains(keptAtErasure, t.prefix) || !slices.ContainsFunc(t.key, func(p keyPart) bool { return p.isRecordID() || p.isSystemKey() }) {
 			continue

@@ -12,13 +12,16 @@ import (
 var (
 	// agent/store/inbox
 	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
-	Records       = define[agentv1.RecordRegisters]('@', "records", pact, text("type"), record)
+	Records       = define[agentv1.Record]('@', "records", pact, text("type"), record)
+	Batches       = define[agentv1.StoredBatch]('_', "batches", pact, number("batch"))
+	Echoes        = define[agentv1.Echo]('1', "echoes", pact, number("batch"))
 	Registers     = define[agentv1.RecordRegisters]('f', "spilled registers", pact, text("type"), record, field)
 	Buckets       = define[agentv1.Buckets]('(', "buckets", pact)
 	Usages        = define[agentv1.Usage]('=', "usages", pact)
 	OpenConflicts = define[agentv1.OpenConflict]('x', "open conflicts", pact, text("type"), record, field)
 	Children      = define[agentv1.Marker]('k', "children", pact, id("parent"), id("child"))
-	NaturalKeys   = define[agentv1.Marker]('N', "natural keys", pact, id("natural ID"), record)
+	NaturalKeys   = defineRefs('N', "natural keys", pact, id("natural ID"))
+	SharedKeys    = define[agentv1.Marker]('n', "further records of natural keys", pact, id("natural ID"), record)
 	SharedNumbers = define[agentv1.Marker]('.', "shared numbers", pact, text("number"), text("type"), record)
 	KeyFields     = define[agentv1.KeyFields]('M', "key fields", pact)
 	HiddenScopes  = define[agentv1.HiddenScopes]('*', "hidden scopes", pact)
@@ -26,16 +29,11 @@ var (
 	KeyWaitCounts = define[agentv1.KeyWaitCounts]('$', "key wait counts", pact)
 
 	// agent/store/outbox
-	OutboxStates  = define[agentv1.OutboxState]('O', "outbox states", pact)
-	OutboxPages   = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
-	OutboxAcks    = define[agentv1.OutboxAcks]('1', "outbox acks", pact, number("page"))
-	OutboxTags    = define[agentv1.OutboxTags]('2', "outbox tags", pact, number("row"))
-	OutboxOps     = define[agentv1.OutboxOp]('_', "outbox ops", pact, number("position"))
-	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
-	OutboxRecords = define[agentv1.OutboxRecord]('p', "outbox records", pact, text("type"), record)
+	OutboxStates = define[agentv1.OutboxState]('O', "outbox states", pact)
+	OutboxPages  = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
 
 	// agent/store/shadow
-	Shadows          = define[agentv1.Shadow]('r', "shadows", system, record)
+	Shadows          = define[agentv1.Shadow]('r', "spilled shadows", system, record)
 	SuspendedShadows = define[agentv1.Shadow]('D', "suspended shadows", system, record)
 	Links            = define[agentv1.Link]('l', "links", system, localKey)
 	LocalNumbers     = define[agentv1.Marker](',', "local numbers", system, text("number"), record)
@@ -63,6 +61,9 @@ var (
 	// agent/store/verified
 	VerifyResults = define[agentv1.VerifyResult](0x90, "verify results", system)
 	Findings      = define[agentv1.Finding](0x91, "findings", system, text("sweep"), localKey, record)
+
+	// agent/core
+	EarlyWrites = define[agentv1.EarlyWrites]('2', "early writes", number("first intent"))
 
 	// agent/core/txn
 	Identity   = define[agentv1.Identity]('a', "identity")

@@ -19,11 +19,10 @@ var ErrCorrupt = errors.New("agent store has a corrupt row")
 // Table is a table whose rows have type R.
 type Table[R any] struct {
 	*layout
-	encode        func(R) proto.Message
-	decode        func([]byte) (R, error)
-	missing       func() R // the result for a row that does not exist
-	buffered      bool
-	retainedBytes int // see Retained
+	encode   func(R) proto.Message
+	decode   func([]byte) (R, error)
+	missing  func() R // the result for a row that does not exist
+	buffered bool
 }
 
 // Convert returns a view of t whose rows have the domain type R. decode may keep the fields of its
@@ -95,22 +94,23 @@ func (t *Table[R]) marshal(row R) (buf *[]byte, err error) {
 	return buf, t.wrap(err)
 }
 
+// Encode returns the stored form of a row, for a caller that keeps it within another.
+func (t *Table[R]) Encode(row R) ([]byte, error) {
+	buf, err := t.marshal(row)
+	defer rowBuffers.Put(buf)
+	return bytes.Clone(*buf), err
+}
+
+// Decode reverses Encode.
+func (t *Table[R]) Decode(b []byte) (R, error) {
+	row, _, err := t.decodeStored(b, true, nil)
+	return row, err
+}
+
 // Row is the address of one row, which need not exist.
 type Row[R any] struct {
 	table *Table[R]
 	key   inlineKey
-}
-
-// Prefetch calls [store.Tx.Prefetch] for the row of each item.
-func Prefetch[T, R any](tx store.Tx, items []T, rowOf func(T) Row[R]) {
-	tx.Prefetch(func(yield func([]byte) bool) {
-		var row Row[R] // one for all, because it is on the heap
-		for _, item := range items {
-			if row = rowOf(item); !yield(row.key.bytes()) {
-				return
-			}
-		}
-	})
 }
 
 // Key returns the row's key.

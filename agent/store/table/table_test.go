@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -130,7 +129,7 @@ func TestCorruptRowsAndKeysAreErrors(t *testing.T) {
 
 func TestOpInNewerFormatIsRefused(t *testing.T) {
 	var d Decoder
-	if d.Op([]byte{crdt.OpFormat + 1}); !errors.Is(d.err, store.ErrNewer) {
+	if d.Changes([]byte{2<<3 | 2, 0}); !errors.Is(d.err, store.ErrNewer) {
 		t.Errorf("got error %v, want ErrNewer", d.err)
 	}
 }

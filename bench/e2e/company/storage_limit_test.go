@@ -75,7 +75,7 @@ func TestHostileMemberFillsTheHub(t *testing.T) {
 		if op := &r.Register.Op; op.Key.Field == "title" {
 			titles++
 			_, unreadable := keys.Open(op)
-			if err := errors.Join(keys.Verify(rig.CompanyPact, op, nil), unreadable); err != nil || keyring.KeyID(op) == "" || bytes.Contains(op.Value, []byte(long)) {
+			if err := errors.Join(keys.Verify(rig.CompanyPact, op), unreadable); err != nil || keyring.KeyID(op) == "" || bytes.Contains(op.Value, []byte(long)) {
 				t.Errorf("op %v with key %q: %v", op.ID(), keyring.KeyID(op), err)
 			}
 		}

@@ -177,7 +177,7 @@ func (c *client) draft(r crdt.Register) crdt.Op {
 // sign signs op with the client's key, whichever author it names.
 func (c *client) sign(op crdt.Op) crdt.Op {
 	ops := []crdt.Op{op}
-	check(c.w.t, c.keys.Sign(pactName, ops, nil))
+	check(c.w.t, c.keys.Sign(pactName, crdt.Pointers(ops)))
 	return ops[0]
 }
 

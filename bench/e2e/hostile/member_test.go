@@ -133,7 +133,7 @@ func TestHostileMember(t *testing.T) {
 	}
 	w.attack("publishes an op without a signature", func(t *testing.T) {
 		op := initech.write(initech.field("Printer", "summary"), "forged")
-		op.Proof = nil
+		op.Batch = nil
 		check(t, initech.publish(op))
 		for _, s := range w.honest {
 			s.awaitHold(t, "op.forged", `"initech/main"`, "entente holds ack")

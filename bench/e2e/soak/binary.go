@@ -37,15 +37,12 @@ func shortenings() []shortening {
 		{"agent/driver/webhook/register.go", "maxRenewDelay", "24 * time.Hour", "time.Minute"},
 
 		// The sizes at which the stores reclaim space, which the day's writes would not reach in an hour.
-		{"agent/store/badger.go", "logFileBytes int64", "32 << 20", "128 << 10"},
-		{"agent/store/badger.go", "memTableBytes", "8 << 20", "256 << 10"},
+		{"agent/store/badger.go", "memTableBytes", "8 << 20", "2 << 20"},
 		{"agent/store/badger.go", "levelZeroTables", "4", "1"},
-		{"agent/store/checkpoint.go", "indexCommitBytes", "512 << 10", "16 << 10"},
 		{"hub/store/database.go", "levelZeroTables", "[...]int{8, 7, 9, 11, 13, 5, 17}", "[...]int{1}"},
 		{"hub/store/store.go", "opts.MemTableBytes", "16 << 20", "512 << 10"},
 
 		// The limits of caches, which would otherwise fill throughout the hour.
-		{"crdt/sign/cache.go", "cacheGeneration", "4 << 20", "16 << 10"},
 		{"connectors/servicenow/write.go", "maxSnapshots", "1000", "16"},
 		{"connectors/zendesk/zendesk.go", "maxSnapshots", "256", "16"},
 	}

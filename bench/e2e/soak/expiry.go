@@ -93,7 +93,7 @@ func (r *run) observeExpiries() {
 		r.observeFiles("table of the hub's store", n.name, n.dataDir(), "data", "state", "*", "*.sst")
 	}
 	for _, s := range r.sites {
-		r.observeFiles("file of the agent's store", s.name, datadir.Store(s.dataDir()), "db", "*.rows")
+		r.observeFiles("file of the agent's store", s.name, datadir.Store(s.dataDir()), "db", "*.sst")
 		r.observeRows(s)
 		r.observeKeys(s)
 		r.observeHistory(s)

@@ -96,7 +96,7 @@ func diskUse(dir string) (total int64, dataFiles int, _ error) {
 			return nil
 		}
 		total += stat.Blocks * 512
-		if ext := filepath.Ext(path); ext == ".rows" || ext == ".sst" {
+		if filepath.Ext(path) == ".sst" {
 			dataFiles++
 		}
 		return err

@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/proto/ledger"
 	"github.com/entente-sync/entente/proto/ledger/ledgertest"
 )
@@ -44,7 +43,7 @@ func (s *Sealer) Seal(ops []crdt.Op) error {
 		op.Key.Pact = s.Pact()
 		op.Value = s.cipher.Seal(op, v)
 	}
-	return sign.Sign(s.key, s.ledger.Versions[0].Hash, ops, nil)
+	return crdt.Sign(s.key, s.ledger.Versions[0].Hash, crdt.Pointers(ops))
 }
 
 // Verify checks the signature and the encryption of an op by any member, as a receiving agent does.
@@ -53,7 +52,7 @@ func (s *Sealer) Verify(op *crdt.Op) error {
 	if !listed {
 		return fmt.Errorf("the pact does not list the author of op %s", op.ID())
 	}
-	if err := sign.Verify(key.Signing[:], s.ledger.Versions[0].Hash, op, nil); err != nil {
+	if err := crdt.Verify(key.Signing[:], s.ledger.Versions[0].Hash, op); err != nil {
 		return err
 	}
 	_, err := s.cipher.Open(op)

@@ -17,7 +17,7 @@ type Area struct {
 // Areas returns the allowed imports between top-level directories. All others are findings.
 func Areas() []Area {
 	return []Area{
-		{"crdt", nil},
+		{"crdt", []string{"proto/entente/batch"}}, // generated code that imports nothing of Entente
 		{"proto", []string{"crdt"}},
 		{"connectors/external", []string{"crdt/value", "connectors", "proto/entente/connector"}},
 		{"connectors", []string{"crdt/value"}},
@@ -77,7 +77,7 @@ func Restrictions() []Restriction {
 		{"github.com/coreos/go-oidc", []string{"cmd/entente/console/access"}},
 		{"github.com/kardianos/service", []string{"cmd/entente/daemon"}},
 		{"github.com/spf13/cobra", []string{"cmd", "deploy/release"}},
-		{"google.golang.org/protobuf", []string{"proto/wire", "proto/ledger", "proto/entente", "proto/adminrpc", "proto/problem", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
+		{"google.golang.org/protobuf", []string{"proto/wire", "proto/ledger", "proto/entente", "proto/adminrpc", "proto/problem", "crdt", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
 		{"connectrpc.com/connect", []string{"proto/adminrpc", "proto/entente", "agent", "hub", "cmd", "bench"}},
 		{"github.com/coder/websocket", []string{"proto/hubdial", "hub/service"}},
 		{"google.golang.org/grpc", []string{"proto/wire", "proto/hubdial", "proto/entente", "hub", "agent", "cmd", "bench", "connectors/salesforce", "connectors/sim/salesforcesim", "connectors/external"}},
@@ -123,8 +123,9 @@ func CheckImports(t *Tree) []Finding {
 				find("layer", f.Dir+" may not import "+dir)
 			case inModule && !f.Test && !f.Generated && !commentAllows(comments[f.Dir], f.Dir, dir):
 				find("comment", "the comment of package "+f.Dir+" does not say that it may import "+dir)
-			case !inModule && within(f.Dir, "crdt") && !f.Test && strings.Contains(firstElement(imported), ".") && f.Dir != "crdt/crdttest":
-				find("crdt", "may import the standard library only, not "+imported)
+			case !inModule && within(f.Dir, "crdt") && !f.Test && strings.Contains(firstElement(imported), ".") && f.Dir != "crdt/crdttest" &&
+				!within(imported, "google.golang.org/protobuf"):
+				find("crdt", "may import protobuf and the standard library only, not "+imported)
 			}
 		}
 	}

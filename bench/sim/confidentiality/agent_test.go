@@ -91,7 +91,7 @@ func (a *agent) step(e event.Event) {
 				a.later(func() { a.execute(out) })
 			}
 		}
-		return core.SignOps(tx, a.cfg, &a.w.signatures)
+		return nil
 	}))
 }
 
@@ -169,7 +169,7 @@ func (a *agent) readFeed(p *partner) bool {
 	}
 	e := event.FeedBatch{NowMillis: a.w.now, Pact: name, Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
 	for _, stored := range batch.Registers() {
-		check(a.cfg.Keyring.Verify(name, &stored.Register.Op, &a.w.signatures))
+		check(a.cfg.Keyring.Verify(name, &stored.Register.Op))
 		e.Entries = append(e.Entries, stored.Register)
 	}
 	a.step(e)

@@ -159,7 +159,7 @@ func (p *partner) publish(key crdt.Key, v value.Value) {
 		Stamp: max(crdt.StampOf(p.w.now, 0), stamp+1), PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory},
 	}}
 	ops[0].Value = must(p.keys.Seal(&ops[0], v))
-	check(p.keys.Sign(p.pact.Name, ops, &p.w.signatures))
+	check(p.keys.Sign(p.pact.Name, crdt.Pointers(ops)))
 	result := p.admit(p.site, crdt.OpID{}, ops).Results[0]
 	p.w.logf("%s publishes %s = %s: %s %s", p.site, key, v, result.Outcome, result.Reason)
 	if result.Outcome != wire.OutcomeApplied {

@@ -14,7 +14,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/sign"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -70,7 +69,6 @@ type world struct {
 	agent           *agent
 	hostile, honest *partner
 	knownIDs        []crdt.RecordID // of all pacts, also those that have ended
-	signatures      sign.Cache
 	markers, pacts  int
 	attacks         int // hostile ops that the hub applied
 }

@@ -1,15 +1,16 @@
 // Package tornstore wraps a real agent store so that a simulated crash becomes a power loss
-// during a commit, in which only some sectors of the update are written. Only the files of the row
-// log survive, and the store replays them all.
+// during a commit, in which only some sectors of the update are written. Only the write-ahead
+// logs survive, and the store replays them all.
 package tornstore
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
+	"io"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -26,7 +27,7 @@ type Store struct {
 	Torn int // number of updates that were partly written
 
 	dir  string
-	logs map[string][]byte // by path, including those that the store has removed
+	logs map[string][]byte // of earlier starts, by path
 	rng  *rand.Rand
 }
 
@@ -75,58 +76,52 @@ func (s *Store) start() error {
 // Update implements store.Store. If fn returns ErrCrash, the update is committed and torn, and the
 // store is reopened.
 func (s *Store) Update(fn func(store.Tx) error) error {
-	crashed := false
+	var before []byte
 	err := s.Badger.Update(func(tx store.Tx) error {
 		err := fn(tx)
-		if crashed = errors.Is(err, ErrCrash); crashed {
-			return s.readLogs(func(path string, content []byte) { s.logs[path] = content })
+		if errors.Is(err, ErrCrash) {
+			_, before, err = s.readLog()
 		}
 		return err
 	})
-	if err != nil || !crashed {
+	if err != nil || before == nil {
 		return err
 	}
-	err = s.readLogs(func(path string, after []byte) {
-		if before := s.logs[path]; len(after) >= len(before)+frameHeaderBytes {
-			// The store's collector may have added another frame meanwhile.
-			size := frameHeaderBytes + int(binary.BigEndian.Uint32(after[len(before)+frameSizeOffset:]))
-			s.logs[path] = s.tear(append(before, make([]byte, size)...), after[:min(len(before)+size, len(after))])
-		}
-	})
+	path, after, err := s.readLog()
 	if err != nil {
 		return err
 	}
+	s.logs[path] = s.tear(before, after)
 	if err := s.start(); err != nil {
 		return err
 	}
 	return ErrCrash
 }
 
-// A commit is one frame; see docs/develop/formats.md.
-const (
-	frameHeaderBytes = 16
-	frameSizeOffset  = 4
-)
+// maxLogBytes is more than any run writes.
+const maxLogBytes = 4 << 20
 
-// readLogs calls fn for each file of the row log.
-func (s *Store) readLogs(fn func(path string, content []byte)) error {
-	paths, err := filepath.Glob(filepath.Join(s.dir, "db", "*.rows"))
-	for _, path := range paths {
-		content, err := os.ReadFile(path)
-		if err == nil {
-			fn(path, content)
-		} else if !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
+// readLog reads the active write-ahead log.
+func (s *Store) readLog() (path string, content []byte, err error) {
+	paths, err := filepath.Glob(filepath.Join(s.dir, "db", "*.mem"))
+	if err != nil {
+		return "", nil, err
 	}
-	return err
+	f, err := os.Open(slices.Max(paths))
+	if err != nil {
+		return "", nil, err
+	}
+	defer f.Close()
+	content = make([]byte, maxLogBytes)
+	_, err = io.ReadFull(f, content)
+	return f.Name(), content, err
 }
 
 // tear reverts at least one changed sector of after to its content in before.
 func (s *Store) tear(before, after []byte) []byte {
 	var changed []int
 	for at := 0; at < len(after); at += sectorBytes {
-		if end := min(at+sectorBytes, len(after)); !bytes.Equal(before[at:end], after[at:end]) {
+		if !bytes.Equal(before[at:at+sectorBytes], after[at:at+sectorBytes]) {
 			changed = append(changed, at)
 		}
 	}
@@ -135,7 +130,7 @@ func (s *Store) tear(before, after []byte) []byte {
 	}
 	for range (len(changed) + 3) / 4 {
 		at := changed[s.rng.IntN(len(changed))]
-		copy(after[at:min(at+sectorBytes, len(after))], before[at:])
+		copy(after[at:at+sectorBytes], before[at:])
 	}
-	return after
+	return append(bytes.TrimRight(after, "\x00"), make([]byte, sectorBytes)...)
 }

@@ -21,13 +21,18 @@ func (c *Publish) Split(maxBytes int) []*Publish {
 		return []*Publish{&whole}
 	}
 	first, second, half := *c, *c, len(c.Ops)/2
+	if start := slices.IndexFunc(c.Ops, func(op crdt.Op) bool { return op.Batch == c.Ops[half].Batch }); start > 0 {
+		half = start // a signed batch that is divided must be encoded again
+	} else if end := slices.IndexFunc(c.Ops, func(op crdt.Op) bool { return op.Batch != c.Ops[0].Batch }); end > 0 {
+		half = end
+	}
 	first.Ops, second.Ops, second.After = c.Ops[:half], c.Ops[half:], c.Ops[half-1].ID()
 	return slices.Concat(first.Split(maxBytes), second.Split(maxBytes))
 }
 
 // estimateChanges returns a size that usually suffices for the encoding of ops.
 func estimateChanges(ops []crdt.Op) (size int) {
-	const typicalOverhead = 128
+	const typicalOverhead = 32
 	for i := range ops {
 		size += len(ops[i].Value) + typicalOverhead
 	}

@@ -114,16 +114,16 @@ type Guard struct {
 // allocationStep is how far ahead of a commit the log is allocated.
 const allocationStep = 1 << 20
 
-// Reserve makes room for a commit that adds at most the given bytes to the log and otherBytes to other
-// files, or returns an error that wraps ErrDiskFull. log is the name of the newest log after the previous commit.
-func (g *Guard) Reserve(log string, bytes, otherBytes int64) error {
+// Reserve makes room for a commit that adds at most the given bytes to the log,
+// or returns an error that wraps ErrDiskFull. log is the name of the newest log after the previous commit.
+func (g *Guard) Reserve(log string, bytes int64) error {
 	if log != g.log { // the previous commit started a new log
 		g.log, g.written, g.allocated, g.need = log, g.last, 0, 0
 	}
 	// NeededBytes examines every file, so it is called only for a new log, and before a refusal.
-	if g.need == 0 || CheckSpace(g.Space, g.Dir, g.need+otherBytes) != nil {
+	if g.need == 0 || CheckSpace(g.Space, g.Dir, g.need) != nil {
 		g.need = NeededBytes(g.Dir)
-		if err := CheckSpace(g.Space, g.Dir, g.need+otherBytes); err != nil {
+		if err := CheckSpace(g.Space, g.Dir, g.need); err != nil {
 			return err
 		}
 	}

@@ -3292,6 +3292,59 @@ func (x *LostOp) GetStamp() uint64 {
 	return 0
 }
 
+// EarlyWrites lists writes to tables that were started before their steps were committed.
+type EarlyWrites struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Systems       []string               `protobuf:"bytes,1,rep,name=systems" json:"systems,omitempty"` // one for each intent
+	Intents       []*Intent              `protobuf:"bytes,2,rep,name=intents" json:"intents,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlyWrites) Reset() {
+	*x = EarlyWrites{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlyWrites) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlyWrites) ProtoMessage() {}
+
+func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlyWrites.ProtoReflect.Descriptor instead.
+func (*EarlyWrites) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *EarlyWrites) GetSystems() []string {
+	if x != nil {
+		return x.Systems
+	}
+	return nil
+}
+
+func (x *EarlyWrites) GetIntents() []*Intent {
+	if x != nil {
+		return x.Intents
+	}
+	return nil
+}
+
 var File_entente_agent_v1_core_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_core_proto_rawDesc = "" +
@@ -3598,7 +3651,10 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x05split\x18\b \x01(\bR\x05split\"F\n" +
 	"\x06LostOp\x12&\n" +
 	"\x02op\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x02op\x12\x14\n" +
-	"\x05stamp\x18\x02 \x01(\x06R\x05stampBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
+	"\x05stamp\x18\x02 \x01(\x06R\x05stamp\"[\n" +
+	"\vEarlyWrites\x12\x18\n" +
+	"\asystems\x18\x01 \x03(\tR\asystems\x122\n" +
+	"\aintents\x18\x02 \x03(\v2\x18.entente.agent.v1.IntentR\aintentsBGZ>github.com/entente-sync/entente/proto/entente/agent/v1;agentv1\x92\x03\x04\b\x02 \x03b\beditionsp\xe8\a"
 
 var (
 	file_entente_agent_v1_core_proto_rawDescOnce sync.Once
@@ -3612,7 +3668,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
@@ -3652,42 +3708,44 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*HeadState)(nil),       // 35: entente.agent.v1.HeadState
 	(*PartnerHead)(nil),     // 36: entente.agent.v1.PartnerHead
 	(*LostOp)(nil),          // 37: entente.agent.v1.LostOp
-	(*Position)(nil),        // 38: entente.agent.v1.Position
-	(*OpID)(nil),            // 39: entente.agent.v1.OpID
-	(*LocalValue)(nil),      // 40: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 41: entente.agent.v1.Version
-	(*Base)(nil),            // 42: entente.agent.v1.Base
+	(*EarlyWrites)(nil),     // 38: entente.agent.v1.EarlyWrites
+	(*Position)(nil),        // 39: entente.agent.v1.Position
+	(*OpID)(nil),            // 40: entente.agent.v1.OpID
+	(*LocalValue)(nil),      // 41: entente.agent.v1.LocalValue
+	(*Version)(nil),         // 42: entente.agent.v1.Version
+	(*Base)(nil),            // 43: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	5,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
 	4,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	38, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	39, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
 	2,  // 3: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	39, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	40, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
 	9,  // 5: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	39, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	39, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	39, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	40, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	40, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	40, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
 	20, // 9: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	21, // 10: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	39, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	40, // 12: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	40, // 13: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	41, // 14: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
+	40, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	41, // 12: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
+	41, // 13: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
+	42, // 14: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
 	19, // 15: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	39, // 16: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	42, // 17: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	40, // 16: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	43, // 17: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
 	25, // 18: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	39, // 19: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	38, // 20: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	40, // 19: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	39, // 20: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
 	30, // 21: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
 	31, // 22: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	39, // 23: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	40, // 23: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	19, // 24: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3702,7 +3760,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   38,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -9,6 +9,7 @@
 package agentv1
 
 import (
+	v1 "github.com/entente-sync/entente/proto/entente/batch/v1"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -301,6 +302,9 @@ func (x *Bucket) GetStampsLow() uint64 {
 type Usage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sites         []*Usage_Site          `protobuf:"bytes,1,rep,name=sites" json:"sites,omitempty"`
+	Batches       uint64                 `protobuf:"varint,2,opt,name=batches" json:"batches,omitempty"`                     // the number of received batches that were ever added to the log
+	Garbage       int64                  `protobuf:"varint,3,opt,name=garbage" json:"garbage,omitempty"`                     // the size of the ops that were replaced since the last pruning began
+	PruneNext     []byte                 `protobuf:"bytes,4,opt,name=prune_next,json=pruneNext" json:"prune_next,omitempty"` // the key at which the pruning continues; empty if none is running
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +342,27 @@ func (*Usage) Descriptor() ([]byte, []int) {
 func (x *Usage) GetSites() []*Usage_Site {
 	if x != nil {
 		return x.Sites
+	}
+	return nil
+}
+
+func (x *Usage) GetBatches() uint64 {
+	if x != nil {
+		return x.Batches
+	}
+	return 0
+}
+
+func (x *Usage) GetGarbage() int64 {
+	if x != nil {
+		return x.Garbage
+	}
+	return 0
+}
+
+func (x *Usage) GetPruneNext() []byte {
+	if x != nil {
+		return x.PruneNext
 	}
 	return nil
 }
@@ -496,21 +521,74 @@ func (x *Reseed) GetRefused() uint64 {
 	return 0
 }
 
-// RecordRegisters holds the newest received versions of the registers of one record, as far as they
-// fit, or one register that did not.
+// Record is the one row of a record. Its parts are decoded only when they are needed.
+type Record struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Registers     []byte                 `protobuf:"bytes,1,opt,name=registers" json:"registers,omitempty"` // a RecordRegisters
+	Copies        []*Record_Copy         `protobuf:"bytes,2,rep,name=copies" json:"copies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Record) Reset() {
+	*x = Record{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Record) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Record) ProtoMessage() {}
+
+func (x *Record) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Record.ProtoReflect.Descriptor instead.
+func (*Record) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Record) GetRegisters() []byte {
+	if x != nil {
+		return x.Registers
+	}
+	return nil
+}
+
+func (x *Record) GetCopies() []*Record_Copy {
+	if x != nil {
+		return x.Copies
+	}
+	return nil
+}
+
+// RecordRegisters holds the newest versions of a record's registers. The signed ops are in the log of batches.
 type RecordRegisters struct {
-	state         protoimpl.MessageState     `protogen:"open.v1"`
-	Changes       []byte                     `protobuf:"bytes,1,opt,name=changes" json:"changes,omitempty"`  // the registers' ops, in the encoding of package crdt
-	Spilled       bool                       `protobuf:"varint,2,opt,name=spilled" json:"spilled,omitempty"` // further registers have rows of their own
-	Origins       []*RecordRegisters_Origins `protobuf:"bytes,3,rep,name=origins" json:"origins,omitempty"`  // one position for each op
-	Erased        bool                       `protobuf:"varint,4,opt,name=erased" json:"erased,omitempty"`   // the record has a tombstone
+	state         protoimpl.MessageState      `protogen:"open.v1"`
+	Sources       []*RecordRegisters_Source   `protobuf:"bytes,1,rep,name=sources" json:"sources,omitempty"`
+	Registers     []*RecordRegisters_Register `protobuf:"bytes,2,rep,name=registers" json:"registers,omitempty"`
+	Pending       []uint64                    `protobuf:"varint,3,rep,packed,name=pending" json:"pending,omitempty"` // the positions of the record's ops in the outbox, ascending
+	Spilled       bool                        `protobuf:"varint,4,opt,name=spilled" json:"spilled,omitempty"`        // further registers have rows of their own
+	Erased        bool                        `protobuf:"varint,5,opt,name=erased" json:"erased,omitempty"`          // the record has a tombstone
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RecordRegisters) Reset() {
 	*x = RecordRegisters{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +600,7 @@ func (x *RecordRegisters) String() string {
 func (*RecordRegisters) ProtoMessage() {}
 
 func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,12 +613,26 @@ func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecordRegisters.ProtoReflect.Descriptor instead.
 func (*RecordRegisters) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
 }
 
-func (x *RecordRegisters) GetChanges() []byte {
+func (x *RecordRegisters) GetSources() []*RecordRegisters_Source {
 	if x != nil {
-		return x.Changes
+		return x.Sources
+	}
+	return nil
+}
+
+func (x *RecordRegisters) GetRegisters() []*RecordRegisters_Register {
+	if x != nil {
+		return x.Registers
+	}
+	return nil
+}
+
+func (x *RecordRegisters) GetPending() []uint64 {
+	if x != nil {
+		return x.Pending
 	}
 	return nil
 }
@@ -552,18 +644,126 @@ func (x *RecordRegisters) GetSpilled() bool {
 	return false
 }
 
-func (x *RecordRegisters) GetOrigins() []*RecordRegisters_Origins {
-	if x != nil {
-		return x.Origins
-	}
-	return nil
-}
-
 func (x *RecordRegisters) GetErased() bool {
 	if x != nil {
 		return x.Erased
 	}
 	return false
+}
+
+// StoredBatch is a row of a pact's log.
+type StoredBatch struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Changes       []byte                 `protobuf:"bytes,1,opt,name=changes" json:"changes,omitempty"` // in the encoding of package crdt
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredBatch) Reset() {
+	*x = StoredBatch{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredBatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredBatch) ProtoMessage() {}
+
+func (x *StoredBatch) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredBatch.ProtoReflect.Descriptor instead.
+func (*StoredBatch) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *StoredBatch) GetChanges() []byte {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+// Echo is the effect that one of the agent's own batches has when the feed returns it.
+type Echo struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What it adds to these rows. Both are absent once it has returned.
+	Buckets       *Buckets  `protobuf:"bytes,1,opt,name=buckets" json:"buckets,omitempty"`
+	Usage         *Usage    `protobuf:"bytes,2,opt,name=usage" json:"usage,omitempty"`
+	Origin        *Position `protobuf:"bytes,3,opt,name=origin" json:"origin,omitempty"`       // of its first op; absent until it has returned
+	Signature     []byte    `protobuf:"bytes,4,opt,name=signature" json:"signature,omitempty"` // which tells it from the batch of a clone; absent once it has returned
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Echo) Reset() {
+	*x = Echo{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Echo) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Echo) ProtoMessage() {}
+
+func (x *Echo) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Echo.ProtoReflect.Descriptor instead.
+func (*Echo) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Echo) GetBuckets() *Buckets {
+	if x != nil {
+		return x.Buckets
+	}
+	return nil
+}
+
+func (x *Echo) GetUsage() *Usage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+func (x *Echo) GetOrigin() *Position {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+func (x *Echo) GetSignature() []byte {
+	if x != nil {
+		return x.Signature
+	}
+	return nil
 }
 
 // KeyFields lists the fields from which a pact's natural key index was built.
@@ -576,7 +776,7 @@ type KeyFields struct {
 
 func (x *KeyFields) Reset() {
 	*x = KeyFields{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +788,7 @@ func (x *KeyFields) String() string {
 func (*KeyFields) ProtoMessage() {}
 
 func (x *KeyFields) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +801,7 @@ func (x *KeyFields) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFields.ProtoReflect.Descriptor instead.
 func (*KeyFields) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *KeyFields) GetFields() []string {
@@ -622,7 +822,7 @@ type HiddenScopes struct {
 
 func (x *HiddenScopes) Reset() {
 	*x = HiddenScopes{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -634,7 +834,7 @@ func (x *HiddenScopes) String() string {
 func (*HiddenScopes) ProtoMessage() {}
 
 func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -647,7 +847,7 @@ func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenScopes.ProtoReflect.Descriptor instead.
 func (*HiddenScopes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *HiddenScopes) GetScopes() []string {
@@ -673,7 +873,7 @@ type DisclosureScan struct {
 
 func (x *DisclosureScan) Reset() {
 	*x = DisclosureScan{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -685,7 +885,7 @@ func (x *DisclosureScan) String() string {
 func (*DisclosureScan) ProtoMessage() {}
 
 func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -698,7 +898,7 @@ func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisclosureScan.ProtoReflect.Descriptor instead.
 func (*DisclosureScan) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DisclosureScan) GetVersion() uint32 {
@@ -741,7 +941,7 @@ type KeyWait struct {
 
 func (x *KeyWait) Reset() {
 	*x = KeyWait{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -753,7 +953,7 @@ func (x *KeyWait) String() string {
 func (*KeyWait) ProtoMessage() {}
 
 func (x *KeyWait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -766,7 +966,7 @@ func (x *KeyWait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWait.ProtoReflect.Descriptor instead.
 func (*KeyWait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *KeyWait) GetSinceMillis() int64 {
@@ -797,7 +997,7 @@ type KeyWaitCounts struct {
 
 func (x *KeyWaitCounts) Reset() {
 	*x = KeyWaitCounts{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -809,7 +1009,7 @@ func (x *KeyWaitCounts) String() string {
 func (*KeyWaitCounts) ProtoMessage() {}
 
 func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -822,7 +1022,7 @@ func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWaitCounts.ProtoReflect.Descriptor instead.
 func (*KeyWaitCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *KeyWaitCounts) GetAll() int64 {
@@ -870,15 +1070,14 @@ type OutboxState struct {
 	FirstUnsigned uint64                 `protobuf:"varint,5,opt,name=first_unsigned,json=firstUnsigned" json:"first_unsigned,omitempty"` // position at which signing continues
 	First         uint64                 `protobuf:"varint,6,opt,name=first" json:"first,omitempty"`                                      // no entry precedes this position
 	FirstUnacked  uint64                 `protobuf:"varint,7,opt,name=first_unacked,json=firstUnacked" json:"first_unacked,omitempty"`    // no unacknowledged entry precedes this position
-	Indexed       uint64                 `protobuf:"varint,8,opt,name=indexed" json:"indexed,omitempty"`                                  // number of entries that are in an OutboxRecord
-	AppliedFrom   uint64                 `protobuf:"varint,9,opt,name=applied_from,json=appliedFrom" json:"applied_from,omitempty"`       // "applied" is outdated in the entries before this position
+	AppliedFrom   uint64                 `protobuf:"varint,9,opt,name=applied_from,json=appliedFrom" json:"applied_from,omitempty"`       // the flag "applied" is outdated in the entries before this position
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxState) Reset() {
 	*x = OutboxState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +1089,7 @@ func (x *OutboxState) String() string {
 func (*OutboxState) ProtoMessage() {}
 
 func (x *OutboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1102,7 @@ func (x *OutboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxState.ProtoReflect.Descriptor instead.
 func (*OutboxState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OutboxState) GetNext() uint64 {
@@ -955,13 +1154,6 @@ func (x *OutboxState) GetFirstUnacked() uint64 {
 	return 0
 }
 
-func (x *OutboxState) GetIndexed() uint64 {
-	if x != nil {
-		return x.Indexed
-	}
-	return 0
-}
-
 func (x *OutboxState) GetAppliedFrom() uint64 {
 	if x != nil {
 		return x.AppliedFrom
@@ -969,18 +1161,22 @@ func (x *OutboxState) GetAppliedFrom() uint64 {
 	return 0
 }
 
-// OutboxPage holds the entries at 32 consecutive positions.
+// OutboxPage describes the entries whose ops are in one StoredBatch.
 type OutboxPage struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Entries       []*OutboxEntry         `protobuf:"bytes,1,rep,name=entries" json:"entries,omitempty"` // sorted by position
-	Changes       []byte                 `protobuf:"bytes,2,opt,name=changes" json:"changes,omitempty"` // one op for each entry, in the encoding of package crdt
+	state         protoimpl.MessageState  `protogen:"open.v1"`
+	First         *OpID                   `protobuf:"bytes,1,opt,name=first" json:"first,omitempty"`                                 // the op with index 0; the others follow without a gap
+	SinceMillis   int64                   `protobuf:"varint,2,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the ops entered the outbox
+	Flags         []byte                  `protobuf:"bytes,3,opt,name=flags" json:"flags,omitempty"`                                 // for each index; see package outbox
+	Offsets       []uint64                `protobuf:"varint,4,rep,packed,name=offsets" json:"offsets,omitempty"`                     // for each index: at which the feed covers the op, once it is acknowledged
+	Exceptions    []*OutboxPage_Exception `protobuf:"bytes,5,rep,name=exceptions" json:"exceptions,omitempty"`
+	Echoed        bool                    `protobuf:"varint,6,opt,name=echoed" json:"echoed,omitempty"` // its Echo has returned
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OutboxPage) Reset() {
 	*x = OutboxPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1188,7 @@ func (x *OutboxPage) String() string {
 func (*OutboxPage) ProtoMessage() {}
 
 func (x *OutboxPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,349 +1201,49 @@ func (x *OutboxPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage.ProtoReflect.Descriptor instead.
 func (*OutboxPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *OutboxPage) GetEntries() []*OutboxEntry {
-	if x != nil {
-		return x.Entries
-	}
-	return nil
-}
-
-func (x *OutboxPage) GetChanges() []byte {
-	if x != nil {
-		return x.Changes
-	}
-	return nil
-}
-
-// OutboxAcks holds the hub's acknowledgments for the entries of an OutboxPage.
-type OutboxAcks struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// For each position modulo 32: 0 unless the hub has applied the op, and otherwise one more than the
-	// offset at which the feed covers it.
-	Offsets       []uint64 `protobuf:"varint,1,rep,packed,name=offsets" json:"offsets,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxAcks) Reset() {
-	*x = OutboxAcks{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxAcks) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxAcks) ProtoMessage() {}
-
-func (x *OutboxAcks) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxAcks.ProtoReflect.Descriptor instead.
-func (*OutboxAcks) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
-}
-
-func (x *OutboxAcks) GetOffsets() []uint64 {
-	if x != nil {
-		return x.Offsets
-	}
-	return nil
-}
-
-// OutboxTags locates the ops of records among 64 consecutive pages.
-type OutboxTags struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Tags          []byte                 `protobuf:"bytes,1,opt,name=tags" json:"tags,omitempty"` // for each run of a record's ops in a page: 3 bytes of a hash of its ID, and the page's number modulo 64
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxTags) Reset() {
-	*x = OutboxTags{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxTags) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxTags) ProtoMessage() {}
-
-func (x *OutboxTags) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxTags.ProtoReflect.Descriptor instead.
-func (*OutboxTags) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *OutboxTags) GetTags() []byte {
-	if x != nil {
-		return x.Tags
-	}
-	return nil
-}
-
-// OutboxOp is an op whose value is too large for its OutboxPage.
-type OutboxOp struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Change        []byte                 `protobuf:"bytes,1,opt,name=change" json:"change,omitempty"` // in the encoding of package crdt
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxOp) Reset() {
-	*x = OutboxOp{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxOp) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxOp) ProtoMessage() {}
-
-func (x *OutboxOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxOp.ProtoReflect.Descriptor instead.
-func (*OutboxOp) Descriptor() ([]byte, []int) {
 	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
-func (x *OutboxOp) GetChange() []byte {
+func (x *OutboxPage) GetFirst() *OpID {
 	if x != nil {
-		return x.Change
+		return x.First
 	}
 	return nil
 }
 
-// OutboxEntry is an emitted op that the hub's feed does not cover yet.
-type OutboxEntry struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Position      uint64                 `protobuf:"varint,1,opt,name=position" json:"position,omitempty"`
-	SinceMillis   int64                  `protobuf:"varint,2,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when the op entered the outbox
-	After         *OpID                  `protobuf:"bytes,3,opt,name=after" json:"after,omitempty"`                                 // the preceding op; if absent, the previous one of the same author
-	Rebase        *Base                  `protobuf:"bytes,4,opt,name=rebase" json:"rebase,omitempty"`                               // if present, replaces the op's base when the op is reissued
-	Awaited       bool                   `protobuf:"varint,5,opt,name=awaited" json:"awaited,omitempty"`                            // a write is waiting for the hub's result
-	Spilled       bool                   `protobuf:"varint,6,opt,name=spilled" json:"spilled,omitempty"`                            // the op is in an OutboxOp, and the page has it without value and proof
-	Indexed       bool                   `protobuf:"varint,7,opt,name=indexed" json:"indexed,omitempty"`                            // the entry is in an OutboxRecord instead of an OutboxTags
-	Applied       bool                   `protobuf:"varint,8,opt,name=applied" json:"applied,omitempty"`                            // the systems need no read when the feed returns the op
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxEntry) Reset() {
-	*x = OutboxEntry{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxEntry) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxEntry) ProtoMessage() {}
-
-func (x *OutboxEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxEntry.ProtoReflect.Descriptor instead.
-func (*OutboxEntry) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *OutboxEntry) GetPosition() uint64 {
-	if x != nil {
-		return x.Position
-	}
-	return 0
-}
-
-func (x *OutboxEntry) GetSinceMillis() int64 {
+func (x *OutboxPage) GetSinceMillis() int64 {
 	if x != nil {
 		return x.SinceMillis
 	}
 	return 0
 }
 
-func (x *OutboxEntry) GetAfter() *OpID {
+func (x *OutboxPage) GetFlags() []byte {
 	if x != nil {
-		return x.After
+		return x.Flags
 	}
 	return nil
 }
 
-func (x *OutboxEntry) GetRebase() *Base {
+func (x *OutboxPage) GetOffsets() []uint64 {
 	if x != nil {
-		return x.Rebase
+		return x.Offsets
 	}
 	return nil
 }
 
-func (x *OutboxEntry) GetAwaited() bool {
+func (x *OutboxPage) GetExceptions() []*OutboxPage_Exception {
 	if x != nil {
-		return x.Awaited
-	}
-	return false
-}
-
-func (x *OutboxEntry) GetSpilled() bool {
-	if x != nil {
-		return x.Spilled
-	}
-	return false
-}
-
-func (x *OutboxEntry) GetIndexed() bool {
-	if x != nil {
-		return x.Indexed
-	}
-	return false
-}
-
-func (x *OutboxEntry) GetApplied() bool {
-	if x != nil {
-		return x.Applied
-	}
-	return false
-}
-
-// OutboxAuthor locates the ops of one author, which have consecutive positions.
-type OutboxAuthor struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	FirstPosition uint64                 `protobuf:"varint,1,opt,name=first_position,json=firstPosition" json:"first_position,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxAuthor) Reset() {
-	*x = OutboxAuthor{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxAuthor) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxAuthor) ProtoMessage() {}
-
-func (x *OutboxAuthor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxAuthor.ProtoReflect.Descriptor instead.
-func (*OutboxAuthor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *OutboxAuthor) GetFirstPosition() uint64 {
-	if x != nil {
-		return x.FirstPosition
-	}
-	return 0
-}
-
-// OutboxRecord locates the ops of one record that were appended to a long outbox.
-type OutboxRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Positions     []uint64               `protobuf:"varint,1,rep,packed,name=positions" json:"positions,omitempty"` // ascending
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *OutboxRecord) Reset() {
-	*x = OutboxRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *OutboxRecord) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*OutboxRecord) ProtoMessage() {}
-
-func (x *OutboxRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use OutboxRecord.ProtoReflect.Descriptor instead.
-func (*OutboxRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
-}
-
-func (x *OutboxRecord) GetPositions() []uint64 {
-	if x != nil {
-		return x.Positions
+		return x.Exceptions
 	}
 	return nil
+}
+
+func (x *OutboxPage) GetEchoed() bool {
+	if x != nil {
+		return x.Echoed
+	}
+	return false
 }
 
 // Shadow is the last synced state of a local record.
@@ -1379,7 +1275,7 @@ type Shadow struct {
 
 func (x *Shadow) Reset() {
 	*x = Shadow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1391,7 +1287,7 @@ func (x *Shadow) String() string {
 func (*Shadow) ProtoMessage() {}
 
 func (x *Shadow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1404,7 +1300,7 @@ func (x *Shadow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
 func (*Shadow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Shadow) GetRevision() string {
@@ -1565,7 +1461,7 @@ type ShadowField struct {
 
 func (x *ShadowField) Reset() {
 	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1473,7 @@ func (x *ShadowField) String() string {
 func (*ShadowField) ProtoMessage() {}
 
 func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1486,7 @@ func (x *ShadowField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
 func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ShadowField) GetName() string {
@@ -1668,7 +1564,7 @@ type ShadowFieldDetails struct {
 
 func (x *ShadowFieldDetails) Reset() {
 	*x = ShadowFieldDetails{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1680,7 +1576,7 @@ func (x *ShadowFieldDetails) String() string {
 func (*ShadowFieldDetails) ProtoMessage() {}
 
 func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1693,7 +1589,7 @@ func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowFieldDetails.ProtoReflect.Descriptor instead.
 func (*ShadowFieldDetails) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ShadowFieldDetails) GetEchoWritten() string {
@@ -1773,7 +1669,7 @@ type OverwrittenValue struct {
 
 func (x *OverwrittenValue) Reset() {
 	*x = OverwrittenValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1785,7 +1681,7 @@ func (x *OverwrittenValue) String() string {
 func (*OverwrittenValue) ProtoMessage() {}
 
 func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1798,7 +1694,7 @@ func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwrittenValue.ProtoReflect.Descriptor instead.
 func (*OverwrittenValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *OverwrittenValue) GetReason() string {
@@ -1849,7 +1745,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1757,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1770,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1911,7 +1807,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1923,7 +1819,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1936,7 +1832,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1978,7 +1874,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +1886,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +1899,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -2022,16 +1918,19 @@ func (x *Link) GetInactive() bool {
 
 // LinkCount counts the links of a system.
 type LinkCount struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Linked        int64                  `protobuf:"varint,1,opt,name=linked" json:"linked,omitempty"`
-	Inactive      int64                  `protobuf:"varint,2,opt,name=inactive" json:"inactive,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Linked   int64                  `protobuf:"varint,1,opt,name=linked" json:"linked,omitempty"`
+	Inactive int64                  `protobuf:"varint,2,opt,name=inactive" json:"inactive,omitempty"`
+	// The first parts of the keys of the Record rows that have the system's shadows. They never change.
+	Pact          string `protobuf:"bytes,3,opt,name=pact" json:"pact,omitempty"`
+	Type          string `protobuf:"bytes,4,opt,name=type" json:"type,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +1942,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +1955,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -2071,6 +1970,20 @@ func (x *LinkCount) GetInactive() int64 {
 		return x.Inactive
 	}
 	return 0
+}
+
+func (x *LinkCount) GetPact() string {
+	if x != nil {
+		return x.Pact
+	}
+	return ""
+}
+
+func (x *LinkCount) GetType() string {
+	if x != nil {
+		return x.Type
+	}
+	return ""
 }
 
 // EntryLink links an entry of a local child collection, such as a comment, to a child record.
@@ -2090,7 +2003,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2102,7 +2015,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2115,7 +2028,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -2184,7 +2097,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2196,7 +2109,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2209,7 +2122,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -2229,7 +2142,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2241,7 +2154,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2254,7 +2167,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -2274,7 +2187,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2286,7 +2199,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2299,7 +2212,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -2321,7 +2234,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2333,7 +2246,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2346,7 +2259,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2383,7 +2296,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2308,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2321,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -2436,7 +2349,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2361,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2374,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -2489,7 +2402,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2501,7 +2414,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2514,7 +2427,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2544,7 +2457,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2556,7 +2469,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2569,7 +2482,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2619,7 +2532,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2544,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2644,7 +2557,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2734,7 +2647,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2659,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2672,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2831,7 +2744,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +2756,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +2769,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2883,7 +2796,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2895,7 +2808,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2908,7 +2821,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2929,7 +2842,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2941,7 +2854,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +2867,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{41}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2987,7 +2900,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +2912,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +2925,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{42}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -3077,7 +2990,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3089,7 +3002,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3102,7 +3015,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{43}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -3144,7 +3057,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3156,7 +3069,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3193,30 +3106,315 @@ func (x *Usage_Site) GetDroppingAt() int64 {
 	return 0
 }
 
-// Origins is a run of consecutive positions.
-type RecordRegisters_Origins struct {
+type Record_Copy struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Epoch         uint64                 `protobuf:"fixed64,1,opt,name=epoch" json:"epoch,omitempty"`
-	Offset        uint64                 `protobuf:"varint,2,opt,name=offset" json:"offset,omitempty"`
-	Following     uint32                 `protobuf:"varint,3,opt,name=following" json:"following,omitempty"` // the number of positions after the first
+	System        string                 `protobuf:"bytes,1,opt,name=system" json:"system,omitempty"`
+	Shadow        []byte                 `protobuf:"bytes,2,opt,name=shadow" json:"shadow,omitempty"` // a Shadow; empty if that is so large that it has a row of its own
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RecordRegisters_Origins) Reset() {
-	*x = RecordRegisters_Origins{}
+func (x *Record_Copy) Reset() {
+	*x = Record_Copy{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Record_Copy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Record_Copy) ProtoMessage() {}
+
+func (x *Record_Copy) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Record_Copy.ProtoReflect.Descriptor instead.
+func (*Record_Copy) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6, 0}
+}
+
+func (x *Record_Copy) GetSystem() string {
+	if x != nil {
+		return x.System
+	}
+	return ""
+}
+
+func (x *Record_Copy) GetShadow() []byte {
+	if x != nil {
+		return x.Shadow
+	}
+	return nil
+}
+
+// Source is what the registers of one change usually have in common.
+type RecordRegisters_Source struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
+	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
+	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
+	PactVersion   uint32                 `protobuf:"varint,4,opt,name=pact_version,json=pactVersion" json:"pact_version,omitempty"`
+	Binding       uint32                 `protobuf:"varint,5,opt,name=binding" json:"binding,omitempty"`
+	EvidenceClass uint32                 `protobuf:"varint,6,opt,name=evidence_class,json=evidenceClass" json:"evidence_class,omitempty"`
+	UncertaintyMs uint32                 `protobuf:"varint,7,opt,name=uncertainty_ms,json=uncertaintyMs" json:"uncertainty_ms,omitempty"`
+	Stamp         uint64                 `protobuf:"fixed64,8,opt,name=stamp" json:"stamp,omitempty"`
+	OriginEpoch   uint64                 `protobuf:"fixed64,9,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
+	Batch         uint64                 `protobuf:"varint,10,opt,name=batch" json:"batch,omitempty"` // the number of the StoredBatch
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRegisters_Source) Reset() {
+	*x = RecordRegisters_Source{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRegisters_Source) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRegisters_Source) ProtoMessage() {}
+
+func (x *RecordRegisters_Source) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRegisters_Source.ProtoReflect.Descriptor instead.
+func (*RecordRegisters_Source) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7, 0}
+}
+
+func (x *RecordRegisters_Source) GetSite() string {
+	if x != nil {
+		return x.Site
+	}
+	return ""
+}
+
+func (x *RecordRegisters_Source) GetAgent() string {
+	if x != nil {
+		return x.Agent
+	}
+	return ""
+}
+
+func (x *RecordRegisters_Source) GetIncarnation() uint64 {
+	if x != nil {
+		return x.Incarnation
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetPactVersion() uint32 {
+	if x != nil {
+		return x.PactVersion
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetBinding() uint32 {
+	if x != nil {
+		return x.Binding
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetEvidenceClass() uint32 {
+	if x != nil {
+		return x.EvidenceClass
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetUncertaintyMs() uint32 {
+	if x != nil {
+		return x.UncertaintyMs
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetOriginEpoch() uint64 {
+	if x != nil {
+		return x.OriginEpoch
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Source) GetBatch() uint64 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
+}
+
+type RecordRegisters_Register struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"`
+	Source        uint32                 `protobuf:"varint,2,opt,name=source" json:"source,omitempty"` // index in sources
+	Seq           uint64                 `protobuf:"varint,3,opt,name=seq" json:"seq,omitempty"`
+	OriginOffset  uint64                 `protobuf:"varint,4,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
+	Digest        []byte                 `protobuf:"bytes,5,opt,name=digest" json:"digest,omitempty"`
+	Envelope      []byte                 `protobuf:"bytes,6,opt,name=envelope" json:"envelope,omitempty"` // only its header if it is opened; empty if the value is too large for the row
+	Opened        []byte                 `protobuf:"bytes,7,opt,name=opened" json:"opened,omitempty"`
+	EnvelopeBytes uint32                 `protobuf:"varint,8,opt,name=envelope_bytes,json=envelopeBytes" json:"envelope_bytes,omitempty"` // set if it is opened
+	Base          *v1.Base               `protobuf:"bytes,9,opt,name=base" json:"base,omitempty"`
+	Position      uint64                 `protobuf:"varint,10,opt,name=position" json:"position,omitempty"` // in the outbox, if the op awaits its Echo; otherwise 0
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordRegisters_Register) Reset() {
+	*x = RecordRegisters_Register{}
+	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordRegisters_Register) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordRegisters_Register) ProtoMessage() {}
+
+func (x *RecordRegisters_Register) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordRegisters_Register.ProtoReflect.Descriptor instead.
+func (*RecordRegisters_Register) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7, 1}
+}
+
+func (x *RecordRegisters_Register) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *RecordRegisters_Register) GetSource() uint32 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Register) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Register) GetOriginOffset() uint64 {
+	if x != nil {
+		return x.OriginOffset
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Register) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *RecordRegisters_Register) GetEnvelope() []byte {
+	if x != nil {
+		return x.Envelope
+	}
+	return nil
+}
+
+func (x *RecordRegisters_Register) GetOpened() []byte {
+	if x != nil {
+		return x.Opened
+	}
+	return nil
+}
+
+func (x *RecordRegisters_Register) GetEnvelopeBytes() uint32 {
+	if x != nil {
+		return x.EnvelopeBytes
+	}
+	return 0
+}
+
+func (x *RecordRegisters_Register) GetBase() *v1.Base {
+	if x != nil {
+		return x.Base
+	}
+	return nil
+}
+
+func (x *RecordRegisters_Register) GetPosition() uint64 {
+	if x != nil {
+		return x.Position
+	}
+	return 0
+}
+
+// Exception holds what few entries have.
+type OutboxPage_Exception struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Index         uint32                 `protobuf:"varint,1,opt,name=index" json:"index,omitempty"`
+	After         *OpID                  `protobuf:"bytes,2,opt,name=after" json:"after,omitempty"`   // the preceding op, which without an Exception is the previous one of the same author
+	Rebase        *Base                  `protobuf:"bytes,3,opt,name=rebase" json:"rebase,omitempty"` // if present, replaces the op's base when the op is reissued
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxPage_Exception) Reset() {
+	*x = OutboxPage_Exception{}
 	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RecordRegisters_Origins) String() string {
+func (x *OutboxPage_Exception) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RecordRegisters_Origins) ProtoMessage() {}
+func (*OutboxPage_Exception) ProtoMessage() {}
 
-func (x *RecordRegisters_Origins) ProtoReflect() protoreflect.Message {
+func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -3228,30 +3426,30 @@ func (x *RecordRegisters_Origins) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RecordRegisters_Origins.ProtoReflect.Descriptor instead.
-func (*RecordRegisters_Origins) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6, 0}
+// Deprecated: Use OutboxPage_Exception.ProtoReflect.Descriptor instead.
+func (*OutboxPage_Exception) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16, 0}
 }
 
-func (x *RecordRegisters_Origins) GetEpoch() uint64 {
+func (x *OutboxPage_Exception) GetIndex() uint32 {
 	if x != nil {
-		return x.Epoch
+		return x.Index
 	}
 	return 0
 }
 
-func (x *RecordRegisters_Origins) GetOffset() uint64 {
+func (x *OutboxPage_Exception) GetAfter() *OpID {
 	if x != nil {
-		return x.Offset
+		return x.After
 	}
-	return 0
+	return nil
 }
 
-func (x *RecordRegisters_Origins) GetFollowing() uint32 {
+func (x *OutboxPage_Exception) GetRebase() *Base {
 	if x != nil {
-		return x.Following
+		return x.Rebase
 	}
-	return 0
+	return nil
 }
 
 // Source is the author of a version and the epoch of its origin.
@@ -3292,7 +3490,7 @@ func (x *Shadow_Source) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shadow_Source.ProtoReflect.Descriptor instead.
 func (*Shadow_Source) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20, 0}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17, 0}
 }
 
 func (x *Shadow_Source) GetSite() string {
@@ -3327,7 +3525,7 @@ var File_entente_agent_v1_store_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\n" +
-	"\x1centente/agent/v1/store.proto\x12\x10entente.agent.v1\x1a\x1dentente/agent/v1/common.proto\"\xe3\x04\n" +
+	"\x1centente/agent/v1/store.proto\x12\x10entente.agent.v1\x1a\x1dentente/agent/v1/common.proto\x1a\x1centente/batch/v1/batch.proto\"\xe3\x04\n" +
 	"\x04Feed\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
@@ -3355,9 +3553,13 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\vstamps_high\x18\x02 \x01(\x04R\n" +
 	"stampsHigh\x12\x1d\n" +
 	"\n" +
-	"stamps_low\x18\x03 \x01(\x04R\tstampsLow\"\x8e\x01\n" +
+	"stamps_low\x18\x03 \x01(\x04R\tstampsLow\"\xe1\x01\n" +
 	"\x05Usage\x122\n" +
-	"\x05sites\x18\x01 \x03(\v2\x1c.entente.agent.v1.Usage.SiteR\x05sites\x1aQ\n" +
+	"\x05sites\x18\x01 \x03(\v2\x1c.entente.agent.v1.Usage.SiteR\x05sites\x12\x18\n" +
+	"\abatches\x18\x02 \x01(\x04R\abatches\x12\x18\n" +
+	"\agarbage\x18\x03 \x01(\x03R\agarbage\x12\x1d\n" +
+	"\n" +
+	"prune_next\x18\x04 \x01(\fR\tpruneNext\x1aQ\n" +
 	"\x04Site\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1f\n" +
@@ -3374,16 +3576,50 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x129\n" +
 	"\fprev_lineage\x18\x04 \x03(\v2\x16.entente.agent.v1.ForkR\vprevLineage\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\x04R\baccepted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\x04R\arefused\"\xf9\x01\n" +
-	"\x0fRecordRegisters\x12\x18\n" +
-	"\achanges\x18\x01 \x01(\fR\achanges\x12\x18\n" +
-	"\aspilled\x18\x02 \x01(\bR\aspilled\x12C\n" +
-	"\aorigins\x18\x03 \x03(\v2).entente.agent.v1.RecordRegisters.OriginsR\aorigins\x12\x16\n" +
-	"\x06erased\x18\x04 \x01(\bR\x06erased\x1aU\n" +
-	"\aOrigins\x12\x14\n" +
-	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x1c\n" +
-	"\tfollowing\x18\x03 \x01(\rR\tfollowing\"#\n" +
+	"\arefused\x18\x06 \x01(\x04R\arefused\"\x95\x01\n" +
+	"\x06Record\x12\x1c\n" +
+	"\tregisters\x18\x01 \x01(\fR\tregisters\x125\n" +
+	"\x06copies\x18\x02 \x03(\v2\x1d.entente.agent.v1.Record.CopyR\x06copies\x1a6\n" +
+	"\x04Copy\x12\x16\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
+	"\x06shadow\x18\x02 \x01(\fR\x06shadow\"\xc9\x06\n" +
+	"\x0fRecordRegisters\x12B\n" +
+	"\asources\x18\x01 \x03(\v2(.entente.agent.v1.RecordRegisters.SourceR\asources\x12H\n" +
+	"\tregisters\x18\x02 \x03(\v2*.entente.agent.v1.RecordRegisters.RegisterR\tregisters\x12\x18\n" +
+	"\apending\x18\x03 \x03(\x04R\apending\x12\x18\n" +
+	"\aspilled\x18\x04 \x01(\bR\aspilled\x12\x16\n" +
+	"\x06erased\x18\x05 \x01(\bR\x06erased\x1a\xae\x02\n" +
+	"\x06Source\x12\x12\n" +
+	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
+	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
+	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12!\n" +
+	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12\x18\n" +
+	"\abinding\x18\x05 \x01(\rR\abinding\x12%\n" +
+	"\x0eevidence_class\x18\x06 \x01(\rR\revidenceClass\x12%\n" +
+	"\x0euncertainty_ms\x18\a \x01(\rR\runcertaintyMs\x12\x14\n" +
+	"\x05stamp\x18\b \x01(\x06R\x05stamp\x12!\n" +
+	"\forigin_epoch\x18\t \x01(\x06R\voriginEpoch\x12\x14\n" +
+	"\x05batch\x18\n" +
+	" \x01(\x04R\x05batch\x1a\xaa\x02\n" +
+	"\bRegister\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\rR\x06source\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12#\n" +
+	"\rorigin_offset\x18\x04 \x01(\x04R\foriginOffset\x12\x16\n" +
+	"\x06digest\x18\x05 \x01(\fR\x06digest\x12\x1a\n" +
+	"\benvelope\x18\x06 \x01(\fR\benvelope\x12\x16\n" +
+	"\x06opened\x18\a \x01(\fR\x06opened\x12%\n" +
+	"\x0eenvelope_bytes\x18\b \x01(\rR\renvelopeBytes\x12*\n" +
+	"\x04base\x18\t \x01(\v2\x16.entente.batch.v1.BaseR\x04base\x12\x1a\n" +
+	"\bposition\x18\n" +
+	" \x01(\x04R\bposition\"'\n" +
+	"\vStoredBatch\x12\x18\n" +
+	"\achanges\x18\x01 \x01(\fR\achanges\"\xbc\x01\n" +
+	"\x04Echo\x123\n" +
+	"\abuckets\x18\x01 \x01(\v2\x19.entente.agent.v1.BucketsR\abuckets\x12-\n" +
+	"\x05usage\x18\x02 \x01(\v2\x17.entente.agent.v1.UsageR\x05usage\x122\n" +
+	"\x06origin\x18\x03 \x01(\v2\x1a.entente.agent.v1.PositionR\x06origin\x12\x1c\n" +
+	"\tsignature\x18\x04 \x01(\fR\tsignature\"#\n" +
 	"\tKeyFields\x12\x16\n" +
 	"\x06fields\x18\x01 \x03(\tR\x06fields\"&\n" +
 	"\fHiddenScopes\x12\x16\n" +
@@ -3401,7 +3637,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\bcatch_up\x18\x02 \x01(\x03R\acatchUp\x12!\n" +
 	"\fnatural_keys\x18\x03 \x01(\x03R\vnaturalKeys\x12\x18\n" +
 	"\aentries\x18\x04 \x01(\x03R\aentries\x12&\n" +
-	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\xae\x02\n" +
+	"\x0fcatch_up_millis\x18\x05 \x01(\x03R\rcatchUpMillis\"\x94\x02\n" +
 	"\vOutboxState\x12\x12\n" +
 	"\x04next\x18\x01 \x01(\x04R\x04next\x12.\n" +
 	"\x06newest\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x06newest\x12*\n" +
@@ -3409,34 +3645,22 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x03len\x18\x04 \x01(\x04R\x03len\x12%\n" +
 	"\x0efirst_unsigned\x18\x05 \x01(\x04R\rfirstUnsigned\x12\x14\n" +
 	"\x05first\x18\x06 \x01(\x04R\x05first\x12#\n" +
-	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\x12\x18\n" +
-	"\aindexed\x18\b \x01(\x04R\aindexed\x12!\n" +
-	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"_\n" +
+	"\rfirst_unacked\x18\a \x01(\x04R\ffirstUnacked\x12!\n" +
+	"\fapplied_from\x18\t \x01(\x04R\vappliedFrom\"\xee\x02\n" +
 	"\n" +
-	"OutboxPage\x127\n" +
-	"\aentries\x18\x01 \x03(\v2\x1d.entente.agent.v1.OutboxEntryR\aentries\x12\x18\n" +
-	"\achanges\x18\x02 \x01(\fR\achanges\"&\n" +
+	"OutboxPage\x12,\n" +
+	"\x05first\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x05first\x12!\n" +
+	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12\x14\n" +
+	"\x05flags\x18\x03 \x01(\fR\x05flags\x12\x18\n" +
+	"\aoffsets\x18\x04 \x03(\x04R\aoffsets\x12F\n" +
 	"\n" +
-	"OutboxAcks\x12\x18\n" +
-	"\aoffsets\x18\x01 \x03(\x04R\aoffsets\" \n" +
-	"\n" +
-	"OutboxTags\x12\x12\n" +
-	"\x04tags\x18\x01 \x01(\fR\x04tags\"\"\n" +
-	"\bOutboxOp\x12\x16\n" +
-	"\x06change\x18\x01 \x01(\fR\x06change\"\x92\x02\n" +
-	"\vOutboxEntry\x12\x1a\n" +
-	"\bposition\x18\x01 \x01(\x04R\bposition\x12!\n" +
-	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12,\n" +
-	"\x05after\x18\x03 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12.\n" +
-	"\x06rebase\x18\x04 \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\x12\x18\n" +
-	"\aawaited\x18\x05 \x01(\bR\aawaited\x12\x18\n" +
-	"\aspilled\x18\x06 \x01(\bR\aspilled\x12\x18\n" +
-	"\aindexed\x18\a \x01(\bR\aindexed\x12\x18\n" +
-	"\aapplied\x18\b \x01(\bR\aapplied\"5\n" +
-	"\fOutboxAuthor\x12%\n" +
-	"\x0efirst_position\x18\x01 \x01(\x04R\rfirstPosition\",\n" +
-	"\fOutboxRecord\x12\x1c\n" +
-	"\tpositions\x18\x01 \x03(\x04R\tpositions\"\xf1\x05\n" +
+	"exceptions\x18\x05 \x03(\v2&.entente.agent.v1.OutboxPage.ExceptionR\n" +
+	"exceptions\x12\x16\n" +
+	"\x06echoed\x18\x06 \x01(\bR\x06echoed\x1a\x7f\n" +
+	"\tException\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
+	"\x05after\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12.\n" +
+	"\x06rebase\x18\x03 \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\"\xf1\x05\n" +
 	"\x06Shadow\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
@@ -3507,10 +3731,12 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x0eupdated_millis\x18\x04 \x01(\x03R\rupdatedMillis\":\n" +
 	"\x04Link\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x1a\n" +
-	"\binactive\x18\x02 \x01(\bR\binactive\"?\n" +
+	"\binactive\x18\x02 \x01(\bR\binactive\"g\n" +
 	"\tLinkCount\x12\x16\n" +
 	"\x06linked\x18\x01 \x01(\x03R\x06linked\x12\x1a\n" +
-	"\binactive\x18\x02 \x01(\x03R\binactive\"\x88\x02\n" +
+	"\binactive\x18\x02 \x01(\x03R\binactive\x12\x12\n" +
+	"\x04pact\x18\x03 \x01(\tR\x04pact\x12\x12\n" +
+	"\x04type\x18\x04 \x01(\tR\x04type\"\x88\x02\n" +
 	"\tEntryLink\x12\x14\n" +
 	"\x05child\x18\x01 \x01(\fR\x05child\x12'\n" +
 	"\x0fobserved_digest\x18\x02 \x01(\tR\x0eobservedDigest\x12#\n" +
@@ -3604,89 +3830,97 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 
 var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_entente_agent_v1_store_proto_goTypes = []any{
-	(*Feed)(nil),                    // 0: entente.agent.v1.Feed
-	(*Buckets)(nil),                 // 1: entente.agent.v1.Buckets
-	(*Bucket)(nil),                  // 2: entente.agent.v1.Bucket
-	(*Usage)(nil),                   // 3: entente.agent.v1.Usage
-	(*Fork)(nil),                    // 4: entente.agent.v1.Fork
-	(*Reseed)(nil),                  // 5: entente.agent.v1.Reseed
-	(*RecordRegisters)(nil),         // 6: entente.agent.v1.RecordRegisters
-	(*KeyFields)(nil),               // 7: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),            // 8: entente.agent.v1.HiddenScopes
-	(*DisclosureScan)(nil),          // 9: entente.agent.v1.DisclosureScan
-	(*KeyWait)(nil),                 // 10: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),           // 11: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),             // 12: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),              // 13: entente.agent.v1.OutboxPage
-	(*OutboxAcks)(nil),              // 14: entente.agent.v1.OutboxAcks
-	(*OutboxTags)(nil),              // 15: entente.agent.v1.OutboxTags
-	(*OutboxOp)(nil),                // 16: entente.agent.v1.OutboxOp
-	(*OutboxEntry)(nil),             // 17: entente.agent.v1.OutboxEntry
-	(*OutboxAuthor)(nil),            // 18: entente.agent.v1.OutboxAuthor
-	(*OutboxRecord)(nil),            // 19: entente.agent.v1.OutboxRecord
-	(*Shadow)(nil),                  // 20: entente.agent.v1.Shadow
-	(*ShadowField)(nil),             // 21: entente.agent.v1.ShadowField
-	(*ShadowFieldDetails)(nil),      // 22: entente.agent.v1.ShadowFieldDetails
-	(*OverwrittenValue)(nil),        // 23: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),              // 24: entente.agent.v1.Transition
-	(*Debounce)(nil),                // 25: entente.agent.v1.Debounce
-	(*Link)(nil),                    // 26: entente.agent.v1.Link
-	(*LinkCount)(nil),               // 27: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),               // 28: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),               // 29: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),         // 30: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),          // 31: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),             // 32: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),            // 33: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),            // 34: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),             // 35: entente.agent.v1.JournalPart
-	(*JournalState)(nil),            // 36: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),         // 37: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),          // 38: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),           // 39: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),              // 40: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),             // 41: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                    // 42: entente.agent.v1.Undo
-	(*UndoItem)(nil),                // 43: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),              // 44: entente.agent.v1.Usage.Site
-	(*RecordRegisters_Origins)(nil), // 45: entente.agent.v1.RecordRegisters.Origins
-	(*Shadow_Source)(nil),           // 46: entente.agent.v1.Shadow.Source
-	(*Position)(nil),                // 47: entente.agent.v1.Position
-	(*OpID)(nil),                    // 48: entente.agent.v1.OpID
-	(*Base)(nil),                    // 49: entente.agent.v1.Base
-	(*LocalValue)(nil),              // 50: entente.agent.v1.LocalValue
+	(*Feed)(nil),                     // 0: entente.agent.v1.Feed
+	(*Buckets)(nil),                  // 1: entente.agent.v1.Buckets
+	(*Bucket)(nil),                   // 2: entente.agent.v1.Bucket
+	(*Usage)(nil),                    // 3: entente.agent.v1.Usage
+	(*Fork)(nil),                     // 4: entente.agent.v1.Fork
+	(*Reseed)(nil),                   // 5: entente.agent.v1.Reseed
+	(*Record)(nil),                   // 6: entente.agent.v1.Record
+	(*RecordRegisters)(nil),          // 7: entente.agent.v1.RecordRegisters
+	(*StoredBatch)(nil),              // 8: entente.agent.v1.StoredBatch
+	(*Echo)(nil),                     // 9: entente.agent.v1.Echo
+	(*KeyFields)(nil),                // 10: entente.agent.v1.KeyFields
+	(*HiddenScopes)(nil),             // 11: entente.agent.v1.HiddenScopes
+	(*DisclosureScan)(nil),           // 12: entente.agent.v1.DisclosureScan
+	(*KeyWait)(nil),                  // 13: entente.agent.v1.KeyWait
+	(*KeyWaitCounts)(nil),            // 14: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),              // 15: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),               // 16: entente.agent.v1.OutboxPage
+	(*Shadow)(nil),                   // 17: entente.agent.v1.Shadow
+	(*ShadowField)(nil),              // 18: entente.agent.v1.ShadowField
+	(*ShadowFieldDetails)(nil),       // 19: entente.agent.v1.ShadowFieldDetails
+	(*OverwrittenValue)(nil),         // 20: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),               // 21: entente.agent.v1.Transition
+	(*Debounce)(nil),                 // 22: entente.agent.v1.Debounce
+	(*Link)(nil),                     // 23: entente.agent.v1.Link
+	(*LinkCount)(nil),                // 24: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),                // 25: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),                // 26: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),          // 27: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),           // 28: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),              // 29: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),             // 30: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),             // 31: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),              // 32: entente.agent.v1.JournalPart
+	(*JournalState)(nil),             // 33: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),          // 34: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),           // 35: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),            // 36: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),               // 37: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),              // 38: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                     // 39: entente.agent.v1.Undo
+	(*UndoItem)(nil),                 // 40: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),               // 41: entente.agent.v1.Usage.Site
+	(*Record_Copy)(nil),              // 42: entente.agent.v1.Record.Copy
+	(*RecordRegisters_Source)(nil),   // 43: entente.agent.v1.RecordRegisters.Source
+	(*RecordRegisters_Register)(nil), // 44: entente.agent.v1.RecordRegisters.Register
+	(*OutboxPage_Exception)(nil),     // 45: entente.agent.v1.OutboxPage.Exception
+	(*Shadow_Source)(nil),            // 46: entente.agent.v1.Shadow.Source
+	(*Position)(nil),                 // 47: entente.agent.v1.Position
+	(*OpID)(nil),                     // 48: entente.agent.v1.OpID
+	(*LocalValue)(nil),               // 49: entente.agent.v1.LocalValue
+	(*v1.Base)(nil),                  // 50: entente.batch.v1.Base
+	(*Base)(nil),                     // 51: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
 	47, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	44, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	41, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	45, // 6: entente.agent.v1.RecordRegisters.origins:type_name -> entente.agent.v1.RecordRegisters.Origins
-	48, // 7: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	48, // 8: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	17, // 9: entente.agent.v1.OutboxPage.entries:type_name -> entente.agent.v1.OutboxEntry
-	48, // 10: entente.agent.v1.OutboxEntry.after:type_name -> entente.agent.v1.OpID
-	49, // 11: entente.agent.v1.OutboxEntry.rebase:type_name -> entente.agent.v1.Base
-	21, // 12: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	46, // 13: entente.agent.v1.Shadow.sources:type_name -> entente.agent.v1.Shadow.Source
-	22, // 14: entente.agent.v1.ShadowField.details:type_name -> entente.agent.v1.ShadowFieldDetails
-	24, // 15: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
-	25, // 16: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	50, // 17: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	48, // 18: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	37, // 19: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	48, // 20: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	48, // 21: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	43, // 22: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	48, // 23: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	48, // 24: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	42, // 6: entente.agent.v1.Record.copies:type_name -> entente.agent.v1.Record.Copy
+	43, // 7: entente.agent.v1.RecordRegisters.sources:type_name -> entente.agent.v1.RecordRegisters.Source
+	44, // 8: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.RecordRegisters.Register
+	1,  // 9: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
+	3,  // 10: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
+	47, // 11: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	48, // 12: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	48, // 13: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	48, // 14: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	45, // 15: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	18, // 16: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
+	46, // 17: entente.agent.v1.Shadow.sources:type_name -> entente.agent.v1.Shadow.Source
+	19, // 18: entente.agent.v1.ShadowField.details:type_name -> entente.agent.v1.ShadowFieldDetails
+	21, // 19: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
+	22, // 20: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
+	49, // 21: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	48, // 22: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	34, // 23: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	48, // 24: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	48, // 25: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	40, // 26: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	48, // 27: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	48, // 28: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	50, // 29: entente.agent.v1.RecordRegisters.Register.base:type_name -> entente.batch.v1.Base
+	48, // 30: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	51, // 31: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	32, // [32:32] is the sub-list for method output_type
+	32, // [32:32] is the sub-list for method input_type
+	32, // [32:32] is the sub-list for extension type_name
+	32, // [32:32] is the sub-list for extension extendee
+	0,  // [0:32] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }

@@ -14,32 +14,39 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// changesOf returns a change of the given size for each record, with proofs from one tree. The proofs
-// are well formed, but their signature is not valid.
+// changesOf returns a signed batch with a change of the given size for each record.
 func changesOf(records, size int) (ops []crdt.Op) {
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
 	for r := range records {
-		proof := &crdt.Proof{First: crdt.Seq(len(ops) + 1), Leaf: byte(4 + r%4), Branch: bytes.Repeat([]byte{7}, 128)}
-		proof.Branch[0] = byte(r)
 		for f := range size {
 			op := crdt.Op{
 				Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1, byte(r)}, Field: crdt.Field(fmt.Sprint("f", f))},
 				Stamp: crdt.Stamp(1<<40 + f/2), Author: author, Seq: crdt.Seq(len(ops) + 1), PactVersion: 1,
-				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("on fire")), Proof: proof,
+				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("on fire")),
 			}
 			if f%3 == 2 {
 				op.Base = crdt.Base{Pred: crdt.OpID{Author: author, Seq: 900}, Origin: crdt.Position{Epoch: 5, Offset: 6}}
 			}
-			ops, proof.Ops = append(ops, op), append(proof.Ops, op.Digest())
+			ops = append(ops, op)
 		}
 	}
+	if err := crdt.Sign(private, pactID, crdt.Pointers(ops)); err != nil {
+		panic(err)
+	}
 	return ops
+}
+
+// sameOp reports whether two ops have the same content and signature.
+func sameOp(a, b crdt.Op) bool {
+	sameBatch := bytes.Equal(crdt.EncodeOp(&a), crdt.EncodeOp(&b))
+	a.Batch, b.Batch = nil, nil
+	return sameBatch && reflect.DeepEqual(a, b)
 }
 
 func TestAnyListOfOpsSurvivesEncoding(t *testing.T) {
 	all := changesOf(3, 4)
 	unsigned := all[0]
-	unsigned.Proof, unsigned.Author.Site = nil, "globex"
+	unsigned.Batch, unsigned.Author.Site = nil, "globex"
 	loser, winner := crdt.NewRegister(all[1], crdt.Position{}), crdt.NewRegister(unsigned, crdt.Position{})
 	conflict := crdt.NewConflict(&loser, &winner)
 	all = append(all, unsigned, conflict.Op())
@@ -50,11 +57,11 @@ func TestAnyListOfOpsSurvivesEncoding(t *testing.T) {
 		}
 		split := rapid.IntRange(0, len(ops)).Draw(t, "split")
 		got, err := crdt.DecodeChanges(nil, crdt.AppendChanges(crdt.AppendChanges(nil, ops[:split]), ops[split:]))
-		if err != nil || !reflect.DeepEqual(got, ops) {
+		if err != nil || !slices.EqualFunc(got, ops, sameOp) {
 			t.Fatalf("decoded %v, %v; want %v", got, err, ops)
 		}
 		for i := range got {
-			if r := crdt.DecodedRegister(&got[i], crdt.Position{}); r.Digest != ops[i].Digest() {
+			if r := crdt.NewRegister(got[i], crdt.Position{}); r.Digest != ops[i].Digest() {
 				t.Fatalf("op %d has a wrong digest", i)
 			}
 		}
@@ -65,7 +72,9 @@ func TestOverwrittenOpLeavesOnlyItsDigest(t *testing.T) {
 	ops := changesOf(1, 3)
 	ops[1].Value = crdt.Plain(value.Text("secret"))
 	digest := ops[1].Digest()
-	ops[0].Proof.Ops[1] = digest
+	if err := crdt.Sign(private, pactID, crdt.Pointers(ops)); err != nil {
+		t.Fatal(err)
+	}
 	if b := crdt.AppendChanges(nil, ops); bytes.Contains(b, digest[:]) || bytes.Count(b, []byte("tickets")) != 1 {
 		t.Errorf("a whole change has a digest, or its header twice: %q", b)
 	}
@@ -81,7 +90,7 @@ func TestDecodeChangesRefusesBadInput(t *testing.T) {
 			t.Errorf("the first %d of %d bytes: %v", n, len(b), err)
 		}
 	}
-	if _, err := crdt.DecodeChanges(nil, append([]byte{crdt.ChangeFormat + 1}, b[1:]...)); !errors.Is(err, crdt.ErrNewer) {
+	if _, err := crdt.DecodeChanges(nil, append([]byte{2<<3 | 2}, b[1:]...)); !errors.Is(err, crdt.ErrNewer) {
 		t.Errorf("newer format: %v", err)
 	}
 	if _, err := crdt.DecodeChangesUpTo(nil, slices.Concat(b, b), 5); !errors.Is(err, crdt.ErrTooMany) {
@@ -104,7 +113,7 @@ func FuzzDecodeChanges(f *testing.F) {
 			return
 		}
 		again, err := crdt.DecodeChanges(nil, crdt.AppendChanges(nil, ops))
-		if err != nil || !reflect.DeepEqual(again, ops) {
+		if err != nil || !slices.EqualFunc(again, ops, sameOp) {
 			t.Errorf("after encoding again: %v, %v; want %v", again, err, ops)
 		}
 	})

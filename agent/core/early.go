@@ -1,0 +1,103 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pactrows"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Buffer returns a transaction on top of tx, in which several steps share their decoded rows. Flush writes them to tx.
+func Buffer(tx store.Tx) *table.Buffer { return table.BufferOf(tx) }
+
+// MayCauseEarlyWrites reports whether ev is a part of the feed that may cause writes for which MayStartEarly is true.
+func MayCauseEarlyWrites(cfg *model.Config, ev event.Event) bool {
+	e, ok := ev.(event.FeedBatch)
+	isForeign := func(r crdt.Register) bool { return r.Op.Author.Site != cfg.Site || r.Op.Author.Agent != cfg.Agent }
+	if !ok || !slices.ContainsFunc(e.Entries, isForeign) {
+		return false
+	}
+	for _, sys := range cfg.Systems { // order does not matter
+		if sys.Capabilities.Log && sys.Binding.Pact() == e.Pact {
+			return true
+		}
+	}
+	return false
+}
+
+// MayStartEarly reports whether a write may start before its step is committed, once it has been passed to NoteEarlyWrites. All
+// steps of the transaction so far must be parts of the feed, which the hub can send again.
+func MayStartEarly(cfg *model.Config, w effect.Write) bool {
+	kind := w.Write.Kind
+	return cfg.Systems[w.System].Capabilities.Log && (kind == connectors.WriteCreate || kind == connectors.WriteUpdate) &&
+		len(w.Large)+len(w.Replaced)+len(w.Write.Deltas) == 0
+}
+
+// NoteEarlyWrites commits one row that lists effects of type [effect.Write], and returns its key. The caller must delete that in the transaction that
+// commits their steps. Otherwise the next Opened treats the writes as in doubt. rows is the transaction of those steps, on top
+// of tx. guard, unless it is nil, can prevent the commit.
+func NoteEarlyWrites(tx store.EarlyTx, rows store.Tx, writes []effect.Effect, guard func() error) (table.Key, error) {
+	row := new(agentv1.EarlyWrites)
+	t := txn.New(rows, nil, 0)
+	for _, eff := range writes {
+		w := eff.(effect.Write)
+		in, err := intents.LoadByRef(t, w.System, w.Intent)
+		if err != nil {
+			return nil, err
+		}
+		if in != nil {
+			row.Systems, row.Intents = append(row.Systems, w.System), append(row.Intents, intents.Encode(in))
+		}
+	}
+	value, err := table.EarlyWrites.Encode(row)
+	if err == nil && guard != nil {
+		err = guard()
+	}
+	if err != nil {
+		return nil, err
+	}
+	key := table.EarlyWrites.At(table.Number(uint64(writes[0].(effect.Write).Intent.ID))).Key()
+	return key, tx.CommitRow(key, value)
+}
+
+// recoverEarlyWrites stores the intents of the writes whose steps were lost in a crash. Their results can be judged only with
+// the registers that they have written, so no record is read until the feed has delivered those again.
+func recoverEarlyWrites(t *txn.Txn) error {
+	return table.EarlyWrites.Range().Scan(t.Tx, func(key table.Key, row *agentv1.EarlyWrites) error {
+		for i, m := range row.Intents[:min(len(row.Intents), len(row.Systems))] {
+			in, system := intents.Decode(new(table.Decoder), m), row.Systems[i]
+			t.Self.NextIntent = max(t.Self.NextIntent, in.ID)
+			if err := intents.Save(t, system, in); err != nil {
+				return err
+			}
+			name, err := pactrows.PactOf(t.Tx, system)
+			if err != nil {
+				return err
+			}
+			f, err := inbox.GetFeed(t.Tx, name)
+			if err != nil {
+				return err
+			}
+			if f.CaughtUp {
+				f.CaughtUp = false
+				if err := inbox.PutFeed(t.Tx, name, f); err != nil {
+					return err
+				}
+			}
+		}
+		if err := t.SaveIdentity(); err != nil {
+			return err
+		}
+		return t.Tx.Delete(key)
+	})
+}
