@@ -26,8 +26,7 @@ const (
 	ackedFile = "acked" // its size is the number of committed updates
 )
 
-// rowsOf returns the rows of update i. Nine updates with long keys fill a memtable, and their values go
-// to the value log.
+// rowsOf returns the rows of update i. Nine updates with long keys fill a memtable.
 func rowsOf(i int) (keys [][]byte, value []byte) {
 	rows, keyBytes := 3, 0
 	if i >= 4 && i < 13 {

@@ -124,8 +124,8 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	if dir := os.Getenv(garbageEnv); dir != "" {
-		if err := runGarbageSteps(dir, os.Args[1:]); err != nil {
+	if dir := os.Getenv(largeEnv); dir != "" {
+		if err := runLargeSteps(dir, os.Args[1:]); err != nil {
 			panic(err)
 		}
 		return

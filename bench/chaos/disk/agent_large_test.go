@@ -13,17 +13,16 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// garbageEnv is like agentEnv, but the process runs the steps of runGarbageStep in its arguments.
-const garbageEnv = "ENTENTE_AGENT_GARBAGE"
+// largeEnv is like agentEnv, but the process runs the steps of runLargeStep in its arguments.
+const largeEnv = "ENTENTE_AGENT_LARGE"
 
-// rowsAfter returns the contents of the store after n updates. The first adds 30 rows. The second
-// deletes ten and overwrites ten, which leaves more than the collector moves in one commit. Each later
+// rowsAfter returns the contents of the store after n updates. The first adds 30 rows, which are more than
+// one transaction of Badger holds. The second deletes ten and overwrites ten. Each later
 // update deletes one of the remaining rows.
 func rowsAfter(n int) map[string][]byte {
 	rows := map[string][]byte{}
@@ -38,29 +37,26 @@ func rowsAfter(n int) map[string][]byte {
 	return rows
 }
 
-// runGarbageSteps opens the store and runs the steps. Without a "close", it ends like a crash.
-func runGarbageSteps(root string, steps []string) error {
+// runLargeSteps opens the store and runs the steps. Without a "close", it ends like a crash.
+func runLargeSteps(root string, steps []string) error {
 	s, err := store.Open(filepath.Join(root, agentDir))
 	if err != nil {
 		return err
 	}
 	for _, step := range steps {
-		if err := runGarbageStep(s, root, step); err != nil {
+		if err := runLargeStep(s, root, step); err != nil {
 			return fmt.Errorf("%s: %w", step, err)
 		}
 	}
 	return nil
 }
 
-func runGarbageStep(s *store.Badger, root, step string) error {
-	db := filepath.Join(root, agentDir, "db")
+func runLargeStep(s *store.Badger, root, step string) error {
 	switch step {
 	case "update":
 		return commitNextUpdate(s, filepath.Join(root, ackedFile))
-	case "collect":
-		return awaitRemoval(filepath.Join(db, "000001.rows"), filepath.Join(db, "000002.rows"))
 	case "syncdir": // a file system may do this at any time
-		return atomicfile.SyncDir(db)
+		return atomicfile.SyncDir(filepath.Join(root, agentDir, "db"))
 	case "rewrite":
 		return s.Rewrite()
 	case "close":
@@ -92,40 +88,22 @@ func commitNextUpdate(s *store.Badger, acked string) error {
 	return os.Truncate(acked, info.Size()+1)
 }
 
-func awaitRemoval(paths ...string) error {
-	deadline := time.Now().Add(time.Minute)
-	for _, path := range paths {
-		for _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist); _, err = os.Stat(path) {
-			if time.Now().After(deadline) {
-				return fmt.Errorf("%s was not removed", path)
-			}
-			time.Sleep(10 * time.Millisecond)
-		}
-	}
-	return nil
-}
-
-// The test cuts the power before each sync while the collector empties and removes two files of the
-// row log, and while Rewrite replaces the database. The store must then open, and have exactly the rows
-// of the acknowledged updates, with or without the update in progress.
-//
-// Every Open starts a new file. The first file has the live rows. The second has deletions that a crash
-// kept from reaching the index.
-func TestAgentStoreSurvivesPowerLossDuringCollection(t *testing.T) {
+// The test cuts the power before each sync while a transaction is stored in parts, and while Rewrite replaces the
+// database. The store must then open, and have exactly the rows of the acknowledged updates, with or without the update in progress.
+func TestAgentStoreSurvivesPowerLossDuringLargeWrites(t *testing.T) {
 	f, root := mounted(t)
 	check(t, os.WriteFile(filepath.Join(root, ackedFile), nil, 0o600))
 	run := func(steps ...string) {
 		child := exec.Command(os.Args[0], steps...)
-		child.Env = append(os.Environ(), garbageEnv+"="+root)
+		child.Env = append(os.Environ(), largeEnv+"="+root)
 		if out, err := child.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %v: %s", steps, err, out)
 		}
 	}
-	run("update", "close")
-	run("update")
+	run("close")
 	var snapshots []*FS
 	f.BeforeSyncs(func(snapshot *FS) { snapshots = append(snapshots, snapshot) })
-	run("update", "collect", "syncdir", "update", "rewrite", "update", "close")
+	run("update", "syncdir", "update", "update", "rewrite", "update", "close")
 	check(t, f.Unmount())
 	dir := t.TempDir()
 	for i, snapshot := range append(snapshots, f) {
