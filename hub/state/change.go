@@ -13,7 +13,7 @@ import (
 // A change row takes no more versions once it has reached one of these limits.
 const (
 	maxChangeVersions = crdt.BatchOpsMax
-	maxChangeBytes    = 2 * crdt.ValueBytesMax
+	maxChangeBytes    = crdt.ValueBytesMax // of their values; a signed batch ends there too
 )
 
 // change is the row that holds the ops at consecutive offsets. Usually they are one signed batch, in the bytes that its author sent.

@@ -20,7 +20,7 @@ var (
 	mention = regexp.MustCompile(`(?:^|[^\w.-])entente((?: [a-z][a-z-]*\b(?:[./:_]\w+)?)+)`)
 	// notCommand matches the words after "entente" in strings that are not commands: magic numbers
 	// of files, labels for hashing, and a few arguments of other programs.
-	notCommand = regexp.MustCompile(`^ (correlations|entry|file|hub state|identity|invitation reply|ledger|natural key|ops|pages|pair|recovery key|seal|set element|sslmode|successor|v|value|webhook relay)$`)
+	notCommand = regexp.MustCompile(`^ (batch|correlations|entry|file|hub state|identity|invitation reply|ledger|natural key|pages|pair|recovery key|seal|set element|sslmode|successor|v|value|webhook relay)$`)
 	// namespace matches "entente" as the name of a Kubernetes namespace.
 	namespace = regexp.MustCompile(`(-n|namespace) entente\b`)
 	// codeSpan matches a fenced block or inline code in Markdown.
