@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -208,6 +209,11 @@ func TestOpWithRefusedStampIsReissued(t *testing.T) {
 	}
 	if len(acme.holds()) > 0 || len(w.hub.lostValues) > 0 {
 		t.Errorf("holds %v, conflicts %v", acme.holds(), w.hub.lostValues)
+	}
+	for _, n := range acme.notices {
+		if n.Kind == effect.NoticeHoldOpened {
+			t.Errorf("the edit was held for a while: %+v", n)
+		}
 	}
 }
 
