@@ -2,7 +2,6 @@ package crdt
 
 import (
 	"crypto/ed25519"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math"
@@ -126,31 +125,19 @@ func encodeOp(m *batchv1.Op, o, previous *Op) {
 	m.Field, m.Envelope, m.Stamp = string(o.Key.Field), o.Value, uint64(o.Stamp^previous.Stamp)
 	m.EvidenceClass = uint32(o.Evidence.Class ^ previous.Evidence.Class)
 	m.UncertaintyMs = o.Evidence.UncertaintyMillis ^ previous.Evidence.UncertaintyMillis
-	m.Base = EncodeBase(o.Base)
+	m.Base = encodeBase(o.Base)
 }
 
-// EncodeBase converts a base. The zero Base becomes nil.
-func EncodeBase(b Base) *batchv1.Base {
+// encodeBase converts a base. The zero Base becomes nil.
+func encodeBase(b Base) *batchv1.Base {
 	if b == (Base{}) {
 		return nil
 	}
 	return &batchv1.Base{Author: encodeAuthor(b.Pred.Author), Seq: uint64(b.Pred.Seq), OriginEpoch: uint64(b.Origin.Epoch), OriginOffset: uint64(b.Origin.Offset)}
 }
 
-// DecodeBase reverses EncodeBase.
-func DecodeBase(m *batchv1.Base) Base {
-	if m == nil {
-		return Base{}
-	}
-	return Base{OpID{decodeAuthor(m.GetAuthor()), Seq(m.GetSeq())}, Position{Epoch(m.GetOriginEpoch()), Offset(m.GetOriginOffset())}}
-}
-
 func encodeAuthor(a Author) *batchv1.Author {
 	return &batchv1.Author{Site: string(a.Site), Agent: string(a.Agent), Incarnation: a.Incarnation}
-}
-
-func decodeAuthor(m *batchv1.Author) Author {
-	return Author{Site(m.GetSite()), AgentName(m.GetAgent()), m.GetIncarnation()}
 }
 
 // DecodeChanges decodes a result of [AppendChanges] and appends its ops to ops. Their batches alias b.
@@ -203,78 +190,96 @@ func decodeBatch(list []byte) (*Batch, error) {
 	case n > encodedBytesMax:
 		return nil, fmt.Errorf("%w: a batch of %d bytes, limit %d", ErrOversize, n, encodedBytesMax)
 	}
-	m := new(batchv1.Batch)
-	// The bytes are stored and passed on, so they must not hide anything that no signature or quota covers.
-	if (proto.UnmarshalOptions{DiscardUnknown: true, AllowPartial: true}).Unmarshal(body, m) != nil || proto.Size(m) != len(body) {
-		return nil, ErrMalformed
+	d := &batchDecoder{Batch: &Batch{encoded: list[: 1+n : 1+n]}}
+	if d.decode(message{body, &d.err}); d.err != nil {
+		return nil, d.err
 	}
-	count := 0
-	for _, c := range m.Changes {
-		count += len(c.Ops)
-	}
-	header := Op{Key: Key{Pact: Pact(m.Pact)}, Author: decodeAuthor(m.Author)}
-	if len(m.Changes) > BatchChangesMax || count > BatchOpsMax || len(m.Pact) > NameBytesMax+1 || !header.Author.fits() ||
-		m.Signature != nil && len(m.Signature) != ed25519.SignatureSize {
-		return nil, ErrMalformed
-	}
-	b := &Batch{
-		pact: header.Key.Pact, author: header.Author, ops: make([]batchOp, 0, count), changes: make([]change, len(m.Changes)),
-		signature: m.Signature, encoded: list[: 1+n : 1+n],
-	}
-	digests := make([]Digest, count)
-	for i, c := range m.Changes {
-		b.changes[i].digests, digests = digests[:len(c.Ops)], digests[len(c.Ops):]
-		if err := b.decodeChange(uint8(i), c, &header); err != nil {
-			return nil, err
-		}
-	}
-	if len(b.ops) == 0 {
-		return nil, ErrMalformed
-	}
-	return b, nil
+	return d.Batch, nil
 }
 
-func (a Author) fits() bool { return len(a.Site) <= NameBytesMax && len(a.Agent) <= NameBytesMax }
-
-// decodeChange sets the change with an index, and adds its ops. o is the previous op, which it updates.
-func (b *Batch) decodeChange(index uint8, m *batchv1.Change, o *Op) error {
-	c := &b.changes[index]
-	if m.Hash != nil {
-		return b.decodeHash(&c.hash, m.Hash, m)
-	}
-	if len(m.Ops) > ChangeOpsMax || len(m.Type) > TypeBytesMax || len(m.Record) != len(o.Key.Record) {
-		return ErrMalformed
-	}
-	o.Key.Type, o.Key.Record, o.PactVersion, o.Binding = Type(m.Type), RecordID(m.Record), m.PactVersion, m.Binding
-	for i, in := range m.Ops {
-		if in.Digest != nil {
-			if err := b.decodeHash(&c.digests[i], in.Digest, in); err != nil {
-				return err
-			}
-			continue
-		}
-		seq := Seq(m.FirstSeq) + Seq(i)
-		if o.Base = DecodeBase(in.Base); len(b.ops) > 0 && seq <= o.Seq || len(in.Field) > FieldBytesMax || in.EvidenceClass > math.MaxUint8 || !o.Base.Pred.Author.fits() {
-			return ErrMalformed
-		}
-		o.Key.Field, o.Seq, o.Value, o.Stamp = Field(in.Field), seq, in.Envelope, o.Stamp^Stamp(in.Stamp)
-		o.Evidence = Evidence{o.Evidence.Class ^ EvidenceClass(in.EvidenceClass), o.Evidence.UncertaintyMillis ^ in.UncertaintyMs}
-		if limit := o.Key.Field.ValueBytesMax(); len(o.Value) > limit {
-			return fmt.Errorf("%w of %d bytes, limit %d", ErrOversize, len(o.Value), limit)
-		}
-		b.add(o, place{index, uint8(i)})
-	}
-	if c.to == 0 {
-		return ErrMalformed
-	}
-	return nil
+// batchDecoder decodes the messages of batch.proto. The generated code would copy each envelope, and allocate several times for
+// each op, which was a seventh of a hub's time.
+type batchDecoder struct {
+	*Batch
+	last    Op       // the previous op
+	digests []Digest // those that no change has yet
+	err     error
 }
 
-// decodeHash copies the hash of a pruned op or change, whose message m must have no other field.
-func (b *Batch) decodeHash(to *Digest, hash []byte, m proto.Message) error {
-	const tagAndLength = 2
-	if b.signature == nil || copy(to[:], hash) != sha256.Size || proto.Size(m) != tagAndLength+sha256.Size {
-		return ErrMalformed
+func (d *batchDecoder) decode(m message) {
+	d.pact, d.author = Pact(m.text(1, NameBytesMax+1)), decodeAuthor(m.message(2), Author{})
+	changes, ops := 0, 0
+	for rest := m; rest.has(3); changes++ {
+		c := rest.message(3)
+		for c.skipBefore(7); c.has(7); c.message(7) {
+			ops++
+		}
 	}
-	return nil
+	if m.check(changes <= BatchChangesMax && ops <= BatchOpsMax); d.err != nil {
+		return
+	}
+	d.changes, d.ops, d.digests = make([]change, changes), make([]batchOp, 0, ops), make([]Digest, ops)
+	pruned := false
+	for i := 0; i < changes && d.err == nil; i++ {
+		pruned = d.decodeChange(uint8(i), m.message(3)) || pruned
+	}
+	d.signature = m.text(4, ed25519.SignatureSize)
+	m.check(len(m.rest) == 0 && len(d.ops) > 0 && (len(d.signature) == ed25519.SignatureSize || d.signature == nil && !pruned))
+}
+
+// decodeChange sets the change with an index, adds its ops, and reports whether any part of it is pruned.
+func (d *batchDecoder) decodeChange(index uint8, m message) (pruned bool) {
+	c, o := &d.changes[index], &d.last
+	if m.hash(&c.hash) {
+		return true
+	}
+	o.Key.Type = intern(m.text(2, TypeBytesMax), o.Key.Type)
+	m.check(copy(o.Key.Record[:], m.text(3, len(o.Key.Record))) == len(o.Key.Record))
+	o.PactVersion, o.Binding = uint32(m.number(4, math.MaxUint32)), uint32(m.number(5, math.MaxUint32))
+	first, n := Seq(m.number(6, math.MaxUint64)), 0
+	for ; m.has(7) && n < ChangeOpsMax; n++ {
+		if op := m.message(7); op.hash(&d.digests[n]) {
+			pruned = true
+		} else {
+			d.decodeOp(op, first+Seq(n), place{index, uint8(n)})
+		}
+	}
+	c.digests, d.digests = d.digests[:n], d.digests[n:]
+	m.check(len(m.rest) == 0 && c.to > 0)
+	return pruned
+}
+
+func (d *batchDecoder) decodeOp(m message, seq Seq, at place) {
+	o := &d.last
+	m.check(len(d.ops) == 0 || seq > o.Seq)
+	if first := &d.changes[0]; int(at.op) < first.to { // most changes have the same fields
+		o.Key.Field = d.ops[at.op].field
+	}
+	o.Key.Field, o.Seq, o.Value = intern(m.text(2, FieldBytesMax), o.Key.Field), seq, m.text(3, math.MaxInt)
+	o.Stamp ^= Stamp(m.number(4, math.MaxUint64))
+	o.Evidence.Class ^= EvidenceClass(m.number(5, math.MaxUint8))
+	o.Evidence.UncertaintyMillis ^= uint32(m.number(6, math.MaxUint32))
+	base := m.message(7)
+	o.Base.Pred = OpID{decodeAuthor(base.message(1), o.Base.Pred.Author), Seq(base.number(2, math.MaxUint64))}
+	o.Base.Origin = Position{Epoch(base.fixed64(3)), Offset(base.number(4, math.MaxUint64))}
+	m.check(len(m.rest)+len(base.rest) == 0)
+	if limit := o.Key.Field.ValueBytesMax(); len(o.Value) > limit && d.err == nil {
+		d.err = fmt.Errorf("%w of %d bytes, limit %d", ErrOversize, len(o.Value), limit)
+	}
+	d.add(o, at)
+}
+
+// decodeAuthor shares the strings of likely if they are the same.
+func decodeAuthor(m message, likely Author) Author {
+	a := Author{intern(m.text(1, NameBytesMax), likely.Site), intern(m.text(2, NameBytesMax), likely.Agent), m.number(3, math.MaxUint64)}
+	m.check(len(m.rest) == 0)
+	return a
+}
+
+// intern returns b as a string. That needs no allocation if it equals likely.
+func intern[S ~string](b []byte, likely S) S {
+	if string(b) == string(likely) {
+		return likely
+	}
+	return S(b)
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"hash"
 	"strings"
 
 	"github.com/entente-sync/entente/crdt/value"
@@ -22,7 +23,21 @@ func (IDKey) Format(f fmt.State, _ rune) { _, _ = fmt.Fprint(f, "ID key ***") }
 // so sites that have the same item share one record. values holds the pact's key fields in order;
 // space around texts is ignored. A record keeps its ID if its key changes later.
 func (k IDKey) NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
-	b := append(make([]byte, 0, 256), "entente natural key 1\x00"...)
+	return k.NewHasher().NaturalID(pact, typ, values)
+}
+
+// IDHasher makes many natural IDs much faster than its key does. It is not safe for concurrent use.
+type IDHasher struct {
+	mac    hash.Hash
+	buffer []byte
+}
+
+// NewHasher returns an IDHasher with the key k.
+func (k IDKey) NewHasher() *IDHasher { return &IDHasher{mac: hmac.New(sha256.New, k[:])} }
+
+// NaturalID is [IDKey.NaturalID].
+func (h *IDHasher) NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
+	b := append(h.buffer[:0], "entente natural key 1\x00"...)
 	b = appendString(b, string(pact))
 	b = appendString(b, string(typ))
 	for _, v := range values {
@@ -31,7 +46,7 @@ func (k IDKey) NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
 		}
 		b = v.Append(b)
 	}
-	return k.sum(b)
+	return h.sum(b)
 }
 
 // ElementField returns the name of the register of a set element.
@@ -41,7 +56,7 @@ func (k IDKey) ElementField(pact Pact, typ Type, set Field, element string) Fiel
 	b = appendString(b, string(typ))
 	b = appendString(b, string(set))
 	b = appendString(b, element)
-	sum := k.sum(b)
+	sum := k.NewHasher().sum(b)
 	return set + "/" + Field(hex.EncodeToString(sum[:elementHexDigits/2]))
 }
 
@@ -61,8 +76,9 @@ func (k IDKey) CheckElement(key Key, v value.Value) error {
 }
 
 // sum returns the truncated HMAC-SHA-256 (RFC 2104) of message.
-func (k IDKey) sum(message []byte) RecordID {
-	mac := hmac.New(sha256.New, k[:])
-	mac.Write(message)
-	return RecordID(mac.Sum(nil))
+func (h *IDHasher) sum(message []byte) RecordID {
+	h.mac.Reset()
+	h.mac.Write(message)
+	h.buffer = h.mac.Sum(message[:0])
+	return RecordID(h.buffer)
 }

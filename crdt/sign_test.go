@@ -256,18 +256,38 @@ func TestBatchHidesNoBytes(t *testing.T) {
 
 func TestWholeBatchKeepsItsBytes(t *testing.T) {
 	m := decodeMessage(t, crdt.AppendChanges(nil, signedOps(t, 4)))
-	signature, rest := &batchv1.Batch{Signature: m.Signature}, m
-	rest.Signature = nil
-	first, _ := protowire.ConsumeBytes(encodeMessage(t, signature)[1:])
-	second, _ := protowire.ConsumeBytes(encodeMessage(t, rest)[1:])
-	reordered := protowire.AppendBytes([]byte{0x0a}, slices.Concat(first, second)) // no encoder of ours makes these bytes
-	ops, err := crdt.DecodeChanges(nil, reordered)
+	m.Changes[0].Ops[0].Base = &batchv1.Base{Author: new(batchv1.Author)} // no encoder of ours makes these bytes
+	encoded := encodeMessage(t, m)
+	ops, err := crdt.DecodeChanges(nil, encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(crdt.AppendChanges(nil, ops), reordered) {
+	if !bytes.Equal(crdt.AppendChanges(nil, ops), encoded) {
 		t.Error("a whole batch was encoded again")
 	}
+}
+
+// The generated code judges the decoder: it must make the same bytes of whatever that accepts, so they hide nothing.
+func FuzzBatchIsCanonicalProtobuf(f *testing.F) {
+	ops := signedOps(f, 6)
+	whole := crdt.AppendChanges(nil, ops)
+	body, _ := protowire.ConsumeBytes(whole[1:])
+	f.Add(whole)
+	f.Add(crdt.AppendChanges(nil, ops[1:2]))
+	signature := len(body) - 2 - ed25519.SignatureSize
+	f.Add(protowire.AppendBytes([]byte{0x0a}, slices.Concat(body[signature:], body[:signature])))
+	f.Add(protowire.AppendBytes([]byte{0x0a}, slices.Concat(body, body[signature:])))
+	f.Add(protowire.AppendBytes([]byte{0x0a}, slices.Concat([]byte{body[0], body[1] | 0x80, 0}, body[2:])))
+	f.Fuzz(func(t *testing.T, b []byte) {
+		if _, err := crdt.DecodeChanges(nil, b); err != nil || len(b) == 0 {
+			return
+		}
+		first, n := protowire.ConsumeBytes(b[1:])
+		m := new(batchv1.Batch)
+		if err := (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(first, m); err != nil || !bytes.Equal(encodeMessage(t, m), b[:1+n]) {
+			t.Fatalf("accepted %x, which is %v: %v", b, m, err)
+		}
+	})
 }
 
 // BenchmarkSign reports the cost of signing and verifying one op.
