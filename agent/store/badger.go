@@ -42,15 +42,17 @@ const (
 	memTableBytes = 8 << 20
 	// No value or transaction of Badger reaches valueBytesMax, which leaves its value log unused; see large.go.
 	valueBytesMax = memTableBytes / 8
-	// A compaction holds up to 13 tables in memory, and allocates twice their size.
-	tableBytes = 4 << 20
-	blockBytes = 4 << 10
+	// A compaction holds up to 13 tables in memory, and allocates twice their size. Badger keeps 8 of those buffers while it
+	// is busy, and lets each grow until it holds a memtable.
+	tableBytes = 2 << 20
+	// A value that exceeds its block takes three times its size in those buffers, so a block exceeds a signed batch.
+	blockBytes = 64 << 10
 	// Record IDs are random, so a compaction rewrites the whole next level. A base level of about the
 	// size of level 0 keeps the number of levels low.
-	baseLevelBytes = 32 << 20
+	baseLevelBytes = levelZeroTables * memTableBytes
 	// Level 0 is compacted once it has levelZeroTables tables, and never exceeds levelZeroTablesMax.
 	// See awaitCompactions.
-	levelZeroTables    = 4
+	levelZeroTables    = 12
 	levelZeroTablesMax = levelZeroTables + 3
 )
 
@@ -62,7 +64,7 @@ type Badger struct {
 
 	// commitMu makes a transaction's snapshot and its fronts belong to the same commit.
 	commitMu sync.RWMutex
-	fronts   fronts
+	fronts   *fronts // never modified; an update has a copy
 
 	update chan struct{} // held by the running update; guards the fields below
 	syncer dirSyncer
@@ -121,7 +123,7 @@ func (s *Badger) open() error {
 	if err != nil {
 		return err
 	}
-	s.db, s.fronts = db, fronts{}
+	s.db, s.fronts = db, new(fronts)
 	s.syncer = dirSyncer{dir: s.dir, release: func() {}}
 	s.guard = badgerdir.Guard{Dir: s.dir, Space: s.space}
 	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(filepath.Dir(s.dir))); err != nil {
@@ -181,7 +183,7 @@ type updateTx struct {
 
 func (s *Badger) beginUpdate() updateTx {
 	tx := s.begin()
-	tx.writes, tx.written = map[string][]byte{}, map[byte]*writtenKeys{}
+	tx.writes, tx.written, tx.fronts = map[string][]byte{}, map[byte]*writtenKeys{}, new(*tx.fronts)
 	return updateTx{tx, s}
 }
 
@@ -198,7 +200,7 @@ func (t updateTx) CommitRow(key, value []byte) error {
 	}
 	t.discard()
 	next := t.store.begin()
-	t.txn, t.iter, t.fronts = next.txn, nil, next.fronts
+	t.txn, t.iter, t.fronts = next.txn, nil, new(*next.fronts)
 	return nil
 }
 
@@ -222,7 +224,7 @@ func (s *Badger) commit(tx *badgerTx) error {
 }
 
 // write commits and syncs one transaction of Badger, after which the store has the fronts next.
-func (s *Badger) write(changes []change, next fronts) (err error) {
+func (s *Badger) write(changes []change, next *fronts) (err error) {
 	txn := s.db.NewTransaction(true)
 	defer txn.Discard()
 	for i := range changes {
@@ -244,7 +246,7 @@ func (s *Badger) write(changes []change, next fronts) (err error) {
 		err = s.syncer.sync(s.db)
 	}
 	if s.fronts = next; err != nil {
-		s.fronts, s.failed = fronts{}, fmt.Errorf("agent store: commit: %w", err)
+		s.fronts, s.failed = new(fronts), fmt.Errorf("agent store: commit: %w", err)
 	}
 	return s.failed
 }

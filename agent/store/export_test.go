@@ -8,7 +8,7 @@ import (
 
 // Damage copies a row's value to another key, as a corrupt database might.
 func (s *Badger) Damage(from, to []byte) error {
-	defer func() { s.fronts = fronts{} }()
+	defer func() { s.fronts = new(fronts) }()
 	return s.db.Update(func(txn *badger.Txn) error {
 		item, err := txn.Get(from)
 		if err != nil {
