@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -90,7 +91,7 @@ func (s *site) counterparts(of *site, keys []connectors.Key) (out []connectors.K
 		var id crdt.RecordID
 		of.view(func(tx store.Tx) (err error) { id, _, err = shadow.ByKey(tx, "desk", key); return err })
 		s.view(func(tx store.Tx) error {
-			r, ok, err := shadow.Get(tx, "desk", id)
+			r, ok, err := inbox.Shadow(tx, "desk", id)
 			if ok {
 				out = append(out, r.Key)
 			}

@@ -241,7 +241,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 		for i := range n {
 			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1}
 			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(textFields("status", "waiting")), Version: version(i, 0)})
-			if err := shadow.Put(tx, "desk", r); err != nil {
+			if err := inbox.PutShadow(tx, "desk", r); err != nil {
 				return err
 			}
 		}

@@ -48,7 +48,7 @@ func SyncedKeys(tx store.Tx, system string, keys []connectors.Key) (synced []con
 		if !linked {
 			continue
 		}
-		sh, ok, err := shadow.Get(tx, system, id)
+		sh, ok, err := inbox.Shadow(tx, system, id)
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +220,7 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 	if queued, err := waits.IsWaiting(tx, system, waits.RecordItem(id), nowMillis); err != nil || queued {
 		return queued, err
 	}
-	sh, linked, err := shadow.Get(tx, system, id)
+	sh, linked, err := inbox.Shadow(tx, system, id)
 	if err != nil || !linked {
 		return false, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -66,7 +67,7 @@ func handleRestoreChecked(t *txn.Txn, e event.RestoreChecked) error {
 	return waits.EndRestoreCheck(t, e.System)
 }
 
-// CompareSample compares the results of reading the keys of shadow.Sample with their shadows.
+// CompareSample compares the results of reading the keys of inbox.SampleKeys with their shadows.
 func CompareSample(tx store.Tx, config *model.Config, system string, keys []connectors.Key, results []connectors.ReadResult) (model.Sample, error) {
 	s := model.Sample{Size: len(keys), Moved: map[string]model.MovedCount{}}
 	b := config.Systems[system].Binding
@@ -75,7 +76,7 @@ func CompareSample(tx store.Tx, config *model.Config, system string, keys []conn
 		if err != nil {
 			return s, err
 		}
-		sh, linked, err := shadow.Get(tx, system, id)
+		sh, linked, err := inbox.Shadow(tx, system, id)
 		if err != nil {
 			return s, err
 		}

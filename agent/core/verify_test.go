@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -87,7 +88,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 	rec, _ := s.sys.Get(key)
 	id := s.recordOf(key)
 	s.w.must(s.store.Update(func(tx store.Tx) error {
-		sh, _, err := shadow.Get(tx, "desk", id)
+		sh, _, err := inbox.Shadow(tx, "desk", id)
 		if err != nil {
 			return err
 		}
@@ -97,7 +98,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 		if n := len(rec.History); n > 0 {
 			sh.HistoryID = rec.History[n-1].ID
 		}
-		return shadow.Put(tx, "desk", sh)
+		return inbox.PutShadow(tx, "desk", sh)
 	}))
 }
 

@@ -118,7 +118,7 @@ func (s *ErasureService) findRecord(ctx context.Context, name *adminv1.RecordNam
 // twinsOf returns the records as which other pacts share the local copies of a record.
 func (s *ErasureService) twinsOf(tx store.Tx, key crdt.Key) (twins []crdt.Key, err error) {
 	for _, system := range s.env.SystemsFor(key) {
-		own, linked, err := shadow.Get(tx, system.Name, key.Record)
+		own, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}

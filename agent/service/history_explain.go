@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -239,7 +240,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 	if f, ok := p.Field(key.Field); !ok || f.Type != pact.TypePerson || !b.Sends(key.Field) {
 		return false, nil
 	}
-	sh, linked, err := shadow.Get(tx, system.Name, key.Record)
+	sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 	if err != nil {
 		return false, err
 	}
@@ -254,7 +255,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 
 // compareShadow compares the last observed state of a field with its current versions.
 func compareShadow(tx store.Tx, t *timeline, system *System, key crdt.Key, field *adminv1.ExplainFieldResponse) (adminv1.FieldInSystem_State, error) {
-	sh, linked, err := shadow.Get(tx, system.Name, key.Record)
+	sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 	if err != nil {
 		return 0, err
 	}

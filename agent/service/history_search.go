@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -164,7 +165,7 @@ func (s *HistoryService) recent(tx store.Tx, pactName string, size int, position
 // follower with that ID follows.
 func (s *HistoryService) recordOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) (key crdt.Key, ok bool, err error) {
 	for _, system := range s.env.SystemsOf(p.Name) {
-		if sh, _, err := shadow.Get(tx, system.Name, id); err != nil {
+		if sh, _, err := inbox.Shadow(tx, system.Name, id); err != nil {
 			return key, false, err
 		} else if sh.IsFollower() {
 			return system.RecordKey(sh.Shared()), true, nil

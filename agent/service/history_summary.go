@@ -154,7 +154,7 @@ func (s *HistoryService) copies(tx store.Tx, key crdt.Key) ([]*adminv1.SystemCop
 	for _, system := range systems {
 		c := &adminv1.SystemCopy{Site: string(s.env.Site), System: system.Name, State: adminv1.SystemCopy_STATE_NOT_LINKED}
 		copies, local[system.Name] = append(copies, c), c
-		sh, linked, err := shadow.Get(tx, system.Name, key.Record)
+		sh, linked, err := inbox.Shadow(tx, system.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}

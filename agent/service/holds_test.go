@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -23,7 +24,7 @@ func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked boo
 	h := waits.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
 	if err := s.env.Store.Update(func(tx store.Tx) error {
 		if linked {
-			if err := shadow.Put(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
+			if err := inbox.PutShadow(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {
 				return err
 			}
 		}

@@ -149,7 +149,7 @@ func (e *Env) isStored(tx store.Tx, p *pact.Pact, id crdt.RecordID) (bool, error
 		}
 	}
 	for _, s := range e.SystemsFor(key) {
-		_, linked, err := shadow.Get(tx, s.Name, id)
+		_, linked, err := inbox.Shadow(tx, s.Name, id)
 		if err != nil {
 			return false, err
 		}
@@ -193,7 +193,7 @@ func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 	if !linked {
 		return nil, nil
 	}
-	sh, _, err := shadow.Get(tx, system, id)
+	sh, _, err := inbox.Shadow(tx, system, id)
 	return sh, err
 }
 
@@ -229,7 +229,7 @@ func ShadowByNumber(tx store.Tx, system, number string) (*shadow.Record, error) 
 		return nil, err
 	}
 	for _, id := range ids {
-		sh, _, err := shadow.Get(tx, system, id)
+		sh, _, err := inbox.Shadow(tx, system, id)
 		if err != nil || hasNumber(sh) {
 			return sh, err
 		}
@@ -307,7 +307,7 @@ func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
 func (e *Env) LocalRecords(tx store.Tx, key crdt.Key) ([]*adminv1.LocalRecord, error) {
 	var locals []*adminv1.LocalRecord
 	for _, s := range e.SystemsOf(key.Pact) {
-		sh, linked, err := shadow.Get(tx, s.Name, key.Record)
+		sh, linked, err := inbox.Shadow(tx, s.Name, key.Record)
 		if err != nil {
 			return nil, err
 		}
@@ -327,7 +327,7 @@ func (e *Env) Followers(tx store.Tx, key crdt.Key) ([]*adminv1.LocalRecord, erro
 			return nil, err
 		}
 		for _, id := range ids {
-			sh, linked, err := shadow.Get(tx, s.Name, id)
+			sh, linked, err := inbox.Shadow(tx, s.Name, id)
 			if err != nil {
 				return nil, err
 			}

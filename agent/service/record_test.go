@@ -33,7 +33,7 @@ func TestFindRecordAcceptsEveryName(t *testing.T) {
 		{"snow", sysID, "INC0010002"},
 	} {
 		err := env.Store.Update(func(tx store.Tx) error {
-			return shadow.Put(tx, r[0], &shadow.Record{ID: crdt.RecordID{byte(i + 1)}, Key: connectors.Key(r[1]), Number: r[2]})
+			return inbox.PutShadow(tx, r[0], &shadow.Record{ID: crdt.RecordID{byte(i + 1)}, Key: connectors.Key(r[1]), Number: r[2]})
 		})
 		if err != nil {
 			t.Fatal(err)

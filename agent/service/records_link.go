@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -246,7 +247,7 @@ func (s *RecordService) readLocal(ctx context.Context, system *System, name stri
 	}
 	sh, err := Read(s.env, func(tx store.Tx) (sh *shadow.Record, err error) {
 		if id, err := crdt.ParseRecordID(name); err == nil {
-			sh, _, err = shadow.Get(tx, system.Name, id)
+			sh, _, err = inbox.Shadow(tx, system.Name, id)
 			return sh, err
 		}
 		if _, resolves := system.Source.(connectors.Resolver); resolves {

@@ -53,7 +53,7 @@ func checkedValue(item *badger.Item) (b []byte, err error) {
 type badgerTx struct {
 	txn    *badger.Txn
 	iter   *badger.Iterator // created by the first scan and reused
-	fronts fronts
+	fronts *fronts
 	// writes has the values with room for their checksums, or nil for deletions. It is nil in a view.
 	writes map[string][]byte
 	// written has the keys of writes by table, which is a key's first byte. The first sorted of each are in order.

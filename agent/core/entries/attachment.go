@@ -454,7 +454,7 @@ func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent c
 	if err != nil {
 		return at, false, err
 	}
-	sh, linked, err := shadow.Get(t.Tx, system, id)
+	sh, linked, err := inbox.Shadow(t.Tx, system, id)
 	if err != nil || !linked || sh.State() != shadow.Synced {
 		return at, false, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -91,7 +92,9 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 	if err != nil {
 		return err
 	}
-	t.ForgetShadow(system, id)
+	if err := inbox.DeleteShadow(t.Tx, system, id); err != nil {
+		return err
+	}
 	if err := shadow.Unlink(t.Tx, system, sh); err != nil {
 		return err
 	}

@@ -15,19 +15,19 @@ import (
 )
 
 // run computes a plan for the record in rc, and applies it. The caller starts the plan's write.
-func run(t *txn.Txn, rc *record.Context, decide func(plan.State) plan.Plan) (plan.Plan, error) {
+func run(t *txn.Txn, rc *record.Context, decide func(*plan.State) plan.Plan) (plan.Plan, error) {
 	s := newState(t, rc)
-	return runOn(t, rc, &s, decide)
+	return runOn(t, rc, s, decide)
 }
 
 // runOn is run for a state that the caller has prepared.
-func runOn(t *txn.Txn, rc *record.Context, s *plan.State, decide func(plan.State) plan.Plan) (plan.Plan, error) {
-	p := decide(*s)
+func runOn(t *txn.Txn, rc *record.Context, s *plan.State, decide func(*plan.State) plan.Plan) (plan.Plan, error) {
+	p := decide(s)
 	for len(p.Needs) > 0 {
 		if err := load(t, rc, s, p.Needs); err != nil {
 			return plan.Plan{}, err
 		}
-		p = decide(*s)
+		p = decide(s)
 	}
 	return p, apply(t, rc, s.Shadow, &p)
 }

@@ -16,7 +16,7 @@ import (
 // Attribute stores the result of [plan.Attribute] in rc, unless it reports that the record must wait.
 func Attribute(t *txn.Txn, rc *record.Context, in *plan.Intent) (wait bool, err error) {
 	var a plan.Attribution
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		a, p = plan.Attribute(s, in)
 		return p
 	})
@@ -30,7 +30,7 @@ func Attribute(t *txn.Txn, rc *record.Context, in *plan.Intent) (wait bool, err 
 // DetectLateUpdates applies [plan.DetectLateUpdates], and removes from in the fields that a late update has set.
 func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *plan.Intent) (replaced []crdt.Field, err error) {
 	var found plan.LateUpdates
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		found, p = plan.DetectLateUpdates(s, in)
 		return p
 	})
@@ -45,13 +45,13 @@ func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *plan.Intent) (replace
 
 // ReplayForgottenWrites applies [plan.ReplayForgottenWrites].
 func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *plan.Intent) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.ReplayForgottenWrites(s, open) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.ReplayForgottenWrites(s, open) })
 	return err
 }
 
 // Confirm applies [plan.Confirm].
 func Confirm(t *txn.Txn, rc *record.Context, in *plan.Intent) (replaced []crdt.Field, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		replaced, p = plan.Confirm(s, in)
 		return p
 	})
@@ -60,7 +60,7 @@ func Confirm(t *txn.Txn, rc *record.Context, in *plan.Intent) (replaced []crdt.F
 
 // ConfirmMayEmit returns the result of [plan.ConfirmMayEmit].
 func ConfirmMayEmit(t *txn.Txn, rc *record.Context, in *plan.Intent) (may bool, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		may, p = plan.ConfirmMayEmit(s, in)
 		return p
 	})
@@ -69,13 +69,13 @@ func ConfirmMayEmit(t *txn.Txn, rc *record.Context, in *plan.Intent) (may bool, 
 
 // Rebind applies [plan.Rebind].
 func Rebind(t *txn.Txn, rc *record.Context, open *plan.Intent) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.Rebind(s, open) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.Rebind(s, open) })
 	return err
 }
 
 // Capture applies [plan.Capture].
 func Capture(t *txn.Txn, rc *record.Context, open *plan.Intent, replaced []crdt.Field) (unsettled plan.Unsettled, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		unsettled, p = plan.Capture(s, open, replaced)
 		return p
 	})
@@ -84,7 +84,7 @@ func Capture(t *txn.Txn, rc *record.Context, open *plan.Intent, replaced []crdt.
 
 // CaptureUnsubscribes applies [plan.CaptureUnsubscribes].
 func CaptureUnsubscribes(t *txn.Txn, rc *record.Context) (unsent bool, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		unsent, p = plan.CaptureUnsubscribes(s)
 		return p
 	})
@@ -93,7 +93,7 @@ func CaptureUnsubscribes(t *txn.Txn, rc *record.Context) (unsent bool, err error
 
 // DiscardSkippedEdits applies [plan.DiscardSkippedEdits].
 func DiscardSkippedEdits(t *txn.Txn, rc *record.Context, open *plan.Intent) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.DiscardSkippedEdits(s, open) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.DiscardSkippedEdits(s, open) })
 	return err
 }
 
@@ -105,7 +105,7 @@ func ResolveConflicts(t *txn.Txn, rc *record.Context) error {
 
 // Update applies [plan.Update], and returns the fields to write.
 func Update(t *txn.Txn, rc *record.Context, unsettled plan.Unsettled, deferred []crdt.Field) (shadow.SortedMap[crdt.Field, plan.FieldWrite], error) {
-	p, err := runWith(t, rc, plan.FactOutdated, func(s plan.State) plan.Plan { return plan.Update(s, unsettled, deferred) })
+	p, err := runWith(t, rc, plan.FactOutdated, func(s *plan.State) plan.Plan { return plan.Update(s, unsettled, deferred) })
 	return p.Write, err
 }
 
@@ -116,24 +116,24 @@ func UpdateFromShadow(t *txn.Txn, rc *record.Context) (shadow.SortedMap[crdt.Fie
 }
 
 // runWith is run for a plan that always needs one fact about the record.
-func runWith(t *txn.Txn, rc *record.Context, fact plan.Fact, decide func(plan.State) plan.Plan) (plan.Plan, error) {
+func runWith(t *txn.Txn, rc *record.Context, fact plan.Fact, decide func(*plan.State) plan.Plan) (plan.Plan, error) {
 	s := newState(t, rc)
-	if err := loadRecordFact(t, rc, &s, fact); err != nil {
+	if err := loadRecordFact(t, rc, s, fact); err != nil {
 		return plan.Plan{}, err
 	}
-	return runOn(t, rc, &s, decide)
+	return runOn(t, rc, s, decide)
 }
 
 // runUnlinked is run for a record without a shadow, which is or will be the shared record id.
-func runUnlinked(t *txn.Txn, rc *record.Context, id crdt.RecordID, decide func(plan.State) plan.Plan) (plan.Plan, error) {
+func runUnlinked(t *txn.Txn, rc *record.Context, id crdt.RecordID, decide func(*plan.State) plan.Plan) (plan.Plan, error) {
 	s := newState(t, rc)
 	s.Shadow = &shadow.Record{ID: id}
-	return runOn(t, rc, &s, decide)
+	return runOn(t, rc, s, decide)
 }
 
 // Compare returns the result of [plan.Compare].
 func Compare(t *txn.Txn, rc *record.Context, open *plan.Intent) (differences []plan.Difference, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		differences, p = plan.Compare(s, open)
 		return p
 	})
@@ -142,7 +142,7 @@ func Compare(t *txn.Txn, rc *record.Context, open *plan.Intent) (differences []p
 
 // Distrust applies [plan.Distrust].
 func Distrust(t *txn.Txn, rc *record.Context, f crdt.Field, outgoing bool) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.Distrust(s, f, outgoing) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.Distrust(s, f, outgoing) })
 	return err
 }
 
@@ -167,7 +167,7 @@ func EmitRevived(t *txn.Txn, rc *record.Context) error {
 // Create applies [plan.Create] for the shared record id. It returns the fields to write, or none if the create must wait.
 func Create(t *txn.Txn, rc *record.Context, id crdt.RecordID) (fields shadow.SortedMap[crdt.Field, plan.FieldWrite], err error) {
 	var wait bool
-	p, err := runUnlinked(t, rc, id, func(s plan.State) (p plan.Plan) {
+	p, err := runUnlinked(t, rc, id, func(s *plan.State) (p plan.Plan) {
 		wait, p = plan.Create(s)
 		return p
 	})
@@ -179,7 +179,7 @@ func Create(t *txn.Txn, rc *record.Context, id crdt.RecordID) (fields shadow.Sor
 
 // RejectPerson applies [plan.RejectPerson] for a write that has failed, and queues its repetition if that handles it.
 func RejectPerson(t *txn.Txn, e event.Written, in *plan.Intent) (handled bool, err error) {
-	_, err = runUnlinked(t, record.NewContext(t, e.System), in.Record, func(s plan.State) (p plan.Plan) {
+	_, err = runUnlinked(t, record.NewContext(t, e.System), in.Record, func(s *plan.State) (p plan.Plan) {
 		handled, p = plan.RejectPerson(s, in, e.Fault)
 		return p
 	})
@@ -193,7 +193,7 @@ func RejectPerson(t *txn.Txn, e event.Written, in *plan.Intent) (handled bool, e
 func Differing(t *txn.Txn, rc *record.Context, id crdt.RecordID, origin crdt.Site) (differing []crdt.Field, err error) {
 	wrapped := *rc
 	refs.WrapBinding(t, &wrapped, id)
-	_, err = runUnlinked(t, &wrapped, id, func(s plan.State) (p plan.Plan) {
+	_, err = runUnlinked(t, &wrapped, id, func(s *plan.State) (p plan.Plan) {
 		differing, p = plan.Differing(s, origin)
 		return p
 	})
@@ -202,7 +202,7 @@ func Differing(t *txn.Txn, rc *record.Context, id crdt.RecordID, origin crdt.Sit
 
 // IsLocalNewer returns the result of [plan.IsLocalNewer] for the unlinked row in rc and the shared record id.
 func IsLocalNewer(t *txn.Txn, rc *record.Context, id crdt.RecordID, compared []crdt.Field) (newer bool, err error) {
-	_, err = runUnlinked(t, rc, id, func(s plan.State) (p plan.Plan) {
+	_, err = runUnlinked(t, rc, id, func(s *plan.State) (p plan.Plan) {
 		newer, p = plan.IsLocalNewer(s, compared)
 		return p
 	})
@@ -211,19 +211,19 @@ func IsLocalNewer(t *txn.Txn, rc *record.Context, id crdt.RecordID, compared []c
 
 // TakeSide applies [plan.TakeSide].
 func TakeSide(t *txn.Txn, rc *record.Context, differing []crdt.Field, mine bool) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.TakeSide(s, differing, mine) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.TakeSide(s, differing, mine) })
 	return err
 }
 
 // AdoptCreated applies [plan.AdoptCreated].
 func AdoptCreated(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.AdoptCreated(s, in) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.AdoptCreated(s, in) })
 	return err
 }
 
 // SeenVersions returns the result of [plan.SeenVersions].
 func SeenVersions(t *txn.Txn, rc *record.Context) (seen map[crdt.Field]crdt.Base, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		seen, p = plan.SeenVersions(s)
 		return p
 	})
@@ -245,7 +245,7 @@ func ForgetStale(t *txn.Txn, rc *record.Context) error {
 // ForgetRecreatedFields applies [plan.ForgetRecreatedFields].
 func ForgetRecreatedFields(t *txn.Txn, rc *record.Context) error {
 	var dropped bool
-	_, err := run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err := run(t, rc, func(s *plan.State) (p plan.Plan) {
 		dropped, p = plan.ForgetRecreatedFields(s)
 		return p
 	})
@@ -263,13 +263,13 @@ func ResetReverts(t *txn.Txn, rc *record.Context) error {
 
 // HoldAmbiguousCounter applies [plan.HoldAmbiguousCounter].
 func HoldAmbiguousCounter(t *txn.Txn, rc *record.Context, f crdt.Field) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.HoldAmbiguousCounter(s, f) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.HoldAmbiguousCounter(s, f) })
 	return err
 }
 
 // KeepWinner applies [plan.KeepWinner].
 func KeepWinner(t *txn.Txn, rc *record.Context, c crdt.Conflict) error {
-	_, err := run(t, rc, func(s plan.State) plan.Plan { return plan.KeepWinner(s, c) })
+	_, err := run(t, rc, func(s *plan.State) plan.Plan { return plan.KeepWinner(s, c) })
 	return err
 }
 
@@ -282,7 +282,7 @@ func Concede(t *txn.Txn, h *waits.Hold) (busy bool, err error) {
 	if rc.Shadow == nil || rc.Pact == nil {
 		return false, nil
 	}
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		busy, p = plan.Concede(s, h.Field, h.Version)
 		return p
 	})
@@ -291,7 +291,7 @@ func Concede(t *txn.Txn, h *waits.Hold) (busy bool, err error) {
 
 // MapsTo returns the result of [plan.MapsTo].
 func MapsTo(t *txn.Txn, rc *record.Context, f crdt.Field, local model.Tuple) (maps bool, err error) {
-	_, err = run(t, rc, func(s plan.State) (p plan.Plan) {
+	_, err = run(t, rc, func(s *plan.State) (p plan.Plan) {
 		maps, p = plan.MapsTo(s, f, local)
 		return p
 	})
@@ -312,5 +312,5 @@ func DebounceDeadline(t *txn.Txn, rc *record.Context, fields []crdt.Field) (dueM
 func Equivalent(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
 	sys := rc.Sys
 	sys.Binding, _ = withoutRefs(sys.Binding)
-	return plan.Equivalent(plan.State{Sys: &sys, Pact: rc.Pact}, f, a, b)
+	return plan.Equivalent(&plan.State{Sys: &sys, Pact: rc.Pact}, f, a, b)
 }

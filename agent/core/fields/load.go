@@ -16,13 +16,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// newState returns the state of the record in rc, without stored facts.
-func newState(t *txn.Txn, rc *record.Context) plan.State {
-	s := plan.State{
-		Agent: t.Agent(), System: rc.System, Sys: &rc.Sys, Configured: t.Config.Systems[rc.System].Binding, Pact: rc.Pact,
-		Rec: rc.Rec, ClockAhead: rc.ClockAhead, Released: rc.Released, OwnAccount: rc.OwnAccount, Foreign: foreignFields(rc),
-		Shadow: rc.Shadow, LastWrite: rc.LastWrite, Unconfirmed: rc.Unconfirmed, Unloaded: plan.AllFacts,
-	}
+// newState returns the state of the record in rc, without stored facts. It is valid until the next call.
+func newState(t *txn.Txn, rc *record.Context) *plan.State {
+	s := t.Facts.Reset()
+	s.Agent, s.System, s.Sys, s.Configured, s.Pact = t.Agent(), rc.System, &rc.Sys, t.Config.Systems[rc.System].Binding, rc.Pact
+	s.Rec, s.ClockAhead, s.Released, s.OwnAccount, s.Foreign = rc.Rec, rc.ClockAhead, rc.Released, rc.OwnAccount, foreignFields(rc)
+	s.Shadow, s.LastWrite, s.Unconfirmed, s.Unloaded = rc.Shadow, rc.LastWrite, rc.Unconfirmed, plan.AllFacts
 	// These facts are known not to exist, which saves the plans of most records a round.
 	if waits.HasNoHolds(t.Tx) {
 		s.Unloaded &^= plan.FactHold | plan.FactSkipped
@@ -63,8 +62,7 @@ const sharedFacts = plan.FactRegister | plan.FactDelivered | plan.FactReceived
 
 // load adds the facts in needs to s.
 func load(t *txn.Txn, rc *record.Context, s *plan.State, needs []plan.Need) error {
-	var unused []plan.FieldState
-	for i, need := range needs {
+	for _, need := range needs {
 		for fact := range eachFact(need.Facts & s.Unloaded &^ plan.FieldFacts) {
 			if err := loadRecordFact(t, rc, s, fact); err != nil {
 				return err
@@ -73,17 +71,7 @@ func load(t *txn.Txn, rc *record.Context, s *plan.State, needs []plan.Need) erro
 		if need.Facts&plan.FieldFacts == 0 {
 			continue
 		}
-		state := s.Fields[need.Field]
-		if state == nil {
-			if s.Fields == nil {
-				s.Fields = make(map[crdt.Field]*plan.FieldState, len(needs))
-			}
-			if unused == nil {
-				unused = make([]plan.FieldState, len(needs)-i)
-			}
-			state, unused = &unused[0], unused[1:]
-			s.Fields[need.Field] = state
-		}
+		state := t.Facts.Field(need.Field)
 		if need.Conversion != nil {
 			state.Conversions = append(state.Conversions, convert(rc.Sys.Binding, need.Field, *need.Conversion))
 			continue

@@ -1,6 +1,7 @@
 package intents
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -32,10 +33,15 @@ func Encode(in *plan.Intent) *agentv1.Intent {
 	if !in.Child.IsZero() {
 		m.Child = in.Child[:]
 	}
+	fields, previous := make([]agentv1.IntentField, in.Fields.Len()), crdt.Author{} // one allocation for all
 	for name, f := range in.Fields.All() {
-		m.Fields = append(m.Fields, &agentv1.IntentField{
-			Name: string(name), Before: table.EncodeValues(f.Before), Writes: table.EncodeValues(f.Writes), Version: encodeVersion(f.Version),
-		})
+		out, v := &fields[len(m.Fields)], &f.Version
+		out.Name, out.Before, out.Writes = string(name), encodeValues(f.Before), encodeValues(f.Writes)
+		out.Seq, out.Stamp, out.OriginEpoch, out.OriginOffset = uint64(v.ID.Seq), uint64(v.Stamp), uint64(v.Origin.Epoch), uint64(v.Origin.Offset)
+		if v.ID.Author != previous {
+			out.Author, previous = cmp.Or(table.EncodeOpID(crdt.OpID{Author: v.ID.Author}), new(agentv1.OpID)), v.ID.Author
+		}
+		m.Fields = append(m.Fields, out)
 	}
 	if e := &in.Entry; in.IsEntryWrite() {
 		m.Entry = &agentv1.EntryInput{
@@ -61,8 +67,15 @@ func Decode(d *table.Decoder, m *agentv1.Intent) *plan.Intent {
 	if len(m.Child) > 0 {
 		in.Child = d.ID(m.Child)
 	}
+	var author crdt.Author
 	for _, f := range m.Fields {
-		in.Fields.Set(crdt.Field(f.Name), plan.FieldWrite{Before: d.Values(f.Before), Writes: d.Values(f.Writes), Version: decodeVersion(f.Version)})
+		if f.Author != nil {
+			author = d.OpID(f.Author).Author
+		}
+		in.Fields.Set(crdt.Field(f.Name), plan.FieldWrite{Before: shadow.Values(f.Before).Tuple(), Writes: shadow.Values(f.Writes).Tuple(), Version: shadow.Version{
+			ID: crdt.OpID{Author: author, Seq: crdt.Seq(f.Seq)}, Stamp: crdt.Stamp(f.Stamp),
+			Origin: crdt.Position{Epoch: crdt.Epoch(f.OriginEpoch), Offset: crdt.Offset(f.OriginOffset)},
+		}})
 	}
 	if e := m.Entry; e != nil {
 		in.Entry = connectors.EntryInput{Key: e.Key, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes}
@@ -73,18 +86,10 @@ func Decode(d *table.Decoder, m *agentv1.Intent) *plan.Intent {
 	return in
 }
 
-func encodeVersion(v shadow.Version) *agentv1.Version {
-	author := v.ID.Author
-	return &agentv1.Version{
-		Site: string(author.Site), Agent: string(author.Agent), Incarnation: author.Incarnation, Seq: uint64(v.ID.Seq),
-		Stamp: uint64(v.Stamp), OriginEpoch: uint64(v.Origin.Epoch), OriginOffset: uint64(v.Origin.Offset),
+// encodeValues makes no difference between an empty map and nil.
+func encodeValues(values model.Tuple) string {
+	if len(values) == 0 {
+		return ""
 	}
-}
-
-func decodeVersion(m *agentv1.Version) shadow.Version {
-	author := crdt.Author{Site: crdt.Site(m.GetSite()), Agent: crdt.AgentName(m.GetAgent()), Incarnation: m.GetIncarnation()}
-	return shadow.Version{
-		ID: crdt.OpID{Author: author, Seq: crdt.Seq(m.GetSeq())}, Stamp: crdt.Stamp(m.GetStamp()),
-		Origin: crdt.Position{Epoch: crdt.Epoch(m.GetOriginEpoch()), Offset: crdt.Offset(m.GetOriginOffset())},
-	}
+	return string(shadow.ValuesOf(values))
 }

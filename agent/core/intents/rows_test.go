@@ -33,18 +33,14 @@ func TestRowsRoundTrip(t *testing.T) {
 		}),
 	}
 	storetest.CheckRows(t, openIntents, in)
-	local := func(name string, v value.Value) *agentv1.LocalValue {
-		return &agentv1.LocalValue{Name: name, Value: v.Canonical()}
-	}
 	storetest.CheckSchema(t, openIntents, in, table.Intents, &agentv1.Intent{
 		Id: 4, Kind: uint32(in.Kind), State: uint32(plan.IntentInDoubt), Record: in.Record[:], Child: in.Child[:],
 		Key: "12", Revision: "r1", Mark: "7", CalledMillis: 10, SinceMillis: 20, Attempts: 1, MayExist: true, Correlation: "c",
 		ReceiptKey: "13", ReceiptRevision: "r2", ReceiptEntry: "8", Collection: string(in.Collection), ContentDigest: "\xff", EntryVersion: table.EncodeOpID(op),
 		Entry: &agentv1.EntryInput{Key: "9", AtMillis: 99, Body: "body", Internal: true, Seconds: 60, Name: "plan.txt", Bytes: 7},
-		Fields: []*agentv1.IntentField{{Name: "status", Version: &agentv1.Version{}}, {
-			Name: "title", Before: []*agentv1.LocalValue{local("prefix", value.Null()), local("subject", value.Text("a"))},
-			Writes:  []*agentv1.LocalValue{local("subject", value.Text("b"))},
-			Version: &agentv1.Version{Site: "acme", Agent: "main", Incarnation: 3, Seq: 9, Stamp: 5, OriginEpoch: 1, OriginOffset: 2},
+		Fields: []*agentv1.IntentField{{Name: "status"}, {
+			Name: "title", Before: "\x01\x06prefix\x01\x00\x07subject\x03\x04\x01a", Writes: "\x01\x07subject\x03\x04\x01b",
+			Author: &agentv1.OpID{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9, Stamp: 5, OriginEpoch: 1, OriginOffset: 2,
 		}},
 	})
 }

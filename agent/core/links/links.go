@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -21,7 +22,6 @@ import (
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	b := t.Config.Systems[system].Binding
 	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
-	r.Fields.Grow(len(b.Fields()))
 	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
 	if err == nil && had {
 		err = wakeReferrersOfKey(t, system, natural)
@@ -178,9 +178,11 @@ func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
 	return cleanUpAfterUnlink(t, system, sh)
 }
 
-// cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
+// cleanUpAfterUnlink drops the shadow, suspended intent and holds of a deleted link.
 func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
-	t.ForgetShadow(system, sh.ID)
+	if err := inbox.DeleteShadow(t.Tx, system, sh.ID); err != nil {
+		return err
+	}
 	if err := intents.DropSuspended(t, system, sh.ID); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func CurrentPosition(t *txn.Txn, system string) (out model.Position, err error) 
 	ids = append(ids, unsettled...)
 	slices.SortFunc(ids, func(a, b crdt.RecordID) int { return bytes.Compare(a[:], b[:]) })
 	for _, id := range slices.Compact(ids) {
-		linked, err := shadow.Exists(t.Tx, system, id)
+		linked, err := inbox.HasShadow(t.Tx, system, id)
 		if err != nil {
 			return out, err
 		}

@@ -85,10 +85,10 @@ func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.R
 
 // NewContext returns the context for a read of a record, without its shadow.
 func NewContext(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) *record.Context {
-	sys := t.Config.Systems[system]
-	rec = plan.SeparateNotes(rec, sys.Addressees)
-	sys.Binding = fields.RecordBinding(t, system, rec)
-	rc := &record.Context{System: system, Sys: sys, Pact: t.PactOf(system), Rec: sys.Binding.WithNumberAndURL(rec), ReadInfo: read}
+	rc := record.NewContext(t, system)
+	rec = plan.SeparateNotes(rec, rc.Sys.Addressees)
+	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
+	rc.Rec, rc.ReadInfo = rc.Sys.Binding.WithNumberAndURL(rec), read
 	t.Fail(rc.LoadOrigin(t))
 	return rc
 }

@@ -28,12 +28,12 @@ type Attribution struct {
 // Attribute corrects the actors of the new history entries that name the agent's account. Afterward,
 // Actor.Self marks a write of the agent, and the others are changes by [OwnRule] or by a user.
 // in is the record's open write, or nil. The plan has only needs.
-func Attribute(s State, in *Intent) (Attribution, Plan) {
+func Attribute(s *State, in *Intent) (Attribution, Plan) {
 	unchanged := Attribution{Rec: s.Rec, OwnAccount: s.OwnAccount}
 	if len(s.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
 		return unchanged, Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	if changes, _ := newChanges(p, nil); p.isRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
 		return unchanged, Plan{}
 	}

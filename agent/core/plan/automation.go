@@ -65,12 +65,16 @@ func withFields(p *planner, fields model.Tuple) *connectors.Record {
 
 // findAutomated returns the change that automations have made to f, if there is one.
 func findAutomated(p *planner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
+	replaced := slices.Contains(p.replaced, f) || changedByEntryWrite(p, f)
+	if !replaced && len(p.Rec.History) == 0 {
+		return a, false
+	}
 	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
 	stop, complete := model.TupleOf(sh.Observed.Tuple(), locals)
 	if p.Released || sh.Observed == "" || !complete {
 		return a, false
 	}
-	if slices.Contains(p.replaced, f) || changedByEntryWrite(p, f) {
+	if replaced {
 		return automated{before: withFields(p, stop), newest: -1}, !model.EqualTuple(observed, stop)
 	}
 	if changedByUser(p, locals) { // an automation may have undone an edit that was never read

@@ -21,8 +21,9 @@ type Unsettled struct {
 
 // Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or
 // nil; its fields are skipped. replaced is the result of [DetectLateUpdates] and [Confirm] for the same read.
-func Capture(s State, open *Intent, replaced []crdt.Field) (Unsettled, Plan) {
-	p := &planner{State: s, replaced: replaced}
+func Capture(s *State, open *Intent, replaced []crdt.Field) (Unsettled, Plan) {
+	p := newPlanner(s)
+	p.replaced = replaced
 	captureFields(p, open)
 	return p.unsettled, p.finish()
 }

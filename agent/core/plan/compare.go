@@ -23,8 +23,8 @@ type Difference struct {
 // Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
 // [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
 // plan has only needs.
-func Compare(s State, open *Intent) ([]Difference, Plan) {
-	p := &planner{State: s}
+func Compare(s *State, open *Intent) ([]Difference, Plan) {
+	p := newPlanner(s)
 	var differing []Difference
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); complete && !KindOf(p.Pact, f).agrees(p, f, observed) {
@@ -144,8 +144,8 @@ func hasFirstDefault(p *planner, f crdt.Field) bool {
 
 // Distrust clears what the shadow claims about a field with the reason [verified.Drifted], so that the next read
 // sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local one for a restore.
-func Distrust(s State, f crdt.Field, outgoing bool) Plan {
-	p := &planner{State: s}
+func Distrust(s *State, f crdt.Field, outgoing bool) Plan {
+	p := newPlanner(s)
 	old := p.Shadow.Fields.Get(f)
 	if outgoing {
 		p.setShadow(f, shadow.Field{Version: old.Version})

@@ -10,8 +10,8 @@ import (
 
 // Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the
 // fields for which a rule of the system has stored another value than the written one.
-func Confirm(s State, in *Intent) (replaced []crdt.Field, _ Plan) {
-	p := &planner{State: s}
+func Confirm(s *State, in *Intent) (replaced []crdt.Field, _ Plan) {
+	p := newPlanner(s)
 	created := in.Kind == connectors.WriteCreate
 	facts := FactDelivered | FactHold | FactPass
 	if created {
@@ -345,8 +345,8 @@ func keepEchoPair(p *planner, f crdt.Field, next shadow.Field) shadow.Field {
 
 // ConfirmMayEmit reports whether confirming a create or an update of fields may emit local values. The plan has
 // only needs.
-func ConfirmMayEmit(s State, in *Intent) (bool, Plan) {
-	p := &planner{State: s}
+func ConfirmMayEmit(s *State, in *Intent) (bool, Plan) {
+	p := newPlanner(s)
 	return confirmMayEmit(p, in), p.finish()
 }
 

@@ -42,8 +42,8 @@ func NewestWins(f *pact.Field) bool {
 }
 
 // ResolveConflicts applies the pact's policies to the open conflicts that this agent's edits have lost.
-func ResolveConflicts(s State) Plan {
-	p := &planner{State: s}
+func ResolveConflicts(s *State) Plan {
+	p := newPlanner(s)
 	lost := p.record(FactLost).Lost
 	for i := range lost {
 		applyConflictPolicy(p, &lost[i])
@@ -210,8 +210,8 @@ func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 }
 
 // KeepWinner closes a conflict in favor of the current version, at an operator's request.
-func KeepWinner(s State, c crdt.Conflict) Plan {
-	p := &planner{State: s}
+func KeepWinner(s *State, c crdt.Conflict) Plan {
+	p := newPlanner(s)
 	restateWinner(p, &Conflict{Conflict: c}, p.defendedEdit(c.Loser.Key.Field))
 	p.do(Reread{})
 	return p.finish()
@@ -257,8 +257,8 @@ func finishConflict(p *planner, f crdt.Field, next *DefendedEdit) {
 
 // Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted and the
 // conflict closes at every site. If that version is still in flight, Concede plans nothing and reports busy.
-func Concede(s State, f crdt.Field, loser crdt.OpID) (busy bool, _ Plan) {
-	p := &planner{State: s}
+func Concede(s *State, f crdt.Field, loser crdt.OpID) (busy bool, _ Plan) {
+	p := newPlanner(s)
 	busy = concede(p, f, loser)
 	return busy, p.finish()
 }

@@ -122,8 +122,8 @@ func emitSkippedUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool
 // CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as
 // it does if the binding matches subscribers. It reports whether one is still unsent, because it is
 // held or debounced.
-func CaptureUnsubscribes(s State) (unsent bool, _ Plan) {
-	p := &planner{State: s}
+func CaptureUnsubscribes(s *State) (unsent bool, _ Plan) {
+	p := newPlanner(s)
 	for _, f := range p.Sys.Binding.Fields() {
 		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 		if !complete || !isUnsentUnsubscribe(p, f, observed) {

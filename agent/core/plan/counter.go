@@ -335,8 +335,8 @@ func showsSum(p *planner, f crdt.Field, sum int64, local model.Tuple) bool {
 }
 
 // HoldAmbiguousCounter holds a number until an operator confirms or discards it.
-func HoldAmbiguousCounter(s State, f crdt.Field) Plan {
-	p := &planner{State: s}
+func HoldAmbiguousCounter(s *State, f crdt.Field) Plan {
+	p := newPlanner(s)
 	holdAmbiguous(p, f, crdt.OpID{})
 	return p.finish()
 }
@@ -351,14 +351,14 @@ func holdAmbiguous(p *planner, f crdt.Field, version crdt.OpID) {
 
 // ReportNegative keeps a hold open while a counter that the pact declares non-negative is below
 // zero. The hold is on a part of the field that has no register, so it alerts but blocks nothing.
-func ReportNegative(s State) Plan {
-	p := planner{State: s}
+func ReportNegative(s *State) Plan {
+	p := newPlanner(s)
 	for i := range s.Pact.Fields {
 		f := s.Pact.Fields[i].Name
 		if !s.Pact.Fields[i].NonNegative || !slices.Contains(s.Sys.Binding.Fields(), f) || !p.require(f, FactParts) {
 			continue
 		}
-		c, problem := sumOf(&p, f)
+		c, problem := sumOf(p, f)
 		switch part := f + "/negative"; {
 		case problem != nil:
 		case c.Sum >= 0:

@@ -38,7 +38,7 @@ func debounceEdit(p *planner, f crdt.Field, observed model.Tuple) bool {
 // DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for
 // their debounce times, according to the system's timestamps. It ignores a timestamp that is
 // further in the future than the debounce time.
-func DebounceDeadline(s State, fields []crdt.Field) (dueMillis int64) {
+func DebounceDeadline(s *State, fields []crdt.Field) (dueMillis int64) {
 	b := s.Sys.Binding
 	for _, f := range fields {
 		debounce := b.Debounce(f).Milliseconds()

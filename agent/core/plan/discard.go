@@ -8,11 +8,11 @@ import (
 
 // DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
 // incoming writes resume. It follows [Capture], so an edit that has become valid is still sent.
-func DiscardSkippedEdits(s State, open *Intent) Plan {
+func DiscardSkippedEdits(s *State, open *Intent) Plan {
 	if s.Unloaded&FactSkipped == 0 && len(s.Skipped) == 0 {
 		return Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	for _, f := range p.record(FactSkipped).Skipped {
 		h, _ := p.hold(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
@@ -31,8 +31,8 @@ func DiscardSkippedEdits(s State, open *Intent) Plan {
 }
 
 // DiscardLocal gives up the local values of a record, so that the pact's are written over them.
-func DiscardLocal(s State) Plan {
-	p := &planner{State: s}
+func DiscardLocal(s *State) Plan {
+	p := newPlanner(s)
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); complete {
 			KindOf(p.Pact, f).discardLocal(p, f, observed)

@@ -13,8 +13,9 @@ const maxFromShadowBytes = 64 << 10
 
 // UpdateFromShadow plans an update as if a read had returned the shadow; s.Rec is not used. The write must be
 // conditional on the shadow's revision. The plan has no write unless it covers all outdated fields.
-func UpdateFromShadow(s State) Plan {
-	p := &planner{State: s, fromShadow: true}
+func UpdateFromShadow(s *State) Plan {
+	p := newPlanner(s)
+	p.fromShadow = true
 	p.Rec = &connectors.Record{Key: s.Shadow.Key, Revision: s.Shadow.Revision}
 	if outdated := listOutdated(p); len(p.plan.Needs) == 0 && !updateAll(p, outdated) {
 		p.plan.Write = shadow.SortedMap[crdt.Field, FieldWrite]{}

@@ -84,12 +84,12 @@ type LateUpdates struct {
 
 // DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or nil.
 // It precedes [Confirm] for that write.
-func DetectLateUpdates(s State, in *Intent) (found LateUpdates, _ Plan) {
+func DetectLateUpdates(s *State, in *Intent) (found LateUpdates, _ Plan) {
 	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
 	if in != nil && in.AwaitsDriver() || len(s.Unconfirmed) == 0 && !(updates && in.Ambiguous()) {
 		return found, Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	for _, f := range p.Sys.Binding.Fields() {
 		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Fields.Get(f).Observed == "" {
 			continue

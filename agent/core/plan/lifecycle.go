@@ -14,8 +14,8 @@ import (
 // record is revived when a new local record has its natural key.
 
 // Share emits the fields of a local record that the pact does not have yet.
-func Share(s State) Plan {
-	p, b := &planner{State: s}, s.Sys.Binding
+func Share(s *State) Plan {
+	p, b := newPlanner(s), s.Sys.Binding
 	for _, f := range b.Fields() {
 		if !model.HasAll(p.Rec.Fields, b.Locals(f)) || b.Sends(f) && !p.require(f, FactRegister|emitFacts) {
 			continue
@@ -57,8 +57,8 @@ func (scalar) share(p *planner, f crdt.Field, observed model.Tuple) {
 
 // EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
 // on top of their last versions. Counters go through initial sync instead.
-func EmitRevived(s State) Plan {
-	p := &planner{State: s}
+func EmitRevived(s *State) Plan {
+	p := newPlanner(s)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, ok := model.TupleOf(p.Rec.Fields, b.Locals(f))
@@ -105,8 +105,8 @@ func emitInitialValue(p *planner, f crdt.Field, observed model.Tuple, val value.
 
 // Create plans the write that creates a local copy of a shared record, and holds the fields that cannot be
 // written. wait reports that the record cannot be created without one of them.
-func Create(s State) (wait bool, _ Plan) {
-	p, b := &planner{State: s}, s.Sys.Binding
+func Create(s *State) (wait bool, _ Plan) {
+	p, b := newPlanner(s), s.Sys.Binding
 	for _, f := range b.Fields() {
 		if b.Receives(f) && p.require(f, FactRegister|FactHold) && KindOf(p.Pact, f).create(p, f) {
 			return true, p.finish()
@@ -258,8 +258,8 @@ func baseOfUnsetField(p *planner, f crdt.Field) editBase {
 
 // AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
 // deleted it saw the versions that the create wrote.
-func AdoptCreated(s State, in *Intent) Plan {
-	p := &planner{State: s}
+func AdoptCreated(s *State, in *Intent) Plan {
+	p := newPlanner(s)
 	for f, w := range in.Fields.All() {
 		setSynced(p, f, w.Writes, w.Version)
 	}
@@ -267,8 +267,8 @@ func AdoptCreated(s State, in *Intent) Plan {
 }
 
 // SeenVersions returns the version of each register that a deleted local record last had. The plan has only needs.
-func SeenVersions(s State) (map[crdt.Field]crdt.Base, Plan) {
-	p, seen := &planner{State: s}, map[crdt.Field]crdt.Base{}
+func SeenVersions(s *State) (map[crdt.Field]crdt.Base, Plan) {
+	p, seen := newPlanner(s), map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {
 		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
 		if _, added := seen[f]; added || sh.Version.ID.IsZero() {

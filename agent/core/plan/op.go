@@ -85,7 +85,7 @@ func emit(p *planner, op *Op) (v shadow.Version, ok bool) {
 		return v, false
 	}
 	op.ID = crdt.OpID{Author: p.Agent.Author, Seq: p.NextSeq}
-	p.NextSeq, p.ops = p.NextSeq+1, push(p.ops, op)
+	p.NextSeq, p.ops = p.NextSeq+1, append(p.ops, op)
 	p.do(Emit{op})
 	return shadow.Version{ID: op.ID, Stamp: op.Stamp, Origin: op.Base.Origin}, true
 }

@@ -86,11 +86,11 @@ func reportUnknownPerson(p *planner, h Hold) (opened bool) {
 
 // RejectPerson handles a create or update that the system has rejected with fault, if the cause is a person. The
 // write must then be repeated, and leaves out that person.
-func RejectPerson(s State, in *Intent, fault *model.Fault) (handled bool, _ Plan) {
+func RejectPerson(s *State, in *Intent, fault *model.Fault) (handled bool, _ Plan) {
 	if fault.Class != connectors.ClassInvalid || fault.Taken {
 		return false, Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	onlyField := fault.Field == "" && in.Kind == connectors.WriteUpdate && in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
 		if _, named := w.Writes[fault.Field]; !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {

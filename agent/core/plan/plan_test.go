@@ -160,11 +160,11 @@ type scenarios []struct {
 type given []func(*State)
 
 // run also checks that the plan leaves its State as it is, and that it loads every fact that it uses.
-func (rows scenarios) run(t *testing.T, decide func(State) Plan) {
+func (rows scenarios) run(t *testing.T, decide func(*State) Plan) {
 	t.Helper()
 	for _, row := range rows {
 		s := syncedRecord(row.changes...)
-		p := decide(s)
+		p := decide(&s)
 		if got := describe(p); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}
@@ -178,13 +178,13 @@ func (rows scenarios) run(t *testing.T, decide func(State) Plan) {
 }
 
 // decideLazily starts without the facts of full, and adds only those that the plan asks for.
-func decideLazily(full State, decide func(State) Plan) Plan {
+func decideLazily(full State, decide func(*State) Plan) Plan {
 	s := State{
 		Agent: full.Agent, System: full.System, Sys: full.Sys, Pact: full.Pact, Rec: full.Rec, Shadow: full.Shadow,
 		Unloaded: AllFacts, Fields: map[crdt.Field]*FieldState{},
 	}
 	for {
-		p := decide(s)
+		p := decide(&s)
 		if len(p.Needs) == 0 {
 			return p
 		}
@@ -215,7 +215,7 @@ func decideLazily(full State, decide func(State) Plan) Plan {
 	}
 }
 
-func capture(s State) Plan {
+func capture(s *State) Plan {
 	_, p := Capture(s, nil, nil)
 	return p
 }
@@ -285,7 +285,7 @@ func TestUpdatePlan(t *testing.T) {
 		}}, "keep printer; write title=scanner"},
 		{"a counter gets the sum", given{newer, sold(9)}, "write stock=9; write title=scanner"},
 		{"one field at a time", given{newer, sold(9), func(s *State) { s.Shadow.SplitWrites = true }}, "write stock=9"},
-	}.run(t, func(s State) Plan { return Update(s, Unsettled{}, nil) })
+	}.run(t, func(s *State) Plan { return Update(s, Unsettled{}, nil) })
 }
 
 func TestResolveConflictsPlan(t *testing.T) {
@@ -332,13 +332,13 @@ func TestConfirmPlan(t *testing.T) {
 		{"another value counts as an edit", IntentDone, "copier", "emit title=copier", true},
 	} {
 		s := syncedRecord(received("title", scanner))
-		in := &Intent{Kind: connectors.WriteUpdate, State: row.state, Fields: Update(s, Unsettled{}, nil).Write}
+		in := &Intent{Kind: connectors.WriteUpdate, State: row.state, Fields: Update(&s, Unsettled{}, nil).Write}
 		s.Rec.Fields["title"] = value.Text(row.readBack)
-		if _, p := Confirm(s, in); p.Shadow != nil {
+		if _, p := Confirm(&s, in); p.Shadow != nil {
 			s.Shadow = p.Shadow
 		}
 		written := s.Shadow.Fields.Get("title").Version.ID == in.Fields.Get("title").Version.ID
-		if got := describe(capture(s)); got != row.want || written != row.written {
+		if got := describe(capture(&s)); got != row.want || written != row.written {
 			t.Errorf("%s: got %q and written %t, want %q and %t", row.name, got, written, row.want, row.written)
 		}
 	}
@@ -363,7 +363,7 @@ func TestCompare(t *testing.T) {
 			[]Difference{{Field: "title", Reason: verified.Kept, Code: string(shadow.UnsharedOneWay)}},
 		},
 	} {
-		got, p := Compare(syncedRecord(row.changes...), nil)
+		got, p := Compare(new(syncedRecord(row.changes...)), nil)
 		for i := range got {
 			got[i].Code, got[i].Hold = got[i].Code+got[i].Hold.Code, Hold{}
 		}
@@ -403,7 +403,7 @@ func TestSystemThatChangesAWrittenValue(t *testing.T) {
 
 func TestEditIsBasedOnTheShadowAndReplacesIt(t *testing.T) {
 	s := syncedRecord(edited("title", scanner), received("title", value.Text("copier")))
-	p := capture(s)
+	p := capture(&s)
 	op := p.Actions[slices.IndexFunc(p.Actions, func(a Action) bool { _, ok := a.(Emit); return ok })].(Emit)
 	if want := s.Shadow.Fields.Get("title").Version.Base(); op.Base != want {
 		t.Errorf("the base is %v, want %v", op.Base, want)
@@ -416,7 +416,7 @@ func TestEditIsBasedOnTheShadowAndReplacesIt(t *testing.T) {
 func TestUnchangedFieldsNeedNoFacts(t *testing.T) {
 	s := syncedRecord(edited("title", scanner))
 	s.Unloaded = AllFacts &^ (FactHold | FactSets)
-	if p := capture(s); len(p.Needs) != 1 || p.Needs[0].Field != "title" || len(p.Actions) > 0 {
+	if p := capture(&s); len(p.Needs) != 1 || p.Needs[0].Field != "title" || len(p.Actions) > 0 {
 		t.Errorf("got %+v, want only one need, for the title", p)
 	}
 }

@@ -29,6 +29,20 @@ type planner struct {
 	fromShadow bool
 }
 
+// Scratch is memory that plans reuse. A plan that was computed with it is valid until the next one is.
+type Scratch struct{ planner planner }
+
+func newPlanner(s *State) *planner {
+	if s.Scratch == nil {
+		return &planner{State: *s}
+	}
+	p := &s.Scratch.planner
+	needs, actions, ops := p.plan.Needs[:0], p.plan.Actions[:0], p.ops[:0]
+	*p = planner{}
+	p.State, p.plan.Needs, p.plan.Actions, p.ops = *s, needs, actions, ops
+	return p
+}
+
 // The values of facts that do not exist or are not loaded. They are never modified.
 var (
 	noFacts    = new(FieldState)
@@ -44,16 +58,7 @@ func (p *planner) finish() Plan {
 }
 
 func (p *planner) do(a Action) {
-	p.plan.Actions = push(p.plan.Actions, a)
-}
-
-// push is append, but starts with room for the few elements that most plans have.
-func push[T any](list []T, v T) []T {
-	const usual = 8
-	if list == nil {
-		list = make([]T, 0, usual)
-	}
-	return append(list, v)
+	p.plan.Actions = append(p.plan.Actions, a)
 }
 
 func (p *planner) note(f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
@@ -69,7 +74,7 @@ func (p *planner) require(f crdt.Field, facts Fact) bool {
 		missing &^= cmp.Or(p.Fields[f], noFacts).Loaded
 	}
 	if missing != 0 {
-		p.plan.Needs = push(p.plan.Needs, Need{Field: f, Facts: missing})
+		p.plan.Needs = append(p.plan.Needs, Need{Field: f, Facts: missing})
 	}
 	return missing == 0
 }

@@ -13,12 +13,12 @@ import (
 // Rebind compares a record again if it was last synced under another binding revision,
 // because its local values may now map to different pact values. It emits ops only for those
 // fields, and never for one whose rule is unchanged.
-func Rebind(s State, in *Intent) Plan {
+func Rebind(s *State, in *Intent) Plan {
 	revision := s.Sys.Binding.Revision()
 	if s.Shadow.Binding == revision {
 		return Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	known, oldRules := p.Shadow.Binding != 0, p.Shadow.Rules
 	next := p.editShadow()
 	next.Binding, next.Rules = revision, model.RuleDigests(p.Configured)

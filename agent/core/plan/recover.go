@@ -134,11 +134,11 @@ func restoreShadowField(p *planner, f crdt.Field, observed model.Tuple, was mode
 // ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
-func ReplayForgottenWrites(s State, open *Intent) Plan {
+func ReplayForgottenWrites(s *State, open *Intent) Plan {
 	if s.Released || len(s.Rec.History) == 0 || LastMark(s.Rec.History) == s.Shadow.HistoryID {
 		return Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	for _, f := range p.Sys.Binding.Fields() {
 		locals, sh := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -161,8 +161,8 @@ func ReplayForgottenWrites(s State, open *Intent) Plan {
 
 // IsOwnWrite reports whether the history shows that the agent set locals, and they were not
 // edited since.
-func IsOwnWrite(s State, locals []string) bool {
-	h := historySince(&planner{State: s}, locals, "")
+func IsOwnWrite(s *State, locals []string) bool {
+	h := historySince(newPlanner(s), locals, "")
 	return h.wrote && !h.edited
 }
 
@@ -205,7 +205,7 @@ func historySince(p *planner, locals []string, mark string) fieldHistory {
 // ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
 // since the record was last read. The field then goes through initial sync, so a column that is
 // dropped and added again clears nothing elsewhere. dropped reports that there may have been such a field.
-func ForgetRecreatedFields(s State) (dropped bool, _ Plan) {
+func ForgetRecreatedFields(s *State) (dropped bool, _ Plan) {
 	known, newest := s.Shadow.FieldSerial, 0
 	for _, serial := range s.Rec.FieldSerials { // in any order
 		newest = max(newest, serial)
@@ -213,7 +213,7 @@ func ForgetRecreatedFields(s State) (dropped bool, _ Plan) {
 	if newest == known {
 		return false, Plan{}
 	}
-	p := &planner{State: s}
+	p := newPlanner(s)
 	next := p.editShadow()
 	if next.FieldSerial = newest; known == 0 {
 		return false, p.finish()
@@ -232,8 +232,8 @@ func ForgetRecreatedFields(s State) (dropped bool, _ Plan) {
 // ForgetStale drops the field shadows of a record after the store was restored from a backup. A
 // counter keeps its number if the record has not changed, and otherwise its version, which
 // releasing its hold requires.
-func ForgetStale(s State) Plan {
-	p := &planner{State: s}
+func ForgetStale(s *State) Plan {
+	p := newPlanner(s)
 	for f, sh := range p.Shadow.Fields.All() {
 		switch {
 		case KindOf(p.Pact, model.VisibleField(f)).Versioned():

@@ -38,7 +38,7 @@ func restoreOverwritten(p *planner, f crdt.Field, observed, users model.Tuple) {
 // continueRevert reports whether a revert of f has begun, and no user has changed the field since.
 func continueRevert(p *planner, f crdt.Field, observed model.Tuple) bool {
 	sh := p.Shadow.Fields.Get(f)
-	if sh.Reverting != model.Digest(observed) || changedByUser(p, p.Sys.Binding.Locals(f)) {
+	if sh.Reverting == "" || sh.Reverting != model.Digest(observed) || changedByUser(p, p.Sys.Binding.Locals(f)) {
 		return false
 	}
 	startRevert(p, f, observed)
@@ -99,8 +99,8 @@ func countWrite(p *planner, f crdt.Field, w FieldWrite) {
 }
 
 // ResetReverts restarts the count toward maxReverts, after the write of an entry, which may trigger rules of its own.
-func ResetReverts(s State) Plan {
-	p := &planner{State: s}
+func ResetReverts(s *State) Plan {
+	p := newPlanner(s)
 	resetReverts(p)
 	return p.finish()
 }

@@ -12,8 +12,8 @@ import (
 // Differing returns the scalar fields in which the unlinked row s.Rec differs from the shared record, whose
 // origin is the given site. An unwritten field counts as empty. A value that cannot be read or converted differs
 // from none, because it is held after linking. The plan has only needs.
-func Differing(s State, origin crdt.Site) (differing []crdt.Field, _ Plan) {
-	p, b := &planner{State: s}, s.Sys.Binding
+func Differing(s *State, origin crdt.Site) (differing []crdt.Field, _ Plan) {
+	p, b := newPlanner(s), s.Sys.Binding
 	for _, f := range b.Fields() {
 		field, known := p.Pact.Field(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, b.Locals(f))
@@ -40,16 +40,16 @@ func Differing(s State, origin crdt.Site) (differing []crdt.Field, _ Plan) {
 
 // IsLocalNewer reports whether the unlinked row s.Rec was changed after the last edit of the given fields of the
 // shared record. It is false for a row without a time. The plan has only needs.
-func IsLocalNewer(s State, compared []crdt.Field) (bool, Plan) {
-	p := &planner{State: s}
+func IsLocalNewer(s *State, compared []crdt.Field) (bool, Plan) {
+	p := newPlanner(s)
 	older := slices.ContainsFunc(compared, func(f crdt.Field) bool { return p.Rec.Updated.IsZero() || !isAfter(p, p.Rec.Updated, p.register(f)) })
 	return !older, p.finish()
 }
 
 // TakeSide gives the differing fields of a newly linked row the local values if mine is set, and otherwise the
 // pact's, even if they are empty. The replaced values are kept for restoring.
-func TakeSide(s State, differing []crdt.Field, mine bool) Plan {
-	p := &planner{State: s}
+func TakeSide(s *State, differing []crdt.Field, mine bool) Plan {
+	p := newPlanner(s)
 	b := p.Sys.Binding
 	for _, f := range differing {
 		observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f))

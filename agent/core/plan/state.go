@@ -39,6 +39,8 @@ type State struct {
 	LastWrite   *Intent        // the write whose outcome Rec shows, or nil
 	Unconfirmed []*Intent      // ambiguous writes that may still take effect
 
+	Scratch *Scratch // may be nil
+
 	Unloaded Fact
 	Fields   map[crdt.Field]*FieldState
 

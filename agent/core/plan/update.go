@@ -12,8 +12,9 @@ import (
 
 // Update plans the write that gives a record the pact's values, and adopts the versions whose values it has already.
 // It must follow [Capture] for the same read, so that no edit is overwritten. The fields in deferred are left out.
-func Update(s State, unsettled Unsettled, deferred []crdt.Field) Plan {
-	p := &planner{State: s, unsettled: unsettled}
+func Update(s *State, unsettled Unsettled, deferred []crdt.Field) Plan {
+	p := newPlanner(s)
+	p.unsettled = unsettled
 	updateFields(p, deferred)
 	return p.finish()
 }

@@ -14,16 +14,17 @@ import (
 )
 
 // MapsTo reports whether local values of f convert to the pact's value, or stand for it. The plan has only needs.
-func MapsTo(s State, f crdt.Field, local model.Tuple) (bool, Plan) {
-	p := &planner{State: s}
+func MapsTo(s *State, f crdt.Field, local model.Tuple) (bool, Plan) {
+	p := newPlanner(s)
 	return mapsTo(p, f, local, p.register(f)), p.finish()
 }
 
 // Equivalent reports whether two local values of f differ at most by a system's normalization. It compares references
 // by their local keys, and needs no stored facts.
-func Equivalent(s State, f crdt.Field, a, b model.Tuple) bool {
-	s.Unloaded = 0
-	return equivalent(&planner{State: s}, f, a, b)
+func Equivalent(s *State, f crdt.Field, a, b model.Tuple) bool {
+	p := newPlanner(s)
+	p.Unloaded = 0
+	return equivalent(p, f, a, b)
 }
 
 func equivalent(p *planner, f crdt.Field, a, b model.Tuple) bool {

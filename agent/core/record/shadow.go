@@ -70,11 +70,10 @@ func IsOlderThanShadow(rc *Context) bool {
 	if rc.Rec.Deleted && len(rc.Rec.History) == 0 {
 		return false // a tombstone has no history
 	}
-	if rc.Sys.Capabilities.HistoryExpires || hasOtherFields(rc) {
+	if c := &rc.Sys.Capabilities; !c.History || c.HistoryExpires || rc.Shadow.HistoryID == "" || hasOtherFields(rc) {
 		return false
 	}
-	return rc.Sys.Capabilities.History && rc.Shadow.HistoryID != "" &&
-		!slices.ContainsFunc(rc.Rec.History, func(c connectors.Change) bool { return c.ID == rc.Shadow.HistoryID })
+	return !slices.ContainsFunc(rc.Rec.History, func(c connectors.Change) bool { return c.ID == rc.Shadow.HistoryID })
 }
 
 // hasOtherFields reports whether a read may lack fields that the last one had, because the binding has changed or

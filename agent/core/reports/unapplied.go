@@ -147,7 +147,7 @@ func reasonOf(h *waits.Hold) Reason {
 
 // workReason returns the reason for the changes of a record that have no hold, or 0 if it has no pending work.
 func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
-	sh, linked, err := shadow.Get(t.Tx, system, id)
+	sh, linked, err := inbox.Shadow(t.Tx, system, id)
 	if err != nil {
 		return 0, err
 	}
@@ -233,7 +233,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	if err != nil {
 		return nil, err
 	}
-	sh, linked, err := shadow.Get(t.Tx, system, id)
+	sh, linked, err := inbox.Shadow(t.Tx, system, id)
 	if err != nil {
 		return nil, err
 	}

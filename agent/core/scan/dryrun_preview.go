@@ -106,7 +106,7 @@ func Unlinked(tx store.Tx, cfg *model.Config, system string) (unlinked []crdt.Re
 			return unlinked, err
 		}
 		for _, id := range ids {
-			if linked, err := shadow.Exists(tx, system, id); err != nil {
+			if linked, err := inbox.HasShadow(tx, system, id); err != nil {
 				return nil, err
 			} else if !linked {
 				unlinked = append(unlinked, id)

@@ -187,7 +187,7 @@ func offerUncreated(t *txn.Txn, system string, j *Job) error {
 		return err
 	}
 	for _, id := range ids {
-		linked, err := shadow.Exists(t.Tx, system, id)
+		linked, err := inbox.HasShadow(t.Tx, system, id)
 		if err != nil {
 			return err
 		}

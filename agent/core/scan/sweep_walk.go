@@ -291,7 +291,7 @@ func (r *run) visitShared() error {
 func (r *run) progress() uint64 { return r.counts.Checked() + r.Unsettled + uint64(len(r.Pending)) }
 
 func (r *run) visitSharedRecord(id crdt.RecordID) error {
-	if linked, err := shadow.Exists(r.t.Tx, r.system, id); err != nil || linked && r.Sample == 0 {
+	if linked, err := inbox.HasShadow(r.t.Tx, r.system, id); err != nil || linked && r.Sample == 0 {
 		return err
 	}
 	sh, err := r.t.LoadShadow(r.system, id)

@@ -1,6 +1,7 @@
 package txn
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -8,12 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // NewDryRun returns a step for a preview. It keeps its writes in memory and collects its ops.
 func NewDryRun(tx store.Tx, cfg *model.Config, nowMillis int64) (*Txn, error) {
-	t := New(newOverlay(tx), cfg, nowMillis)
+	t := New(table.BufferOf(newOverlay(tx)), cfg, nowMillis)
 	t.preview = true
 	known, err := t.LoadIdentity()
 	if err != nil {
@@ -27,13 +29,13 @@ func NewDryRun(tx store.Tx, cfg *model.Config, nowMillis int64) (*Txn, error) {
 
 // ForkDryRun returns a step on the same state whose writes and effects are discarded.
 func (t *Txn) ForkDryRun() *Txn {
-	fork := New(newOverlay(t.Tx), t.Config, t.Now)
-	fork.Self, fork.parent = t.Self, t
+	fork := New(table.BufferOf(newOverlay(t.Tx)), t.Config, t.Now)
+	fork.Self, fork.forked = t.Self, true
 	return fork
 }
 
 // IsDryRun reports whether the writes of a step are discarded.
-func IsDryRun(t *Txn) bool { return t.preview || t.parent != nil }
+func IsDryRun(t *Txn) bool { return t.preview || t.forked }
 
 // IsPreview reports whether the step was made by NewDryRun.
 func (t *Txn) IsPreview() bool { return t.preview }
@@ -78,36 +80,38 @@ func (o *overlayTx) Delete(key []byte) error {
 	return nil
 }
 
-// Scan implements store.Tx. It collects the keys first, so it misses keys that fn adds. No caller
-// depends on seeing them.
-func (o *overlayTx) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
-	var keys []string
-	err := o.base.Scan(prefix, from, func(key, _ []byte) error {
-		keys = append(keys, string(key))
-		return nil
-	})
-	if err != nil {
-		return err
-	}
+// Scan implements store.Tx. It misses the keys that fn adds. No caller depends on seeing them.
+func (o *overlayTx) Scan(prefix, from []byte, fn func(key, value []byte) error) (err error) {
+	var added []string
 	for key := range o.changed { // sorted below
 		if strings.HasPrefix(key, string(prefix)) && key >= string(from) {
-			keys = append(keys, key)
+			added = append(added, key)
 		}
 	}
-	slices.Sort(keys)
-	for _, key := range slices.Compact(keys) {
-		v, ok, err := o.Get([]byte(key))
-		if err != nil {
-			return err
+	slices.Sort(added)
+	visit := func(key string, value []byte) {
+		changed, isChanged := o.changed[key]
+		if isChanged {
+			value = changed
 		}
-		if !ok {
-			continue
-		}
-		if err := fn([]byte(key), v); errors.Is(err, store.ErrStop) {
-			return nil
-		} else if err != nil {
-			return err
+		if err == nil && (!isChanged || value != nil) {
+			err = fn([]byte(key), value)
 		}
 	}
-	return nil
+	scanErr := o.base.Scan(prefix, from, func(key, value []byte) error {
+		for ; len(added) > 0 && added[0] <= string(key); added = added[1:] {
+			if added[0] != string(key) {
+				visit(added[0], nil)
+			}
+		}
+		visit(string(key), value)
+		return err
+	})
+	for i := 0; i < len(added) && scanErr == nil; i++ {
+		visit(added[i], nil)
+	}
+	if errors.Is(err, store.ErrStop) {
+		return nil
+	}
+	return cmp.Or(scanErr, err)
 }

@@ -145,6 +145,7 @@ type derivedIDs struct {
 	pact    *pact.Pact
 	values  []value.Value
 	natural crdt.RecordID
+	hasher  *crdt.IDHasher
 }
 
 // DeriveFromSeed returns 32 pseudorandom bytes that depend only on the agent's seed and the
@@ -193,11 +194,14 @@ func (t *Txn) RecordID(system string, key connectors.Key) crdt.RecordID {
 // afterward.
 func (t *Txn) NaturalID(p *pact.Pact, values []value.Value) crdt.RecordID {
 	if c := &t.ids; c.pact != p || !slices.EqualFunc(c.values, values, value.Value.Equal) {
+		if c.pact != p {
+			c.hasher = t.Config.Keyring.IDKey(p.Name).NewHasher()
+		}
 		c.pact, c.values = p, values
 		if p.PrimaryKey { // the texts in a list are not trimmed
 			values = []value.Value{value.List(values...)}
 		}
-		c.natural = t.Config.Keyring.IDKey(p.Name).NaturalID(p.Name, p.Record, values)
+		c.natural = c.hasher.NaturalID(p.Name, p.Record, values)
 	}
 	return t.ids.natural
 }

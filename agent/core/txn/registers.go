@@ -35,8 +35,23 @@ func (t *Txn) LacksKey(r *crdt.Register) bool { return Keys(t).LacksKey(&r.Op) }
 // ReadableValue returns the value of a register. It reports false if the register is unwritten,
 // cannot be opened, or violates the pact.
 func ReadableValue(t *Txn, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
-	v, code, _ := CheckRegister(t, p, r)
-	return v, code == ""
+	if c := &t.readable; r.IsZero() || c.pact != p || c.key != r.Op.Key || c.id != r.Op.ID() || c.digest != r.Digest {
+		v, code, _ := CheckRegister(t, p, r)
+		if code != "" {
+			return v, false
+		}
+		*c = readableValue{p, r.Op.Key, r.Op.ID(), r.Digest, v}
+	}
+	return t.readable.value, true
+}
+
+// readableValue is the last value that ReadableValue has returned. The rules ask for a record's natural key many times.
+type readableValue struct {
+	pact   *pact.Pact
+	key    crdt.Key
+	id     crdt.OpID
+	digest crdt.Digest
+	value  value.Value
 }
 
 // OpenRegister returns r with the result of CheckRegister, or nil if r is unwritten.

@@ -1,119 +1,55 @@
 package txn
 
 import (
-	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
+// shadowKey identifies a shadow.
 type shadowKey struct {
 	system string
 	record crdt.RecordID
 }
 
-type cachedShadow struct {
-	at     shadowKey
-	record *shadow.Record // nil if not linked
-	stored shadow.Index   // as in the store; zero if unknown
-	dirty  bool
-}
-
-// shadowCache holds the shadows that a step has used.
-type shadowCache struct {
-	byKey map[shadowKey]*cachedShadow
-	all   []*cachedShadow // in order of first use
-	last  *cachedShadow   // the one that was used last, or nil
-}
-
-func (s *shadowCache) find(at shadowKey) *cachedShadow {
-	if s.last == nil || s.last.at != at {
-		s.last = s.byKey[at]
-	}
-	return s.last
-}
-
-func (s *shadowCache) add(at shadowKey) *cachedShadow {
-	if s.byKey == nil {
-		s.byKey = map[shadowKey]*cachedShadow{}
-	}
-	c := &cachedShadow{at: at}
-	s.byKey[at], s.all, s.last = c, append(s.all, c), c
-	return c
-}
-
-func (s *shadowCache) set(system string, r *shadow.Record) *cachedShadow {
-	at := shadowKey{system, r.ID}
-	c := s.find(at)
-	if c == nil {
-		c = s.add(at)
-	}
-	c.record, c.dirty = r, true
-	return c
-}
-
-// flush stores the changed shadows.
-func (s *shadowCache) flush(tx store.Tx) error {
-	for _, c := range s.all {
-		if !c.dirty {
-			continue
+// saveShadows stores the shadows that the step has changed.
+func (t *Txn) saveShadows() error {
+	for _, at := range t.changedShadows {
+		r, err := t.LoadShadow(at.system, at.record)
+		if r != nil {
+			err = inbox.PutShadow(t.Tx, at.system, r)
 		}
-		put := shadow.Put
-		if c.stored == c.record.Index() {
-			put = shadow.PutIndexed
-		}
-		if err := put(tx, c.at.system, c.record); err != nil {
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// LoadShadow returns the cached shadow of a record in a system, or nil if it is not linked. Call
-// MarkShadowDirty after changing it.
+// LoadShadow returns the shadow of a record in a system, or nil if it is not linked. Call MarkShadowDirty after changing it.
 func (t *Txn) LoadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
-	at := shadowKey{system, id}
-	if c := t.shadows.find(at); c != nil {
-		return c.record, nil
-	}
-	if t.parent != nil { // the parent stores its shadows only at its end
-		if c := t.parent.shadows.find(at); c != nil && c.dirty {
-			r := *c.record
-			r.Fields = r.Fields.Clone()
-			return t.shadows.set(system, &r).record, nil
-		}
-	}
-	r, ok, err := shadow.Get(t.Tx, system, id)
-	if err != nil {
-		return nil, err
-	}
-	c := t.shadows.add(at)
-	if ok {
-		c.record, c.stored = r, r.Index()
-	}
-	return c.record, nil
+	r, _, err := inbox.Shadow(t.Tx, system, id)
+	return r, err
 }
 
 // MarkShadowDirty marks r to be stored at the end of the step.
-func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) { t.shadows.set(system, r) }
+func (t *Txn) MarkShadowDirty(system string, r *shadow.Record) {
+	t.Fail(inbox.SetShadow(t.Tx, system, r))
+	if at, n := (shadowKey{system, r.ID}), len(t.changedShadows); n == 0 || t.changedShadows[n-1] != at {
+		t.changedShadows = append(t.changedShadows, at)
+	}
+}
 
-// LinkShadow is MarkShadowDirty for a new shadow. It stores the link at once, so that a lookup by key
-// finds it within this step.
+// LinkShadow is MarkShadowDirty for a new shadow.
 func (t *Txn) LinkShadow(system string, r *shadow.Record) error {
-	t.shadows.set(system, r).stored = r.Index()
 	if p := t.PactOf(system); p != nil {
 		if err := shadow.SetRecordType(t.Tx, system, p.Name, p.Record); err != nil {
 			return err
 		}
 	}
-	return shadow.PutIndex(t.Tx, system, r)
-}
-
-// ForgetShadow marks a record as unlinked in the cache, so that its shadow is not stored again.
-func (t *Txn) ForgetShadow(system string, id crdt.RecordID) {
-	if c := t.shadows.find(shadowKey{system, id}); c != nil {
-		*c = cachedShadow{at: c.at}
-	}
+	t.MarkShadowDirty(system, r)
+	return t.Err()
 }
 
 // RecordByKey returns the shared record that a local key is linked to, if any.

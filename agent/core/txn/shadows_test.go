@@ -6,13 +6,15 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 )
 
 func TestForkHasItsOwnCopyOfUnsavedShadow(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		step := New(tx, new(model.Config), 0)
+		step := New(table.BufferOf(tx), new(model.Config), 0)
 		sh := &shadow.Record{ID: crdt.RecordID{1}, Key: "12"}
 		sh.Fields.Set("title", shadow.Field{Reverts: 1})
 		if err := step.LinkShadow("tracker", sh); err != nil {
@@ -34,8 +36,9 @@ func TestForkHasItsOwnCopyOfUnsavedShadow(t *testing.T) {
 
 func TestChangedShadowUpdatesItsIndex(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
+		tx = table.BufferOf(tx)
 		id, step := crdt.RecordID{1}, New(tx, nil, 0)
-		if err := shadow.Put(tx, "tracker", &shadow.Record{ID: id, Key: "12"}); err != nil {
+		if err := inbox.PutShadow(tx, "tracker", &shadow.Record{ID: id, Key: "12"}); err != nil {
 			return err
 		}
 		sh, err := step.LoadShadow("tracker", id)
@@ -44,7 +47,7 @@ func TestChangedShadowUpdatesItsIndex(t *testing.T) {
 		}
 		sh.Number = "OPS-12"
 		step.MarkShadowDirty("tracker", sh)
-		if err := errors.Join(sh.Apply(shadow.OnLeftScope), step.shadows.flush(tx)); err != nil {
+		if err := errors.Join(sh.Apply(shadow.OnLeftScope), step.saveShadows()); err != nil {
 			return err
 		}
 		_, inactive, countErr := shadow.Count(tx, "tracker")

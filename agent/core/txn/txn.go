@@ -2,8 +2,8 @@
 // agent's identity, and the output that the step has produced so far. It has no sync rules, and
 // owns only the table Identity.
 //
-// Every function of the core that reads or writes state takes a [Txn]. Shadows and journal lines
-// are buffered, and [Txn.Finish] stores them and returns the effects. A dry run uses a Txn whose
+// Every function of the core that reads or writes state takes a [Txn]. Journal lines are
+// buffered, and [Txn.Finish] stores them and returns the effects. A dry run uses a Txn whose
 // writes stay in memory.
 //
 // Within agent, it may import keys/..., store/..., effect, model and plan.
@@ -43,11 +43,13 @@ type Txn struct {
 	Config *model.Config
 	Now    int64    // the event's time, in Unix milliseconds
 	Self   Identity // call SaveIdentity after changing it
+	Facts  Facts
 
-	shadows   shadowCache
-	registers registerCache
-	disclosed disclosedKeys
-	linkKey   *keyring.LinkCipher // cache of LinkKey
+	changedShadows []shadowKey // may have duplicates
+	registers      registerCache
+	disclosed      disclosedKeys
+	readable       readableValue
+	linkKey        *keyring.LinkCipher // cache of LinkKey
 
 	ids derivedIDs
 
@@ -66,7 +68,7 @@ type Txn struct {
 	}
 	unscheduled []string // sorted; see RequestScheduling
 
-	parent  *Txn                 // set by ForkDryRun
+	forked  bool                 // made by ForkDryRun
 	preview bool                 // made by NewDryRun
 	emitted []crdt.Op            // collected only in a preview
 	lines   []journal.RecordLine // likewise
@@ -86,7 +88,7 @@ func (t *Txn) Finish() ([]effect.Effect, error) {
 	if t.err != nil {
 		return nil, t.err
 	}
-	if err := t.shadows.flush(t.Tx); err != nil {
+	if err := t.saveShadows(); err != nil {
 		return nil, err
 	}
 	if err := t.journal.Store(t.Tx, t.Now); err != nil {

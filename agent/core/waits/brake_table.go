@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -63,7 +64,7 @@ func isEmptiedByAccident(s model.Sample, earlier int, age time.Duration) bool {
 
 // youngestAge returns how long ago the newest synced row of a small table was first shared.
 func youngestAge(t *txn.Txn, system string) (time.Duration, error) {
-	keys, err := shadow.Sample(t.Tx, system, minRowsForDeletion)
+	keys, err := inbox.SampleKeys(t.Tx, system, minRowsForDeletion)
 	if err != nil {
 		return 0, err
 	}

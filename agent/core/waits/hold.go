@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -200,10 +201,11 @@ func OpenHold(t *txn.Txn, h Hold) error {
 
 // CloseHold closes a hold, if there is one.
 func CloseHold(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
-	h, ok, err := LoadHold(t, system, record, field)
+	found, ok, err := LoadHold(t, system, record, field)
 	if err != nil || !ok {
 		return err
 	}
+	h := found // only this is on the heap
 	if err := adjustAlertCount(t, &h, -1); err != nil {
 		return err
 	}
@@ -284,7 +286,7 @@ func LocalNumber(tx store.Tx, h *Hold) (string, error) {
 	if !linked {
 		return h.Number, nil
 	}
-	sh, ok, err := shadow.Get(tx, h.System, id)
+	sh, ok, err := inbox.Shadow(tx, h.System, id)
 	if err != nil {
 		return "", err
 	}

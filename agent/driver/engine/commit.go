@@ -14,7 +14,7 @@ import (
 
 // txBytesMax is the amount of writes after which the next step goes into a new transaction. A
 // single step may nearly fill a transaction by itself.
-const txBytesMax = 512 << 10
+const txBytesMax = 768 << 10
 
 // An open transaction accepts newly queued steps only up to these limits, for two reasons. The
 // caller of its first step waits for all of them. And the uplink submits acks and feed batches one

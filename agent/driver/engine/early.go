@@ -15,8 +15,6 @@ import (
 // with them. Until then, a single row lists the writes for the case of a crash; see [core.NoteEarlyWrites].
 
 const (
-	// earlyWritesMin is the number of writes that are started together while more of the feed is waiting.
-	earlyWritesMin = 200
 	// earlyBytesMax limits the estimated size of such a transaction, whose rows are encoded only at its end.
 	earlyBytesMax = 900 << 10
 	// The transaction waits for its results for resultWait, and resultWaitPerWrite for each write.
@@ -35,8 +33,7 @@ type writeID struct {
 func (e *Engine) runEarly(tx store.EarlyTx, writes *countingTx, rows store.Tx, limit int) (n int, err error) {
 	open := map[writeID]bool{}
 	var group []effect.Effect
-	first, bytes := 0, 0 // of the calls in group; of the ops so far
-	for more := true; more; {
+	for bytes, more := 0, true; more; {
 		c := e.pending[n]
 		n++
 		if err := e.run(rows, c); err != nil {
@@ -44,7 +41,7 @@ func (e *Engine) runEarly(tx store.EarlyTx, writes *countingTx, rows store.Tx, l
 		}
 		batch := c.event.(event.FeedBatch)
 		for i := range batch.Entries {
-			bytes += 3 * (len(batch.Entries[i].Op.Value) + 32) // in the log, the registers and the shadow
+			bytes += 2 * (len(batch.Entries[i].Op.Value) + 32) // in the log and the record's row
 		}
 		for _, eff := range c.effects {
 			if w, ok := eff.(effect.Write); ok && core.MayStartEarly(e.config.Core, w) {
@@ -52,24 +49,23 @@ func (e *Engine) runEarly(tx store.EarlyTx, writes *countingTx, rows store.Tx, l
 			}
 		}
 		more = n < min(limit, len(e.pending)) && bytes+writes.readBytes < earlyBytesMax && e.accept(e.pending[n], e.mayStartEarly)
-		if len(group) == 0 || more && len(group) < earlyWritesMin {
-			continue
-		}
-		if c.earlyRow, err = core.NoteEarlyWrites(tx, rows, group, e.config.Guard); err != nil {
-			return n, err
-		}
-		for _, c := range e.pending[first:n] {
-			c.writesStarted = true
-		}
-		last := group[len(group)-1].(effect.Write)
-		last.EndsBatch = true
-		group[len(group)-1] = last
-		for _, w := range group {
-			e.config.Sink(w)
-		}
-		e.config.Flush()
-		first, group = n, nil
 	}
+	if len(group) == 0 {
+		return n, nil
+	}
+	if e.pending[n-1].earlyRow, err = core.NoteEarlyWrites(tx, rows, group, e.config.Guard); err != nil {
+		return n, err
+	}
+	for _, c := range e.pending[:n] {
+		c.writesStarted = true
+	}
+	last := group[len(group)-1].(effect.Write)
+	last.EndsBatch = true
+	group[len(group)-1] = last
+	for _, w := range group {
+		e.config.Sink(w)
+	}
+	e.config.Flush()
 	return e.awaitResults(rows, n, open)
 }
 

@@ -168,7 +168,7 @@ func (r Shadows) WithoutTombstone(keys []connectors.Key) (rest []connectors.Key,
 // SampleKeys implements systemio.Shadows.
 func (r Shadows) SampleKeys() (keys []connectors.Key, err error) {
 	err = r.Engine.View(func(tx store.Tx) error {
-		keys, err = shadow.Sample(tx, r.System, model.SampleSize)
+		keys, err = inbox.SampleKeys(tx, r.System, model.SampleSize)
 		return err
 	})
 	return keys, err

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -62,7 +63,7 @@ func (w *Writer) enqueueIfChanged(tx store.Tx, id crdt.RecordID) error {
 	if len(w.config.OnChange()) == 0 {
 		return nil
 	}
-	sh, linked, err := shadow.Get(tx, w.config.System, id)
+	sh, linked, err := inbox.Shadow(tx, w.config.System, id)
 	if err != nil || !linked {
 		return err
 	}

@@ -259,7 +259,7 @@ func (p *planner) ifPending(tx store.Tx, t *task) (*task, error) {
 
 // synced returns the shadow of a record, or nil if it is not linked, not synced or held as a whole.
 func (p *planner) synced(tx store.Tx, record crdt.RecordID) (*shadow.Record, error) {
-	sh, linked, err := shadow.Get(tx, p.config.System, record)
+	sh, linked, err := inbox.Shadow(tx, p.config.System, record)
 	if err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ const (
 	maxRecordsPerStep = 125
 	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
 	// between, which must keep up with the ops.
-	stepsPerTurn = 2
+	stepsPerTurn = 4
 )
 
 // PollerConfig configures the loop of one system.

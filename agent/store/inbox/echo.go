@@ -73,29 +73,26 @@ func ExpectEcho(tx store.Tx, number uint64, ops []*crdt.Op) error {
 
 // expect adds an expected version and its effect, and reports whether it could.
 func (r Record) expect(op *crdt.Op, position uint64, e *echo) bool {
-	v := version{Register: crdt.NewRegister(*op, crdt.Position{}), batch: position / PageSize, position: position}
-	old := &none
-	if i, found := r.index(op.Key.Field); found {
-		old = &r.registers[i].Register
+	next, old := crdt.NewRegister(*op, crdt.Position{}), crdt.Register{}
+	if i, found := r.index(op.Key.Field); found && (r.registers[i].value == nil || r.registers[i].load(r.tx, &op.Key, &old) != nil) {
+		return false
 	}
+	v := r.newVersion(&next, position/PageSize)
+	v.position = position
 	bucket, counted := BucketOf(op.Key)
-	if !counted || r.erased || r.spilled || !old.IsZero() && old.Op.Value == nil || v.Compare(old) <= 0 || r.size()+v.size() > RecordBytesMax {
+	if !counted || r.erased || r.spilled || next.Compare(&old) <= 0 || r.size()+v.size() > RecordBytesMax {
 		return false
 	}
 	for i := range r.expected {
-		if r.expected[i].Op.Key.Field == op.Key.Field {
+		if r.expected[i].field == v.field {
 			return false
 		}
 	}
-	e.buckets[bucket].replace(old, &v.Register)
-	e.usage.replace(old, &v.Register)
-	v.strip()
+	e.buckets[bucket].replace(&old, &next)
+	e.usage.replace(&old, &next)
 	r.expected = append(slices.Grow(r.expected, len(r.pending)-min(len(r.pending), len(r.expected))), v)
 	return true
 }
-
-// none is an unwritten register. It is never modified.
-var none crdt.Register
 
 // PutEcho stores all registers of the agent's batch with a number, whose origins must be consecutive, and reports true. It does
 // nothing if that echo is not expected. Records that are open must be opened again.
@@ -124,14 +121,14 @@ func (rc *Receiver) PutEcho(number uint64, registers []crdt.Register) (bool, err
 }
 
 // applyEchoes makes those expected versions current whose echo has returned. The row need not be saved for that.
-func (r Record) applyEchoes() (err error) {
+func (r Record) applyEchoes(pact crdt.Pact) (err error) {
 	var e *table.Cell[echo]
 	var number uint64
 	left := 0
 	for i := range r.expected {
 		v := &r.expected[i]
 		if v.batch != number {
-			if e, err = echoRow(v.Op.Key.Pact, v.batch).Cell(r.tx); err != nil {
+			if e, err = echoRow(pact, v.batch).Cell(r.tx); err != nil {
 				return err
 			}
 			number = v.batch
@@ -145,8 +142,8 @@ func (r Record) applyEchoes() (err error) {
 		}
 		position := v.position
 		r.pending = slices.DeleteFunc(r.pending, func(p uint64) bool { return p == position })
-		v.Origin, v.position = crdt.Position{Epoch: e.Row.origin.Epoch, Offset: e.Row.origin.Offset + crdt.Offset(position%PageSize)}, 0
-		if at, found := r.index(v.Op.Key.Field); found {
+		v.origin, v.position = crdt.Position{Epoch: e.Row.origin.Epoch, Offset: e.Row.origin.Offset + crdt.Offset(position%PageSize)}, 0
+		if at, found := r.index(v.field); found {
 			r.registers[at] = *v
 		} else {
 			r.registers = slices.Insert(slices.Grow(r.registers, len(r.expected)-i), at, *v)

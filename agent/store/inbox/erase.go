@@ -41,7 +41,7 @@ func (r Record) erase(record crdt.Key, usage *Usage) error {
 	if err != nil {
 		return err
 	}
-	r.registers = slices.DeleteFunc(r.registers, func(old version) bool { return !old.Op.Key.Field.SurvivesErasure() })
+	r.registers = slices.DeleteFunc(r.registers, func(old version) bool { return !old.field.SurvivesErasure() })
 	r.erased = true
 	if err := DeleteKeyWait(r.tx, record.Sibling(crdt.FieldLifecycle), DisclosureKeyID); err != nil {
 		return err

@@ -1,9 +1,9 @@
 // Package inbox stores the state that an agent has received from the hub: the position in each
 // pact's feed, a log of the signed batches, and for each record a row with the newest version of every register. That
-// row also holds the record's shadows and its positions in the outbox, for the packages shadow and outbox. Its functions operate on a [store.Tx] and
+// row also holds the record's shadows and its positions in the outbox. Its functions operate on a [store.Tx] and
 // make no sync decisions.
 //
-// Within agent, it may import keys/..., store and table.
+// Within agent, it may import keys/..., shadow, store and table.
 package inbox
 
 import (
@@ -153,25 +153,28 @@ func (rc *Receiver) Put(r Record, next, old *crdt.Register, position uint64) (ch
 	if err != nil {
 		return false, err
 	}
-	existed, v := found != nil, version{Register: *next, batch: position / PageSize}
+	existed, batch := found != nil, position/PageSize
 	if existed {
-		*old = found.Register
+		if err := found.load(r.tx, key, old); err != nil {
+			return false, err
+		}
 	}
 	if existed && (crdt.Join(old, next) == old || next.Compare(old) == 0 && next.Origin == old.Origin) {
 		return false, nil
 	}
 	switch changed = !existed || next.Compare(old) != 0; {
 	case !changed:
-		v.batch = found.batch
+		batch = found.batch
 	case position == 0:
-		if v.batch, err = rc.appendToLog(&next.Op); err != nil {
+		if batch, err = rc.appendToLog(&next.Op); err != nil {
 			return false, err
 		}
 	}
 	if err := r.cancelEchoes(key.Pact, func(*version) bool { return true }); err != nil {
 		return false, err
 	}
-	if err := r.put(&v, existed); err != nil {
+	v := r.newVersion(next, batch)
+	if err := r.put(key, &v, existed); err != nil {
 		return false, err
 	}
 	if err := r.save(); err != nil || !changed {

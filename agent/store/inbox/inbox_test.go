@@ -117,11 +117,7 @@ func TestChildren(t *testing.T) {
 func TestRowsRoundTrip(t *testing.T) {
 	storetest.CheckRows(t, feeds, feed())
 	r := register(5, 7)
-	r.Op.Key = crdt.Key{Field: r.Op.Key.Field} // the row's key has the rest
-	opened := version{Register: r, batch: 3, position: 800}
-	opened.Op.Opened, opened.Op.Base.Origin.Offset = &crdt.Opened{Value: []byte{1}, EnvelopeBytes: 90}, 4
-	storetest.CheckRows(t, spilled, &registerSet{registers: []version{{Register: r, batch: 2}}, expected: []version{opened}, pending: []uint64{800}, spilled: true, erased: true})
-	storetest.CheckRows(t, records, recordRow{encoded: []byte{0}})
+	storetest.CheckRows(t, records, sampleRow())
 	storetest.CheckRows(t, echoes, echo{origin: r.Origin})
 	storetest.CheckRows(t, echoes, echo{buckets: &[NumBuckets]Bucket{3: {Stamps: StampSum{Low: 1}}}, usage: Usage{garbage: 5}, signature: []byte{1}})
 }

@@ -86,22 +86,21 @@ func IsOwnBatch(tx store.Tx, pact crdt.Pact, number uint64, b *crdt.Batch) (bool
 	return ok && b != nil && bytes.Equal(row.Changes, b.Encoded()), err
 }
 
-// isVersionOf reports whether op, which is in the batch with a number, is that of v.
+// isVersionOf reports whether op, which is in the batch with a number and belongs to the record of v, is that of v.
 func (v *version) isVersionOf(op *crdt.Op, number uint64) bool {
-	return v.batch == number && v.Op.Seq == op.Seq && v.Op.Stamp == op.Stamp && v.Op.Key == op.Key && v.Op.Author == op.Author
+	return v.batch == number && v.id() == op.ID() && v.stamp == op.Stamp && v.field == op.Key.Field
 }
 
-// signed returns a copy of v that has its op from the log.
-func (v *version) signed(tx store.Tx) (*version, error) {
-	ops, err := batchRow(v.Op.Key.Pact, v.batch).Load(tx)
+// loadSigned is like load, but takes the op from the log.
+func (v *version) loadSigned(tx store.Tx, key *crdt.Key, out *crdt.Register) error {
+	ops, err := batchRow(key.Pact, v.batch).Load(tx)
 	for _, op := range slices.Backward(ops) { // if an author has reused an op's ID, the later one has won
-		if v.isVersionOf(op, v.batch) {
-			out := *v
-			out.Op = *op
-			return &out, nil
+		if op.Key == key.Sibling(v.field) && v.isVersionOf(op, v.batch) {
+			*out = crdt.Register{Op: *op, Digest: v.digest, Origin: v.origin}
+			return nil
 		}
 	}
-	return nil, cmp.Or(err, fmt.Errorf("%w: op %s is missing from the log", table.ErrCorrupt, v.Op.ID()))
+	return cmp.Or(err, fmt.Errorf("%w: op %s is missing from the log", table.ErrCorrupt, v.id()))
 }
 
 // Signed is like [Register], but returns the op as it was received.
@@ -110,14 +109,11 @@ func Signed(tx store.Tx, key crdt.Key) (out crdt.Register, err error) {
 	if err != nil {
 		return out, err
 	}
-	v, err := r.findStored(&key)
+	v, err := r.find(&key)
 	if v != nil {
-		v, err = v.signed(tx)
+		err = v.loadSigned(tx, &key, &out)
 	}
-	if v == nil {
-		return out, err
-	}
-	return v.Register, nil
+	return out, err
 }
 
 // currentVersions returns the version of each op of a batch, or nil where that op is not current.
@@ -131,7 +127,7 @@ func currentVersions(tx store.Tx, number uint64, ops []*crdt.Op) ([]*version, er
 				return nil, err
 			}
 		}
-		v, err := r.findStored(&op.Key)
+		v, err := r.find(&op.Key)
 		if err != nil {
 			return nil, err
 		}
@@ -153,7 +149,7 @@ func ScanSigned(tx store.Tx, pact crdt.Pact, from []byte, fn func(position []byt
 			if v == nil || bytes.Compare(position, from) < 0 {
 				continue
 			}
-			if err := fn(position, crdt.Register{Op: *ops[i], Digest: v.Digest, Origin: v.Origin}); err != nil {
+			if err := fn(position, crdt.Register{Op: *ops[i], Digest: v.digest, Origin: v.origin}); err != nil {
 				return err
 			}
 		}

@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/quota"
-	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // The registers of a record are usually read together, so they share a row. Any change rewrites that
@@ -23,55 +22,98 @@ const (
 	inlineBytesMax = 1 << 10 // of one value; a larger one is only in the log
 )
 
-// recordRow is the row of one record.
+// recordRow is the row of one record, or of one spilled register.
 type recordRow struct {
-	encoded []byte       // the registers; nil if decoded has changed
-	decoded *registerSet // nil until they are needed
-	copies  []*agentv1.Record_Copy
-}
-
-// registerSet holds the registers of one record.
-type registerSet struct {
 	registers []version // ordered by compareFields
 	expected  []version // the agent's ops that await the echo of their batch; see echo.go
 	pending   []uint64  // the positions of the record's ops in the outbox, ascending
-	spilled   bool      // the record has rows in the table spilled
-	erased    bool      // it has a tombstone
+	copies    []localCopy
+	spilled   bool // the record has rows in the table spilled
+	erased    bool // it has a tombstone
 }
 
 // version is a register as a row has it. Its op is not signed, and has its opened value in place of the envelope if that
 // is known. It has neither if the value is large.
 type version struct {
-	crdt.Register
-	batch    uint64 // the row of the log that has the signed op
-	position uint64 // in the outbox; 0 unless the version is expected
+	*source
+	field         crdt.Field
+	seq           crdt.Seq
+	origin        crdt.Position
+	base          *crdt.Base // nil if it is zero
+	value         []byte
+	envelopeBytes int    // 0 unless value is opened
+	position      uint64 // in the outbox; 0 unless the version is expected
+	digest        crdt.Digest
 }
 
-// strip reduces v to what a row has.
-func (v *version) strip() {
-	op := &v.Op
-	op.Batch = nil
-	if op.Opened != nil {
-		op.Value = crdt.EnvelopeHeader(op.Value)
-	}
-	if v.valueBytes() > inlineBytesMax {
-		op.Value, op.Opened = nil, nil
-	}
+// source is what the versions of one change usually share. It is never modified.
+type source struct {
+	author               crdt.Author
+	stamp                crdt.Stamp
+	pactVersion, binding uint32
+	evidence             crdt.Evidence
+	batch                uint64 // the row of the log that has the signed op
+	header               []byte // of the envelope, if the value is opened
 }
 
-func (v *version) valueBytes() int {
-	if v.Op.Opened != nil {
-		return len(v.Op.Opened.Value)
-	}
-	return len(v.Op.Value)
+func (s *source) equal(o *source) bool {
+	return s.stamp == o.stamp && s.batch == o.batch && s.author == o.author && s.pactVersion == o.pactVersion && s.binding == o.binding &&
+		s.evidence == o.evidence && bytes.Equal(s.header, o.header)
 }
 
-func (r *registerSet) setKey(key *crdt.Key) {
-	for _, list := range [][]version{r.registers, r.expected} {
-		for i := range list {
-			list[i].Op.Key = key.Sibling(list[i].Op.Key.Field)
+// newVersion reduces next, whose op is in the batch with a number, to what r will have of it.
+func (r *recordRow) newVersion(next *crdt.Register, batch uint64) version {
+	op := &next.Op
+	s := source{author: op.Author, stamp: op.Stamp, pactVersion: op.PactVersion, binding: op.Binding, evidence: op.Evidence, batch: batch}
+	v := version{field: op.Key.Field, seq: op.Seq, origin: next.Origin, digest: next.Digest}
+	switch {
+	case op.Opened != nil && len(op.Opened.Value) <= inlineBytesMax:
+		v.value, v.envelopeBytes, s.header = op.Opened.Value, op.Opened.EnvelopeBytes, crdt.EnvelopeHeader(op.Value)
+	case op.Opened == nil && len(op.Value) <= inlineBytesMax:
+		v.value = op.Value
+	}
+	if op.Base != (crdt.Base{}) {
+		v.base = new(op.Base)
+	}
+	for other := range r.all {
+		if other.equal(&s) {
+			v.source = other.source
+			return v
 		}
 	}
+	v.source = new(s)
+	return v
+}
+
+// all yields the current versions of r, and then the expected ones.
+func (r *recordRow) all(yield func(*version) bool) {
+	for _, list := range [...][]version{r.registers, r.expected} {
+		for i := range list {
+			if !yield(&list[i]) {
+				return
+			}
+		}
+	}
+}
+
+func (v *version) id() crdt.OpID { return crdt.OpID{Author: v.author, Seq: v.seq} }
+
+// load sets out to v, which belongs to key's record. A large value is read from the log.
+func (v *version) load(tx store.Tx, key *crdt.Key, out *crdt.Register) error {
+	if v.value == nil {
+		return v.loadSigned(tx, key, out)
+	}
+	op := &out.Op
+	op.Key, op.Stamp, op.Author, op.Seq, op.Base = key.Sibling(v.field), v.stamp, v.author, v.seq, crdt.Base{}
+	op.PactVersion, op.Binding, op.Evidence, op.Value, op.Batch, op.Opened = v.pactVersion, v.binding, v.evidence, v.value, nil, nil
+	if v.envelopeBytes > 0 {
+		op.Value, op.Opened = v.header, &crdt.Opened{Value: v.value, EnvelopeBytes: v.envelopeBytes}
+	}
+	if v.base != nil {
+		op.Base = *v.base
+	}
+	out.Digest, out.Origin = v.digest, v.origin
+	return nil
 }
 
 // compareFields orders names as the keys of a table do.
@@ -82,52 +124,39 @@ func compareFields(a, b crdt.Field) int {
 	return strings.Compare(string(a), string(b))
 }
 
-func rowOf(key *crdt.Key) table.Row[recordRow] {
-	return records.At(string(key.Pact), string(key.Type), table.ID(key.Record))
+// openRow returns the cell of key's record. Its row is not nil.
+func openRow(tx store.Tx, key *crdt.Key) (*table.Cell[*recordRow], error) {
+	cell, err := records.At(string(key.Pact), string(key.Type), table.ID(key.Record)).Cell(tx)
+	if err == nil && cell.Row == nil {
+		cell.Row = new(recordRow)
+	}
+	return cell, err
 }
 
 // Record gives access to the registers of one record within one transaction. Several of the same record
 // can be in use at once only if that is a [table.Buffer]. The keys passed to its methods must belong to
 // the record.
 type Record struct {
-	*registerSet
+	*recordRow
 	tx   store.Tx
-	cell *table.Cell[recordRow] // nil in a scan
+	cell *table.Cell[*recordRow] // nil in a scan
 }
 
 // OpenRecord returns key's record, which need not have registers.
 func OpenRecord(tx store.Tx, key *crdt.Key) (r Record, err error) {
-	cell, err := rowOf(key).Cell(tx)
+	cell, err := openRow(tx, key)
 	if err != nil {
 		return r, err
 	}
-	r, err = cell.Row.open(tx, key)
-	r.cell = cell
-	return r, err
+	r = Record{cell.Row, tx, cell}
+	return r, r.applyEchoes(key.Pact)
 }
 
-// open decodes the registers of key's record.
-func (row *recordRow) open(tx store.Tx, key *crdt.Key) (r Record, err error) {
-	switch {
-	case row.decoded != nil:
-	case row.encoded == nil:
-		row.decoded = new(registerSet)
-	default:
-		if row.decoded, err = spilled.Decode(row.encoded); err != nil {
-			return r, err
-		}
-		row.decoded.setKey(key)
-	}
-	r = Record{registerSet: row.decoded, tx: tx}
-	return r, r.applyEchoes()
-}
-
-// save stores the record after a change of its registers.
+// save stores the record after a change.
 func (r Record) save() error {
-	row := &r.cell.Row
-	if row.encoded = nil; len(r.registers)+len(r.pending)+len(row.copies) == 0 && !r.spilled && !r.erased {
+	if len(r.registers)+len(r.pending)+len(r.copies) == 0 && !r.spilled && !r.erased {
 		err := r.cell.Delete()
-		row.decoded = r.registerSet // other Records may share it
+		r.cell.Row = r.recordRow // other Records may share it
 		return err
 	}
 	return r.cell.Save()
@@ -136,28 +165,28 @@ func (r Record) save() error {
 // Register sets out to the newest version of a register, unless that is unwritten. See the function Register.
 func (r Record) Register(key *crdt.Key, out *crdt.Register) error {
 	found, err := r.find(key)
-	if found != nil {
-		*out = found.Register
+	if found == nil {
+		return err
 	}
-	return err
+	return found.load(r.tx, key, out)
 }
 
 // Version returns the ID and the stamp of a register, which are zero if it is unwritten.
 func (r Record) Version(key *crdt.Key) (crdt.OpID, crdt.Stamp, error) {
-	found, err := r.findStored(key)
+	found, err := r.find(key)
 	if found == nil {
 		return crdt.OpID{}, 0, err
 	}
-	return found.Op.ID(), found.Op.Stamp, nil
+	return found.id(), found.stamp, nil
 }
 
 // index returns the index in r.registers at which a field is or belongs.
-func (r *registerSet) index(field crdt.Field) (i int, found bool) {
-	return sort.Find(len(r.registers), func(i int) int { return compareFields(field, r.registers[i].Op.Key.Field) })
+func (r *recordRow) index(field crdt.Field) (i int, found bool) {
+	return sort.Find(len(r.registers), func(i int) int { return compareFields(field, r.registers[i].field) })
 }
 
-// findStored returns a version, which must not be modified, or nil.
-func (r Record) findStored(key *crdt.Key) (*version, error) {
+// find returns a version, which must not be modified, or nil.
+func (r Record) find(key *crdt.Key) (*version, error) {
 	if i, found := r.index(key.Field); found {
 		return &r.registers[i], nil
 	}
@@ -168,36 +197,25 @@ func (r Record) findStored(key *crdt.Key) (*version, error) {
 	if !ok {
 		return nil, err
 	}
-	return row.only(key)
+	return row.only()
 }
 
-// only returns the version in the row of a spilled register of key's record.
-func (r *registerSet) only(key *crdt.Key) (*version, error) {
+// only returns the version in the row of a spilled register.
+func (r *recordRow) only() (*version, error) {
 	if len(r.registers) != 1 {
 		return nil, fmt.Errorf("%w: the row of a spilled register has none or several", table.ErrCorrupt)
 	}
-	r.setKey(key)
 	return &r.registers[0], nil
 }
 
-// find is like findStored, but the result has a value even if that is large.
-func (r Record) find(key *crdt.Key) (*version, error) {
-	v, err := r.findStored(key)
-	if v == nil || v.Op.Value != nil {
-		return v, err
-	}
-	return v.signed(r.tx)
-}
-
 // put adds or replaces a register. The caller must save r. A spilled register stays spilled.
-func (r Record) put(next *version, existed bool) error {
-	next.strip()
-	i, inline := r.index(next.Op.Key.Field)
+func (r Record) put(key *crdt.Key, next *version, existed bool) error {
+	i, inline := r.index(next.field)
 	switch {
 	case inline:
 		r.registers[i] = *next
 	case existed:
-		return r.spill(next)
+		return r.spill(key, next)
 	default:
 		r.registers = slices.Insert(slices.Grow(r.registers, max(0, usualRegisters-len(r.registers))), i, *next)
 	}
@@ -205,30 +223,28 @@ func (r Record) put(next *version, existed bool) error {
 		return nil
 	}
 	r.registers = slices.Delete(r.registers, i, i+1)
-	return r.spill(next)
+	return r.spill(key, next)
 }
 
 // usualRegisters is the capacity with which the list of a record's registers starts.
 const usualRegisters = 8
 
-func (r Record) spill(next *version) error {
+func (r Record) spill(key *crdt.Key, next *version) error {
 	r.spilled = true
-	return spilled.At(keyParts(next.Op.Key)...).Put(r.tx, &registerSet{registers: []version{*next}})
+	return spilled.At(keyParts(*key)...).Put(r.tx, &recordRow{registers: []version{*next}})
 }
 
 // size estimates the bytes of the encoded registers.
-func (r *registerSet) size() (n int) {
-	for _, list := range [][]version{r.registers, r.expected} {
-		for i := range list {
-			n += list[i].size()
-		}
+func (r *recordRow) size() (n int) {
+	for v := range r.all {
+		n += v.size()
 	}
 	return n
 }
 
 func (v *version) size() int {
 	const overheadBytes = 150 // with a source and a base of its own
-	return overheadBytes + len(v.Op.Key.Field) + v.valueBytes()
+	return overheadBytes + len(v.field) + len(v.value)
 }
 
 // walk calls fn for the versions of r, which is key's record, in order and from key.Field on. fn must
@@ -242,12 +258,12 @@ func (r Record) walk(key crdt.Key, fn func(*version) error) (err error) {
 	}
 	if r.spilled {
 		parts := keyParts(key)
-		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(r.tx, func(_ table.Key, row *registerSet) error {
-			v, invalid := row.only(&key)
+		scanErr := spilled.Range(parts[:3]...).From(spilled.At(parts...).Key()).Scan(r.tx, func(_ table.Key, row *recordRow) error {
+			v, invalid := row.only()
 			if invalid != nil {
 				return invalid
 			}
-			end, _ := r.index(v.Op.Key.Field)
+			end, _ := r.index(v.field)
 			if visitBefore(end); err == nil {
 				err = fn(v)
 			}
@@ -259,15 +275,14 @@ func (r Record) walk(key crdt.Key, fn func(*version) error) (err error) {
 	return err
 }
 
-// walkWhole is like walk, but each register has a value even if that is large.
+// walkWhole is like walk, but has whole registers. Each is valid only during its call.
 func (r Record) walkWhole(key crdt.Key, fn func(*crdt.Register) error) error {
-	return r.walk(key, func(v *version) (err error) {
-		if v.Op.Value == nil {
-			if v, err = v.signed(r.tx); err != nil {
-				return err
-			}
+	var whole crdt.Register
+	return r.walk(key, func(v *version) error {
+		if err := v.load(r.tx, &key, &whole); err != nil {
+			return err
 		}
-		return fn(&v.Register)
+		return fn(&whole)
 	})
 }
 
@@ -309,8 +324,8 @@ func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []c
 		return nil, err
 	}
 	err = r.walk(key.Sibling(""), func(found *version) error {
-		if name := found.Op.Key.Field; match(name) {
-			names = append(names, name)
+		if match(found.field) {
+			names = append(names, found.field)
 		}
 		return nil
 	})
@@ -337,13 +352,13 @@ func RecordIDs(tx store.Tx, pact crdt.Pact, typ crdt.Type, after []byte, n int) 
 // fn returns store.ErrStop. fn also receives the register's position: the key that it would have if it were spilled.
 func Scan(tx store.Tx, pact crdt.Pact, from table.Key, fn func(position []byte, r crdt.Register) error) error {
 	first := records.At(string(pact), from.Text(1), from.Text(2)).Key()
-	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, row recordRow) error {
+	return records.Range(string(pact)).From(first).Scan(tx, func(k table.Key, row *recordRow) error {
 		key := crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}
 		if bytes.Equal(k, first) {
 			key.Field = crdt.Field(from.Text(3))
 		}
-		r, err := row.open(tx, &key)
-		if err != nil {
+		r := Record{recordRow: row, tx: tx}
+		if err := r.applyEchoes(pact); err != nil {
 			return err
 		}
 		return r.walkWhole(key, func(found *crdt.Register) error { return fn(spilled.At(keyParts(found.Op.Key)...).Key(), *found) })

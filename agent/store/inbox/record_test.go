@@ -67,7 +67,7 @@ func TestRegistersMatchModel(t *testing.T) {
 				if got.Op.Batch, want.Op.Batch = nil, nil; err != nil || !reflect.DeepEqual(got, want) {
 					t.Fatalf("Register = %+v, %v, want %+v", got, err, want)
 				}
-				if row, _, err := tx.Get(rowOf(&want.Op.Key).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
+				if row, _, err := tx.Get(records.At(keyParts(want.Op.Key)[:3]...).Key()); err != nil || len(row) > RecordBytesMax*11/10 {
 					t.Fatalf("a row of %d bytes (%v)", len(row), err)
 				}
 			}

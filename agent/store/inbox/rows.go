@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -11,8 +12,8 @@ import (
 
 var (
 	feeds   = table.Convert(table.Feeds, encodeFeed, decodeFeed).Buffered()
-	records = table.Convert(table.Records, encodeRecord, decodeRecord).Buffered()
-	spilled = table.Convert(table.Registers, encodeRegisters, decodeRegisters) // also encodes a part of a record's row
+	records = table.Pack(table.Records, writeRow, readRow).Buffered()
+	spilled = table.Pack(table.Registers, writeRow, readRow)
 )
 
 // keyParts returns the key parts of a register. The first three identify its record.
@@ -20,77 +21,121 @@ func keyParts(key crdt.Key) []string {
 	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
 }
 
-func encodeRecord(r recordRow) *agentv1.Record {
-	if r.encoded == nil && r.decoded != nil {
-		r.encoded, _ = spilled.Encode(r.decoded) // it has no field that can be invalid
+// writeRow packs r. Numbers that are usually consecutive are stored as differences.
+func writeRow(w *table.Writer, r *recordRow) {
+	w.Flags(r.spilled, r.erased)
+	w.Uint(uint64(len(r.pending)))
+	var last uint64
+	for _, position := range r.pending {
+		w.Uint(position - last)
+		last = position
 	}
-	return &agentv1.Record{Registers: r.encoded, Copies: r.copies}
-}
-
-func decodeRecord(_ *table.Decoder, m *agentv1.Record) recordRow {
-	return recordRow{encoded: m.Registers, copies: m.Copies}
-}
-
-// source is the part of a version that an agentv1.RecordRegisters_Source holds.
-type source struct {
-	author               crdt.Author
-	pactVersion, binding uint32
-	evidence             crdt.Evidence
-	stamp                crdt.Stamp
-	epoch                crdt.Epoch
-	batch                uint64
-}
-
-func encodeRegisters(r *registerSet) *agentv1.RecordRegisters {
-	all := make([]agentv1.RecordRegisters_Register, len(r.registers)+len(r.expected))
-	m := &agentv1.RecordRegisters{Registers: make([]*agentv1.RecordRegisters_Register, 0, len(all)), Pending: r.pending, Spilled: r.spilled, Erased: r.erased}
-	sources := make([]source, 0, 8)
-	for _, list := range [][]version{r.registers, r.expected} {
-		for i := range list {
-			v, op, out := &list[i], &list[i].Op, &all[len(m.Registers)]
-			s := source{op.Author, op.PactVersion, op.Binding, op.Evidence, op.Stamp, v.Origin.Epoch, v.batch}
-			number := slices.Index(sources, s)
-			if number < 0 {
-				number, sources = len(sources), append(sources, s)
-				m.Sources = append(m.Sources, &agentv1.RecordRegisters_Source{
-					Site: string(s.author.Site), Agent: string(s.author.Agent), Incarnation: s.author.Incarnation, PactVersion: s.pactVersion, Binding: s.binding,
-					EvidenceClass: uint32(s.evidence.Class), UncertaintyMs: s.evidence.UncertaintyMillis, Stamp: uint64(s.stamp), OriginEpoch: uint64(s.epoch), Batch: s.batch,
-				})
-			}
-			out.Field, out.Source, out.Seq, out.OriginOffset = string(op.Key.Field), uint32(number), uint64(op.Seq), uint64(v.Origin.Offset)
-			out.Digest, out.Envelope, out.Base, out.Position = v.Digest[:], op.Value, crdt.EncodeBase(op.Base), v.position
-			if op.Opened != nil {
-				out.Opened, out.EnvelopeBytes = op.Opened.Value, uint32(op.Opened.EnvelopeBytes)
-			}
-			m.Registers = append(m.Registers, out)
+	sources := make([]*source, 0, usualRegisters)
+	for v := range r.all {
+		if !slices.Contains(sources, v.source) {
+			sources = append(sources, v.source)
 		}
 	}
-	return m
-}
-
-// decodeRegisters leaves out the record's key, which the message lacks; see registerSet.setKey.
-func decodeRegisters(d *table.Decoder, m *agentv1.RecordRegisters) *registerSet {
-	all, opened, received := make([]version, len(m.Registers)), make([]crdt.Opened, len(m.Registers)), 0
-	for i, in := range m.Registers {
-		if int(in.Source) >= len(m.Sources) {
-			d.Fail("unknown source of a register")
-			break
+	w.Uint(uint64(len(sources)))
+	for _, s := range sources {
+		w.OpID(crdt.OpID{Author: s.author})
+		for _, n := range [...]uint64{uint64(s.stamp), uint64(s.pactVersion), uint64(s.binding), uint64(s.evidence.Class), uint64(s.evidence.UncertaintyMillis), s.batch} {
+			w.Uint(n)
 		}
-		v, op, s := &all[i], &all[i].Op, m.Sources[in.Source]
-		op.Author = crdt.Author{Site: crdt.Site(s.Site), Agent: crdt.AgentName(s.Agent), Incarnation: s.Incarnation}
-		op.Key.Field, op.Seq, op.Stamp, op.Value = crdt.Field(in.Field), crdt.Seq(in.Seq), crdt.Stamp(s.Stamp), in.Envelope
-		op.PactVersion, op.Binding, op.Base = s.PactVersion, s.Binding, crdt.DecodeBase(in.Base)
-		op.Evidence = crdt.Evidence{Class: crdt.EvidenceClass(s.EvidenceClass), UncertaintyMillis: s.UncertaintyMs}
-		if in.Opened != nil {
-			opened[i], op.Opened = crdt.Opened{Value: in.Opened, EnvelopeBytes: int(in.EnvelopeBytes)}, &opened[i]
-		}
-		d.Fixed(v.Digest[:], in.Digest)
-		v.Origin, v.batch, v.position = crdt.Position{Epoch: crdt.Epoch(s.OriginEpoch), Offset: crdt.Offset(in.OriginOffset)}, s.Batch, in.Position
-		if v.position == 0 {
-			received++
+		w.Bytes(s.header)
+	}
+	w.Uint(uint64(len(r.registers) + len(r.expected)))
+	previous := &version{}
+	for v := range r.all {
+		w.Uint(uint64(slices.Index(sources, v.source)))
+		v.write(w, previous)
+		previous = v
+	}
+	w.Uint(uint64(len(r.copies)))
+	known := r.appendKnown(make([]shadow.Known, 0, 2*usualRegisters))
+	for _, c := range r.copies {
+		w.Text(c.system)
+		if w.Flags(c.spilled); !c.spilled {
+			shadow.Write(w, c.shadow, known)
 		}
 	}
-	return &registerSet{registers: all[:received:received], expected: all[received:], pending: m.Pending, spilled: m.Spilled, erased: m.Erased}
+}
+
+func readRow(in *table.Reader) *recordRow {
+	r := new(recordRow)
+	in.Flags(&r.spilled, &r.erased)
+	n := in.Count()
+	r.pending = slices.Grow(r.pending, n)
+	for last := uint64(0); len(r.pending) < n; {
+		last += in.Uint()
+		r.pending = append(r.pending, last)
+	}
+	sources := make([]source, in.Count())
+	for i := range sources {
+		sources[i] = source{
+			author: in.OpID().Author, stamp: crdt.Stamp(in.Uint()), pactVersion: uint32(in.Uint()), binding: uint32(in.Uint()),
+			evidence: crdt.Evidence{Class: crdt.EvidenceClass(in.Uint()), UncertaintyMillis: uint32(in.Uint())}, batch: in.Uint(), header: in.Bytes(),
+		}
+	}
+	all, current, previous := make([]version, in.Count()), 0, &version{}
+	for i := range all {
+		number := in.Uint()
+		if number >= uint64(len(sources)) {
+			in.Fail("unknown source of a register")
+			return r
+		}
+		all[i].read(in, previous)
+		if all[i].source, previous = &sources[number], &all[i]; all[i].position == 0 {
+			current++
+		}
+	}
+	r.registers, r.expected, r.copies = all[:current:current], all[current:], make([]localCopy, in.Count())
+	known := r.appendKnown(make([]shadow.Known, 0, 2*usualRegisters))
+	for i := range r.copies {
+		c := &r.copies[i]
+		c.system = in.Text()
+		if in.Flags(&c.spilled); !c.spilled {
+			c.shadow = shadow.Read(in, known)
+			c.indexed = c.shadow.Index()
+		}
+	}
+	return r
+}
+
+// appendKnown appends the versions of r, to which its shadows can refer.
+func (r *recordRow) appendKnown(known []shadow.Known) []shadow.Known {
+	for v := range r.all {
+		known = append(known, shadow.Known{Field: v.field, Version: shadow.Version{ID: v.id(), Stamp: v.stamp, Origin: v.origin}, Value: v.value})
+	}
+	return known
+}
+
+// write packs all of v but its source.
+func (v *version) write(w *table.Writer, previous *version) {
+	w.Text(string(v.field))
+	w.Int(int64(v.seq - previous.seq))
+	w.Int(int64(v.origin.Epoch - previous.origin.Epoch))
+	w.Int(int64(v.origin.Offset - previous.origin.Offset))
+	w.Int(int64(v.position - previous.position))
+	w.Bytes(v.digest[:])
+	w.Bytes(v.value)
+	w.Uint(uint64(v.envelopeBytes))
+	if w.Flags(v.base != nil); v.base != nil {
+		w.OpID(v.base.Pred)
+		w.Position(v.base.Origin)
+	}
+}
+
+func (v *version) read(in *table.Reader, previous *version) {
+	v.field, v.seq = crdt.Field(in.Text()), previous.seq+crdt.Seq(in.Int())
+	v.origin = crdt.Position{Epoch: previous.origin.Epoch + crdt.Epoch(in.Int()), Offset: previous.origin.Offset + crdt.Offset(in.Int())}
+	v.position = previous.position + uint64(in.Int())
+	in.Fixed(v.digest[:], in.Bytes())
+	v.value, v.envelopeBytes = in.Bytes(), int(in.Uint())
+	var hasBase bool
+	if in.Flags(&hasBase); hasBase {
+		v.base = &crdt.Base{Pred: in.OpID(), Origin: in.Position()}
+	}
 }
 
 func encodeFeed(f Feed) *agentv1.Feed {

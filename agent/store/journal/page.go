@@ -3,7 +3,6 @@ package journal
 import (
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -53,8 +52,16 @@ func (p *page) scan(match func(crdt.RecordID) bool, fn func(crdt.RecordID, Line)
 	if err := proto.Unmarshal(p.lines, &m); err != nil {
 		return fmt.Errorf("%w: journal lines: %w", table.ErrCorrupt, err)
 	}
-	for v := range slices.Chunk(m.Numbers, lineNumbers) {
-		if len(v) < lineNumbers || v[0] >= uint64(p.len()) || v[1] >= uint64(len(m.Templates)) {
+	var v [lineNumbers]uint64
+	for rest := m.Numbers; len(rest) > 0; {
+		for i := range v {
+			difference, n := binary.Varint(rest)
+			if n <= 0 {
+				return fmt.Errorf("%w: invalid journal line", table.ErrCorrupt)
+			}
+			v[i], rest = v[i]+uint64(difference), rest[n:]
+		}
+		if v[0] >= uint64(p.len()) || v[1] >= uint64(len(m.Templates)) {
 			return fmt.Errorf("%w: invalid journal line", table.ErrCorrupt)
 		}
 		record := p.record(int(v[0]))
@@ -74,10 +81,12 @@ func (p *page) scan(match func(crdt.RecordID) bool, fn func(crdt.RecordID, Line)
 // pageBuilder is a page that is being filled. Its lines are encoded by finish.
 type pageBuilder struct {
 	page
-	pact    crdt.Pact
-	models  []Line   // a line for each template
-	numbers []uint64 // see agentv1.JournalLines
-	counts  []uint16 // of each record's lines
+	pact     crdt.Pact
+	models   []Line              // a line for each template
+	numbers  []byte              // see agentv1.JournalLines
+	previous [lineNumbers]uint64 // the numbers of the last line
+	length   int                 // in lines
+	counts   []uint16            // of each record's lines
 	// In a bulk change, each record has the same sequence of templates. successors has the one that last
 	// followed each, and last is that of the previous line.
 	successors []int
@@ -86,7 +95,7 @@ type pageBuilder struct {
 
 // isFull reports whether the page takes no further record.
 func (p *pageBuilder) isFull() bool {
-	return p.len() >= pageRecordsMax || len(p.models) >= pageTemplatesMax || len(p.numbers) >= pageLinesMax*lineNumbers
+	return p.len() >= pageRecordsMax || len(p.models) >= pageTemplatesMax || p.length >= pageLinesMax
 }
 
 // add adds a line, or drops it if its record has LinesMax already.
@@ -100,11 +109,11 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 		return
 	}
 	p.counts[at]++
-	if cap(p.numbers)-len(p.numbers) < lineNumbers {
-		p.numbers = slices.Grow(p.numbers, max(len(p.numbers), lineNumbers)) // append grows a large slice by only a quarter
+	line := [...]uint64{uint64(at), uint64(p.templateOf(l)), uint64(l.Op.Seq), uint64(l.Base.Seq), uint64(l.Stamp), uint64(l.Evidence.UncertaintyMillis), l.Intent}
+	for i, n := range line {
+		p.numbers = binary.AppendVarint(p.numbers, int64(n-p.previous[i]))
 	}
-	p.numbers = append(p.numbers,
-		uint64(at), uint64(p.templateOf(l)), uint64(l.Op.Seq), uint64(l.Base.Seq), uint64(l.Stamp), uint64(l.Evidence.UncertaintyMillis), l.Intent)
+	p.previous, p.length = line, p.length+1
 }
 
 // finish returns the page with the lines that were added, which happened at atMillis.

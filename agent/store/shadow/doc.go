@@ -1,9 +1,10 @@
 // Package shadow stores the last synced state of each local record: the link between the shared
 // record and its local key and, for each field, the observed local values and the register version
 // that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
-// functions operate on a [store.Tx] and make no sync decisions.
+// functions operate on a [store.Tx] and make no sync decisions. The shadows themselves are in the rows of their
+// records, which package inbox owns.
 //
-// Within agent, it may import inbox, store and table.
+// Within agent, it may import store and table.
 //
 // # Lifecycle
 //

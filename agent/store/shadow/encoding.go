@@ -3,92 +3,135 @@ package shadow
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// source is the part of a Version that most fields of a record have in common.
-type source struct {
-	author crdt.Author
-	epoch  crdt.Epoch
+// Known is a version that is stored in the same row as a shadow. A field that has it refers to that, instead of repeating it.
+type Known struct {
+	Field crdt.Field
+	Version
+	Value []byte // its canonical encoding, or nil
 }
 
-func encodeRecord(r *Record) *agentv1.Shadow {
-	m := &agentv1.Shadow{
-		Revision: r.Revision, Record: r.ID[:], Key: string(r.Key), Number: r.Number, HistoryId: r.HistoryID,
-		UpdatedMillis: r.Updated, CreatedMillis: r.Created, Generation: r.Generation, State: uint32(r.state),
-		Exempt: r.Exempt, SplitWrites: r.SplitWrites, Partial: r.Partial,
-		Binding: r.Binding, Rules: r.Rules, KeySpace: r.KeySpace, FieldSerial: int64(r.FieldSerial),
-		Fields: make([]*agentv1.ShadowField, 0, r.Fields.Len()),
+// Write packs r. [Read] must get the same known versions.
+func Write(w *table.Writer, r *Record, known []Known) {
+	w.Flags(r.Exempt, r.SplitWrites, r.Partial, r.IsFollower())
+	w.Bytes(r.ID[:])
+	for _, text := range [...]string{string(r.Key), r.Number, r.Revision, r.HistoryID, r.Rules, r.KeySpace} {
+		w.Text(text)
+	}
+	for _, n := range [...]int64{r.Updated, r.Created, int64(r.FieldSerial), int64(r.Generation), int64(r.Binding), int64(r.state)} {
+		w.Int(n)
 	}
 	if r.IsFollower() {
-		m.Followed, m.FollowedSystem = r.Follows.Record[:], r.Follows.System
+		w.Bytes(r.Follows.Record[:])
+		w.Text(r.Follows.System)
 	}
-	sources := make([]source, 1, 4)                       // the zero source is not stored
-	fields := make([]agentv1.ShadowField, r.Fields.Len()) // one allocation for all
-	for name, f := range r.Fields.All() {
-		v := f.Version
-		s := source{v.ID.Author, v.Origin.Epoch}
-		number := slices.Index(sources, s)
-		if number < 0 {
-			number, sources = len(sources), append(sources, s)
-			m.Sources = append(m.Sources, &agentv1.Shadow_Source{
-				Site: string(s.author.Site), Agent: string(s.author.Agent), Incarnation: s.author.Incarnation, Epoch: uint64(s.epoch),
-			})
-		}
-		field := &fields[len(m.Fields)]
-		field.Name, field.Observed, field.WroteMillis, field.Details = string(name), string(f.Observed), f.WroteMillis, encodeDetails(&f)
-		field.Source, field.Seq, field.Stamp, field.OriginOffset = uint32(number), uint64(v.ID.Seq), uint64(v.Stamp), uint64(v.Origin.Offset)
-		m.Fields = append(m.Fields, field)
+	w.Uint(uint64(r.Fields.Len()))
+	var wrote int64
+	for i := range r.Fields.entries {
+		e := &r.Fields.entries[i]
+		writeField(w, e.key, &e.value, known)
+		w.Int(e.value.WroteMillis - wrote)
+		wrote = e.value.WroteMillis
 	}
-	return m
 }
 
-func decodeRecord(d *table.Decoder, m *agentv1.Shadow) *Record {
-	r := &Record{
-		Revision: m.Revision, ID: d.ID(m.Record), Key: connectors.Key(m.Key), Number: m.Number, HistoryID: m.HistoryId,
-		Updated: m.UpdatedMillis, Created: m.CreatedMillis, Generation: m.Generation, state: State(m.State),
-		Exempt: m.Exempt, SplitWrites: m.SplitWrites, Partial: m.Partial,
-		Binding: m.Binding, Rules: m.Rules, KeySpace: m.KeySpace, FieldSerial: int(m.FieldSerial),
+// Read reverses Write.
+func Read(in *table.Reader, known []Known) *Record {
+	r, follower := new(Record), false
+	in.Flags(&r.Exempt, &r.SplitWrites, &r.Partial, &follower)
+	if r.ID = in.ID(in.Bytes()); r.ID.IsZero() {
+		in.Fail("no record ID")
 	}
-	if r.ID.IsZero() {
-		d.Fail("no record ID")
+	r.Key, r.Number, r.Revision, r.HistoryID, r.Rules, r.KeySpace = connectors.Key(in.Text()), in.Text(), in.Text(), in.Text(), in.Text(), in.Text()
+	r.Updated, r.Created, r.FieldSerial, r.Generation, r.Binding = in.Int(), in.Int(), int(in.Int()), uint64(in.Int()), uint32(in.Int())
+	state := uint64(in.Int())
+	if r.state = State(state); state >= uint64(numStates) {
+		in.Fail("unknown lifecycle state")
 	}
-	if m.State >= uint32(numStates) {
-		d.Fail("unknown lifecycle state")
+	if follower {
+		r.Follows = Followed{in.ID(in.Bytes()), in.Text()}
 	}
-	if len(m.Followed) > 0 {
-		r.Follows = Followed{d.ID(m.Followed), m.FollowedSystem}
-	}
-	sources := make([]source, 1, 4)
-	for _, s := range m.Sources {
-		author := crdt.Author{Site: crdt.Site(s.Site), Agent: crdt.AgentName(s.Agent), Incarnation: s.Incarnation}
-		sources = append(sources, source{author, crdt.Epoch(s.Epoch)})
-	}
-	r.Fields.Grow(len(m.Fields))
-	for _, f := range m.Fields {
-		if f.Source >= uint32(len(sources)) {
-			d.Fail("unknown source of a version")
-			break
+	n := in.Count()
+	r.Fields.entries = slices.Grow(r.Fields.entries, n)[:n]
+	var wrote int64
+	for i := range r.Fields.entries {
+		e := &r.Fields.entries[i]
+		if e.key = readField(in, &e.value, known); i > 0 && e.key <= r.Fields.entries[i-1].key {
+			in.Fail("fields out of order")
 		}
-		r.Fields.Set(crdt.Field(f.Name), decodeField(d, f, sources[f.Source]))
+		wrote += in.Int()
+		e.value.WroteMillis = wrote
 	}
 	return r
 }
 
-func decodeField(d *table.Decoder, m *agentv1.ShadowField, s source) Field {
-	f := decodeDetails(d, m.Details)
-	f.Observed, f.WroteMillis = Values(m.Observed), m.WroteMillis
-	f.Version = Version{
-		ID: crdt.OpID{Author: s.author, Seq: crdt.Seq(m.Seq)}, Stamp: crdt.Stamp(m.Stamp),
-		Origin: crdt.Position{Epoch: s.epoch, Offset: crdt.Offset(m.OriginOffset)},
+// writeField packs all of f but WroteMillis.
+func writeField(w *table.Writer, name crdt.Field, f *Field, known []Known) {
+	at, v := len(known)-1, &f.Version
+	for at >= 0 && (known[at].ID != v.ID || known[at].Stamp != v.Stamp || known[at].Field != name) {
+		at--
 	}
-	return f
+	observed, sameOrigin, sameValue, details := string(f.Observed), false, false, encodeDetails(f)
+	if w.Uint(uint64(at + 1)); at < 0 {
+		w.Text(string(name))
+		w.OpID(v.ID)
+		w.Uint(uint64(v.Stamp))
+	} else {
+		start := len(observed) - len(known[at].Value)
+		if sameValue = start >= 0 && observed[start:] == string(known[at].Value); sameValue {
+			observed = observed[:start]
+		}
+		sameOrigin = v.Origin == known[at].Origin
+	}
+	w.Flags(sameOrigin, sameValue, details != nil)
+	w.Text(observed)
+	if !sameOrigin {
+		w.Position(v.Origin)
+	}
+	if details != nil {
+		encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(details) // it has no field that can be invalid
+		w.Bytes(encoded)
+	}
 }
 
-// encodeDetails returns nil if f has nothing beyond the fields of agentv1.ShadowField.
+func readField(in *table.Reader, f *Field, known []Known) (name crdt.Field) {
+	var k Known
+	switch number := in.Uint(); {
+	case number == 0:
+		k.Field, k.ID, k.Stamp = crdt.Field(in.Text()), in.OpID(), crdt.Stamp(in.Uint())
+	case number <= uint64(len(known)):
+		k = known[number-1]
+	default:
+		in.Fail("unknown version of a field")
+	}
+	var sameOrigin, sameValue, hasDetails bool
+	in.Flags(&sameOrigin, &sameValue, &hasDetails)
+	observed := in.Text()
+	if sameValue {
+		observed += string(k.Value)
+	}
+	if !sameOrigin {
+		k.Origin = in.Position()
+	}
+	if hasDetails {
+		m := new(agentv1.ShadowFieldDetails)
+		if proto.Unmarshal(in.Bytes(), m) != nil {
+			in.Fail("invalid details of a field")
+		}
+		*f = decodeDetails(&in.Decoder, m)
+	}
+	f.Observed, f.Version = Values(observed), k.Version
+	return k.Field
+}
+
+// encodeDetails returns nil if f has only values, a version and WroteMillis.
 func encodeDetails(f *Field) *agentv1.ShadowFieldDetails {
 	if *f == (Field{Observed: f.Observed, Version: f.Version, WroteMillis: f.WroteMillis}) {
 		return nil
@@ -109,9 +152,6 @@ func encodeDetails(f *Field) *agentv1.ShadowFieldDetails {
 }
 
 func decodeDetails(d *table.Decoder, m *agentv1.ShadowFieldDetails) Field {
-	if m == nil {
-		return Field{}
-	}
 	f := Field{
 		EchoWritten: m.EchoWritten, EchoObserved: m.EchoObserved, Reverts: m.Reverts, Unshared: Unshared(m.Unshared), Reverting: m.Reverting,
 		Person: PersonState(m.Person), PartnerHasOwn: m.PartnerHasOwn,

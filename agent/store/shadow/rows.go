@@ -1,21 +1,24 @@
 package shadow
 
 import (
-	"fmt"
+	"cmp"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 var (
-	spilled    = table.Convert(table.Shadows, encodeRecord, decodeRecord) // also encodes a part of a record's row
-	suspended  = table.Convert(table.SuspendedShadows, encodeRecord, decodeRecord)
+	suspended  = Table(table.SuspendedShadows)
 	links      = table.Convert(table.Links, encodeLink, decodeLink).Buffered()
 	entryLinks = table.Convert(table.EntryLinks, encodeEntryLink, decodeEntryLink)
 )
+
+// Table returns a view of a table whose rows are single shadows.
+func Table(t *table.Table[[]byte]) *table.Table[*Record] {
+	return table.Pack(t, func(w *table.Writer, r *Record) { Write(w, r, nil) }, func(in *table.Reader) *Record { return Read(in, nil) })
+}
 
 // link is the row that maps a local key to its shared record.
 type link struct {
@@ -46,9 +49,6 @@ func decodeEntryLink(d *table.Decoder, m *agentv1.EntryLink) EntryLink {
 	}
 }
 
-// inlineBytesMax limits a shadow in its record's row, which each received register rewrites. A larger one is spilled.
-const inlineBytesMax = 8 << 10
-
 // SetRecordType makes a system keep its shadows in the rows of the records of a pact and type, unless it has had a shadow before.
 func SetRecordType(tx store.Tx, system string, pact crdt.Pact, typ crdt.Type) error {
 	count, err := linkCounts.At(system).Load(tx)
@@ -59,46 +59,8 @@ func SetRecordType(tx store.Tx, system string, pact crdt.Pact, typ crdt.Type) er
 	return linkCounts.At(system).Put(tx, count)
 }
 
-// keyOf returns the key of the row that has the shadow of a record in a system.
-func keyOf(tx store.Tx, system string, id crdt.RecordID) (crdt.Key, error) {
+// RowKey returns the key of the row that has the shadow of a record in a system.
+func RowKey(tx store.Tx, system string, id crdt.RecordID) (crdt.Key, error) {
 	count, err := linkCounts.At(system).Load(tx)
-	return crdt.Key{Pact: crdt.Pact(count.Pact), Type: crdt.Type(count.Type), Record: id}, err
-}
-
-// decodeCopy decodes a shadow from its record's row.
-func decodeCopy(tx store.Tx, system string, id crdt.RecordID, encoded []byte) (*Record, error) {
-	if len(encoded) > 0 {
-		return spilled.Decode(encoded)
-	}
-	r, ok, err := spilled.At(system, table.ID(id)).Get(tx)
-	if err == nil && !ok {
-		err = fmt.Errorf("%w: a spilled shadow is missing", table.ErrCorrupt)
-	}
-	return r, err
-}
-
-// putCopy stores the shadow of a record, or deletes it if r is nil.
-func putCopy(tx store.Tx, system string, id crdt.RecordID, r *Record) error {
-	key, err := keyOf(tx, system, id)
-	if err != nil {
-		return err
-	}
-	var encoded []byte
-	if r != nil {
-		if encoded, err = spilled.Encode(r); err != nil {
-			return err
-		}
-	}
-	if len(encoded) > inlineBytesMax {
-		encoded, err = nil, spilled.At(system, table.ID(id)).Put(tx, r)
-	} else {
-		_, err = spilled.At(system, table.ID(id)).Remove(tx)
-	}
-	if err != nil {
-		return err
-	}
-	if r == nil {
-		return inbox.DeleteCopy(tx, key, system)
-	}
-	return inbox.PutCopy(tx, key, system, encoded)
+	return crdt.Key{Pact: crdt.Pact(count.Pact), Type: crdt.Type(cmp.Or(count.Type, system)), Record: id}, err
 }

@@ -2,7 +2,6 @@ package shadow
 
 import (
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -140,28 +139,13 @@ type Record struct {
 	Fields  SortedMap[crdt.Field, Field]
 }
 
-// Get returns the shadow of a record in one system.
-func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
-	key, err := keyOf(tx, system, id)
-	if err != nil {
-		return nil, false, err
+// Size estimates the bytes of r when it is stored by itself.
+func (r *Record) Size() (n int) {
+	const fieldOverheadBytes = 64
+	for i := range r.Fields.entries {
+		n += fieldOverheadBytes + len(r.Fields.entries[i].key) + len(r.Fields.entries[i].value.Observed)
 	}
-	encoded, ok, err := inbox.Copy(tx, key, system)
-	if !ok {
-		return nil, false, err
-	}
-	r, err := decodeCopy(tx, system, id, encoded)
-	return r, err == nil, err
-}
-
-// Exists reports whether a record is linked in a system.
-func Exists(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
-	key, err := keyOf(tx, system, id)
-	if err != nil {
-		return false, err
-	}
-	_, ok, err := inbox.Copy(tx, key, system)
-	return ok, err
+	return n
 }
 
 // ByKey returns the record that a local key is linked to.
@@ -195,49 +179,12 @@ type Index struct {
 // Index returns the current Index of r.
 func (r *Record) Index() Index { return Index{r.Key, r.Number, r.state != Synced} }
 
-// Put stores a record's shadow and both directions of its link, and indexes its number.
-func Put(tx store.Tx, system string, r *Record) error {
-	if err := PutIndex(tx, system, r); err != nil {
-		return err
-	}
-	return PutIndexed(tx, system, r)
-}
-
-// PutIndex is the first half of Put. It links the record's key and indexes its number.
+// PutIndex links the record's key and indexes its number.
 func PutIndex(tx store.Tx, system string, r *Record) error {
 	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.state != Synced}); err != nil {
 		return err
 	}
 	return indexNumber(tx, system, r)
-}
-
-// PutIndexed is the second half of Put. It suffices if the record's Index is stored already.
-func PutIndexed(tx store.Tx, system string, r *Record) error {
-	return putCopy(tx, system, r.ID, r)
-}
-
-// Sample returns the keys of up to n synced records. They are a random sample, because shadows are stored by
-// record ID. It looks at a bounded number of shadows.
-func Sample(tx store.Tx, system string, n int) (keys []connectors.Key, err error) {
-	left := 500 * n
-	key, err := keyOf(tx, system, crdt.RecordID{})
-	if err != nil {
-		return nil, err
-	}
-	err = inbox.ScanCopies(tx, key, system, func(id crdt.RecordID, encoded []byte) error {
-		r, err := decodeCopy(tx, system, id, encoded)
-		if err != nil {
-			return err
-		}
-		if r.state == Synced {
-			keys = append(keys, r.Key)
-		}
-		if left--; left == 0 || len(keys) == n {
-			return store.ErrStop
-		}
-		return nil
-	})
-	return keys, err
 }
 
 // ActiveKeys is like Keys, but leaves out the records that are deleted locally or out of scope.

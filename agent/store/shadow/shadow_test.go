@@ -3,14 +3,12 @@ package shadow
 import (
 	"errors"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/store/storetest"
-
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/storetest"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -50,7 +48,7 @@ func TestRowsRoundTrip(t *testing.T) {
 	r.Fields.Set("with another source", Field{Version: Version{Origin: crdt.Position{Epoch: 6}}})
 	r.Fields.Set("with the same source", Field{Version: r.Fields.Get("title").Version})
 	r.Fields.Set("without a source", Field{Version: Version{Stamp: 1}})
-	storetest.CheckRows(t, spilled, r)
+	storetest.CheckRows(t, suspended, r)
 	storetest.CheckRows(t, links, link{record: r.ID, inactive: true})
 	storetest.CheckRows(t, entryLinks, EntryLink{
 		Child: r.ID, ObservedDigest: "o", SharedDigest: "s", MissingMillis: 1, Gone: true, AtMillis: -1, CreatedHere: true, Duplicate: true,
@@ -59,23 +57,6 @@ func TestRowsRoundTrip(t *testing.T) {
 
 func TestRowsMatchSchema(t *testing.T) {
 	r := sample()
-	r.Number, r.KeySpace, r.FieldSerial, r.Partial = "INC12", "space", 3, true
-	r.Fields.Set("url", Field{Version: r.Fields.Get("title").Version, Reverts: 1})
-	storetest.CheckSchema(t, spilled, r, table.Shadows, &agentv1.Shadow{
-		Record: r.ID[:], Key: "12", Number: "INC12", Revision: "r1", HistoryId: "7", UpdatedMillis: -5, CreatedMillis: 8, Generation: 2,
-		State: uint32(OutOfScope), Exempt: true, SplitWrites: true, Binding: 9, KeySpace: "space", FieldSerial: 3, Partial: true,
-		Sources: []*agentv1.Shadow_Source{{Site: "acme", Agent: "main", Incarnation: 1, Epoch: 4}},
-		Fields: []*agentv1.ShadowField{
-			{Name: "never"},
-			{Name: "none", Observed: "\x01"},
-			{
-				Name: "title", Observed: "\x01\x05empty\x01\x00\x07subject\x03\x04\x01a",
-				Source: 1, Seq: 2, Stamp: 3, OriginOffset: 5,
-				WroteMillis: 6, Details: &agentv1.ShadowFieldDetails{EchoWritten: "w", EchoObserved: "s"},
-			},
-			{Name: "url", Source: 1, Seq: 2, Stamp: 3, OriginOffset: 5, Details: &agentv1.ShadowFieldDetails{Reverts: 1}},
-		},
-	})
 	storetest.CheckSchema(t, links, link{record: r.ID, inactive: true}, table.Links, &agentv1.Link{Record: r.ID[:], Inactive: true})
 }
 
@@ -113,32 +94,27 @@ func TestValues(t *testing.T) {
 	}
 }
 
-func TestLinksGoBothWays(t *testing.T) {
-	s := store.NewMemory()
-	err := s.Update(func(tx store.Tx) error {
-		want := sample()
-		if err := Put(tx, "tracker", want); err != nil {
-			return err
+// A field's version and value are not repeated if its row has them anyway.
+func TestKnownVersionsAreNotRepeated(t *testing.T) {
+	r := sample()
+	title := r.Fields.Get("title").Version
+	for name, tc := range map[string]struct {
+		known Known
+		saves bool
+	}{
+		"the same":       {Known{"title", title, value.Text("a").Canonical()}, true},
+		"another value":  {Known{"title", title, value.Text("b").Canonical()}, true},
+		"another origin": {Known{"title", Version{ID: title.ID, Stamp: title.Stamp}, nil}, true},
+		"another stamp":  {Known{"title", Version{ID: title.ID, Stamp: 9}, nil}, false},
+		"another field":  {Known{"body", title, value.Text("a").Canonical()}, false},
+	} {
+		known := []Known{tc.known}
+		rows := table.Pack(table.Shadows, func(w *table.Writer, r *Record) { Write(w, r, known) }, func(in *table.Reader) *Record { return Read(in, known) })
+		storetest.CheckRows(t, rows, r)
+		short, _ := rows.Encode(r)
+		if alone, _ := suspended.Encode(r); len(short) < len(alone) != tc.saves {
+			t.Errorf("%s: %d bytes, and %d without it", name, len(short), len(alone))
 		}
-		got, ok, err := Get(tx, "tracker", want.ID)
-		if err != nil || !ok || !reflect.DeepEqual(got, want) {
-			t.Errorf("get %+v %v %v", got, ok, err)
-		}
-		id, ok, err := ByKey(tx, "tracker", want.Key)
-		if err != nil || !ok || id != want.ID {
-			t.Errorf("by key %s %v %v", id, ok, err)
-		}
-		if _, ok, _ := Get(tx, "other", want.ID); ok {
-			t.Error("the record is visible in another system")
-		}
-		n, detached, err := Count(tx, "tracker")
-		if n != 1 || detached != 1 {
-			t.Errorf("%d linked, %d detached", n, detached)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -157,11 +133,11 @@ func TestCountTracksLinks(t *testing.T) {
 				t.Errorf("%s: %d linked, %d detached (%v)", what, linked, detached, err)
 			}
 		}
-		after("a link", Put(tx, "tracker", a), linkCount{1, 0})
-		after("the same", Put(tx, "tracker", a), linkCount{1, 0})
-		after("an inactive link", Put(tx, "tracker", b), linkCount{2, 1})
+		after("a link", PutIndex(tx, "tracker", a), linkCount{1, 0})
+		after("the same", PutIndex(tx, "tracker", a), linkCount{1, 0})
+		after("an inactive link", PutIndex(tx, "tracker", b), linkCount{2, 1})
 		a.state = Detached
-		after("detached", Put(tx, "tracker", a), linkCount{2, 2})
+		after("detached", PutIndex(tx, "tracker", a), linkCount{2, 2})
 		after("unlinked twice", errors.Join(Unlink(tx, "tracker", b), Unlink(tx, "tracker", b)), linkCount{1, 1})
 		return nil
 	})

@@ -11,7 +11,7 @@ import (
 // dropMax limits the entry links deleted at once, to fit in one transaction.
 const dropMax = 1024
 
-// Unlink removes r's link, shadow and entry links. The mapping from child records to entries stays,
+// Unlink removes r's link and entry links; the caller deletes its shadow. The mapping from child records to entries stays,
 // so that they are not created again. If r has many entry links, the rest are left for
 // DropLeftoverEntries.
 func Unlink(tx store.Tx, system string, r *Record) error {
@@ -59,10 +59,7 @@ func dropLink(tx store.Tx, system string, r *Record) error {
 			return err
 		}
 	}
-	if err := setLink(tx, system, r.Key, nil); err != nil {
-		return err
-	}
-	return putCopy(tx, system, r.ID, nil)
+	return setLink(tx, system, r.Key, nil)
 }
 
 // DropLeftoverEntries deletes a batch of leftover entry links and reports whether there were any.

@@ -48,7 +48,7 @@ func TestListUnlinkedByNaturalKey(t *testing.T) {
 func TestUnlinkKeepsChildMapping(t *testing.T) {
 	r, child := sample(), crdt.RecordID{9}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		if err := Put(tx, "tracker", r); err != nil {
+		if err := PutIndex(tx, "tracker", r); err != nil {
 			return err
 		}
 		if err := PutEntryLink(tx, "tracker", r.ID, &EntryLink{Key: "1", Child: child}); err != nil {
@@ -58,11 +58,10 @@ func TestUnlinkKeepsChildMapping(t *testing.T) {
 			return err
 		}
 		_, linked, _ := ByKey(tx, "tracker", r.Key)
-		_, kept, _ := Get(tx, "tracker", r.ID)
 		entries, _ := EntryLinks(tx, "tracker", r.ID, connectors.Comments)
 		_, childKnown, err := EntryLinkOf(tx, "tracker", r.ID, child)
-		if linked || kept || len(entries) > 0 || !childKnown {
-			t.Errorf("linked %v, kept %v, %d entries, child known %v", linked, kept, len(entries), childKnown)
+		if linked || len(entries) > 0 || !childKnown {
+			t.Errorf("linked %v, %d entries, child known %v", linked, len(entries), childKnown)
 		}
 		return err
 	})

@@ -22,7 +22,7 @@ type tableState struct {
 	lastKey string
 	cells   map[string]anyCell
 	content content
-	misses  uint8 // reads that found no row while content was unknown
+	misses  uint8 // reads that found no row, up to missesMax
 }
 
 // content is whether a table has rows.
@@ -153,14 +153,14 @@ func (b *Buffer) flushTable(prefix byte) error {
 	return nil
 }
 
-// countRead records whether a read of a table found a row. After missesMax reads that did not, it
-// checks whether the table has any.
+// countRead records whether a read of a table found a row. After missesMax reads that did not, it checks whether the table
+// has any. It does so even if this transaction has added some, because the store can then answer the other reads cheaply.
 func (b *Buffer) countRead(prefix byte, found bool) error {
 	table := &b.tables[prefix]
 	if found {
-		table.content = contentSome
+		table.content, table.misses = contentSome, missesMax
 	}
-	if table.content != contentUnknown {
+	if table.misses == missesMax {
 		return nil
 	}
 	if table.misses++; table.misses < missesMax {
@@ -171,7 +171,7 @@ func (b *Buffer) countRead(prefix byte, found bool) error {
 		result = contentSome
 		return store.ErrStop
 	})
-	if err == nil {
+	if err == nil && table.content == contentUnknown {
 		table.content = result
 	}
 	return err

@@ -1,6 +1,10 @@
 package table
 
-import "github.com/entente-sync/entente/agent/store"
+import (
+	"bytes"
+
+	"github.com/entente-sync/entente/agent/store"
+)
 
 // Cell is a row in decoded form. It lets a caller that uses one row many times skip the lookups.
 //
@@ -14,6 +18,7 @@ type Cell[R any] struct {
 	table  *Table[R]
 	tx     store.Tx
 	buffer *Buffer // nil in a private copy
+	stored []byte  // what Cell has read, until the row is written; writing the same again is left out
 }
 
 type cellState struct {
@@ -40,12 +45,13 @@ func (r Row[R]) Cell(tx store.Tx) (*Cell[R], error) {
 	if c != nil || err != nil {
 		return c, err
 	}
-	row, size, err := t.decodeStored(b.getStored(key))
+	stored, ok, err := b.getStored(key)
+	row, size, err := t.decodeStored(stored, ok, err)
 	if err != nil {
 		return nil, err
 	}
 	c = t.newCell(b, key)
-	c.Row, c.exists = row, size > 0
+	c.Row, c.exists, c.stored = row, size > 0, stored
 	return c, nil
 }
 
@@ -83,6 +89,7 @@ func (c *Cell[R]) flush() error {
 
 func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 	if !c.exists {
+		c.stored = nil
 		return tx.Delete(key)
 	}
 	buf, err := c.table.marshal(c.Row)
@@ -90,6 +97,10 @@ func (c *Cell[R]) write(tx store.Tx, key []byte) error {
 		return err
 	}
 	defer rowBuffers.Put(buf)
+	if bytes.Equal(*buf, c.stored) {
+		return nil
+	}
+	c.stored = nil
 	return tx.Set(key, *buf)
 }
 

@@ -9,8 +9,8 @@
 // [Buffer].
 //
 // A stored row is a protobuf message preceded by its length as a varint. Without the length, a row
-// that is cut between two fields would still decode. Rows have no version of their own;
-// [store.Format] covers them all.
+// that is cut between two fields would still decode. The row of a record is the exception; see [Pack].
+// Rows have no version of their own; [store.Format] covers them all.
 //
 // Within agent, it may import store.
 package table

@@ -12,10 +12,10 @@ import (
 var (
 	// agent/store/inbox
 	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
-	Records       = define[agentv1.Record]('@', "records", pact, text("type"), record)
+	Records       = definePacked('@', "records", pact, text("type"), record)
 	Batches       = define[agentv1.StoredBatch]('_', "batches", pact, number("batch"))
 	Echoes        = define[agentv1.Echo]('1', "echoes", pact, number("batch"))
-	Registers     = define[agentv1.RecordRegisters]('f', "spilled registers", pact, text("type"), record, field)
+	Registers     = definePacked('f', "spilled registers", pact, text("type"), record, field)
 	Buckets       = define[agentv1.Buckets]('(', "buckets", pact)
 	Usages        = define[agentv1.Usage]('=', "usages", pact)
 	OpenConflicts = define[agentv1.OpenConflict]('x', "open conflicts", pact, text("type"), record, field)
@@ -33,8 +33,8 @@ var (
 	OutboxPages  = define[agentv1.OutboxPage]('o', "outbox pages", pact, number("page"))
 
 	// agent/store/shadow
-	Shadows          = define[agentv1.Shadow]('r', "spilled shadows", system, record)
-	SuspendedShadows = define[agentv1.Shadow]('D', "suspended shadows", system, record)
+	Shadows          = definePacked('r', "spilled shadows", system, record)
+	SuspendedShadows = definePacked('D', "suspended shadows", system, record)
 	Links            = define[agentv1.Link]('l', "links", system, localKey)
 	LocalNumbers     = define[agentv1.Marker](',', "local numbers", system, text("number"), record)
 	LinkCounts       = define[agentv1.LinkCount]('#', "link counts", system)
@@ -167,7 +167,7 @@ func text(name string) keyPart   { return keyPart{name: name} }
 func id(name string) keyPart     { return keyPart{name: name, size: len(crdt.RecordID{})} }
 func number(name string) keyPart { return keyPart{name: name, size: 8} }
 
-// registry lists all tables with untyped rows.
+// registry lists all tables with untyped rows. A packed one has only its layout.
 var registry []*Table[proto.Message]
 
 // define registers a table whose rows are messages of type M.
@@ -180,6 +180,13 @@ func define[M any, P interface {
 	return newTable(l, func() P { return new(M) })
 }
 
+// definePacked registers a table whose owner must wrap it with [Pack].
+func definePacked(prefix byte, name string, key ...keyPart) *Table[[]byte] {
+	l := &layout{prefix: prefix, name: name, key: key}
+	registry = append(registry, &Table[proto.Message]{layout: l})
+	return &Table[[]byte]{layout: l}
+}
+
 // defineRefs registers a table whose rows are record IDs.
 func defineRefs(prefix byte, name string, key ...keyPart) *Table[crdt.RecordID] {
 	return Convert(define[agentv1.RecordRef](prefix, name, key...),
@@ -190,7 +197,7 @@ func defineRefs(prefix byte, name string, key ...keyPart) *Table[crdt.RecordID] 
 func newTable[M proto.Message](l *layout, empty func() M) *Table[M] {
 	return &Table[M]{
 		layout:  l,
-		encode:  func(m M) proto.Message { return m },
+		encode:  func(buf *[]byte, m M) error { return marshal(buf, m) },
 		missing: empty,
 		decode: func(b []byte) (M, error) {
 			m := empty()

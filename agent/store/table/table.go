@@ -19,7 +19,7 @@ var ErrCorrupt = errors.New("agent store has a corrupt row")
 // Table is a table whose rows have type R.
 type Table[R any] struct {
 	*layout
-	encode   func(R) proto.Message
+	encode   func(buf *[]byte, row R) error // appends
 	decode   func([]byte) (R, error)
 	missing  func() R // the result for a row that does not exist
 	buffered bool
@@ -35,7 +35,7 @@ func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(
 	pool := sync.Pool{New: func() any { return &scratch{message: t.missing()} }}
 	return &Table[R]{
 		layout:  t.layout,
-		encode:  func(row R) proto.Message { return encode(row) },
+		encode:  func(buf *[]byte, row R) error { return marshal(buf, encode(row)) },
 		missing: func() (zero R) { return zero },
 		decode: func(b []byte) (row R, err error) {
 			s := pool.Get().(*scratch)
@@ -87,24 +87,16 @@ var rowBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // marshal encodes a row. The caller returns the result to rowBuffers.
 func (t *Table[R]) marshal(row R) (buf *[]byte, err error) {
-	m := t.encode(row)
 	buf = rowBuffers.Get().(*[]byte)
-	length := protowire.AppendVarint((*buf)[:0], uint64(proto.Size(m)))
-	*buf, err = proto.MarshalOptions{Deterministic: true, AllowPartial: true, UseCachedSize: true}.MarshalAppend(length, m)
-	return buf, t.wrap(err)
+	*buf = (*buf)[:0]
+	return buf, t.wrap(t.encode(buf, row))
 }
 
-// Encode returns the stored form of a row, for a caller that keeps it within another.
+// Encode returns the stored form of a row.
 func (t *Table[R]) Encode(row R) ([]byte, error) {
 	buf, err := t.marshal(row)
 	defer rowBuffers.Put(buf)
 	return bytes.Clone(*buf), err
-}
-
-// Decode reverses Encode.
-func (t *Table[R]) Decode(b []byte) (R, error) {
-	row, _, err := t.decodeStored(b, true, nil)
-	return row, err
 }
 
 // Row is the address of one row, which need not exist.
@@ -291,6 +283,12 @@ func (r Range[R]) Count(tx store.Tx) (n int, err error) {
 		return nil
 	})
 	return n, err
+}
+
+func marshal(buf *[]byte, m proto.Message) (err error) {
+	length := protowire.AppendVarint(*buf, uint64(proto.Size(m)))
+	*buf, err = proto.MarshalOptions{Deterministic: true, AllowPartial: true, UseCachedSize: true}.MarshalAppend(length, m)
+	return err
 }
 
 func unmarshal(b []byte, m proto.Message) error {

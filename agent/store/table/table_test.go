@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
@@ -35,7 +36,7 @@ func TestRowsHaveNoMaps(t *testing.T) {
 			}
 		}
 	}
-	for _, table := range registry {
+	for _, table := range tablesOfMessages() {
 		check(table.missing().ProtoReflect().Descriptor())
 	}
 }
@@ -106,8 +107,13 @@ func TestRangeSelectsRows(t *testing.T) {
 	})
 }
 
+// tablesOfMessages leaves out the packed tables, which their owners test.
+func tablesOfMessages() []*Table[proto.Message] {
+	return slices.DeleteFunc(slices.Clone(registry), func(t *Table[proto.Message]) bool { return t.decode == nil })
+}
+
 func TestCorruptRowsAndKeysAreErrors(t *testing.T) {
-	for _, table := range registry {
+	for _, table := range tablesOfMessages() {
 		key := table.At(Map(table.key, func(p keyPart) string { return string(make([]byte, p.size)) })...).Key()
 		rows := [][2][]byte{{key, {}}, {key, {2, 8}}, {key, {0, 0}}, {key, {1, 0xff}}, {append(slices.Clone(key), 0), {0}}}
 		for n := 1; n < len(key); n++ {
@@ -144,7 +150,7 @@ func TestOversizedValueIsStoredAsDigest(t *testing.T) {
 func FuzzRow(f *testing.F) {
 	f.Add([]byte{2, 8, 1})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		for _, table := range registry {
+		for _, table := range tablesOfMessages() {
 			if _, err := table.decode(b); err != nil && !errors.Is(err, ErrCorrupt) {
 				t.Errorf("%s: unexpected error %v", table.name, err)
 			}

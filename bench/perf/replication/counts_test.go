@@ -17,17 +17,17 @@ import (
 type statement struct{ file, text string }
 
 var (
-	agentRead  = statement{"agent/store/inbox/rows.go", "return recordRow{encoded: m.Registers"}
-	agentWrite = statement{"agent/store/inbox/rows.go", "return &agentv1.Record{Registers:"}
+	agentRead  = statement{"agent/store/inbox/rows.go", "in.Flags(&r.spilled, &r.erased)"}
+	agentWrite = statement{"agent/store/inbox/rows.go", "w.Flags(r.spilled, r.erased)"}
 	hubRead    = statement{"hub/state/record.go", "r.recordFlags = recordFlags{deleted: in.Bool()"}
 	hubWrite   = statement{"hub/state/record.go", "b = append(b, boolByte(r.deleted)"}
-	encoding   = statement{"crdt/batch_codec.go", "m.Base = EncodeBase(o.Base)"}
+	encoding   = statement{"crdt/batch_codec.go", "m.Base = encodeBase(o.Base)"}
 	hashing    = statement{"crdt/digest.go", "b := o.appendHeader(buf[:0])"}
 	// These reads are not on a row's way. An agent samples a table to notice that it was restored, and saves its position.
 	periodicReads = []statement{
-		{"agent/store/shadow/shadow.go", "\t\tr, err := decodeCopy(tx, system, id, encoded)"},
-		{"agent/core/table.go", "sh, linked, err := shadow.Get(tx, system, id)"},
-		{"agent/core/links/position.go", "linked, err := shadow.Exists(t.Tx, system, id)"},
+		{"agent/store/inbox/shadows.go", "c := row.copyOf(system)"},
+		{"agent/core/table.go", "sh, linked, err := inbox.Shadow(tx, system, id)"},
+		{"agent/core/links/position.go", "linked, err := inbox.HasShadow(t.Tx, system, id)"},
 	}
 )
 

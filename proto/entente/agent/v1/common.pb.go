@@ -286,99 +286,6 @@ func (x *Base) GetOrigin() *Position {
 	return nil
 }
 
-// Version identifies a register version by the ID, stamp and origin of its op.
-type Version struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
-	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
-	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
-	Seq           uint64                 `protobuf:"varint,4,opt,name=seq" json:"seq,omitempty"`
-	Stamp         uint64                 `protobuf:"fixed64,5,opt,name=stamp" json:"stamp,omitempty"`
-	OriginEpoch   uint64                 `protobuf:"fixed64,6,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
-	OriginOffset  uint64                 `protobuf:"varint,7,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Version) Reset() {
-	*x = Version{}
-	mi := &file_entente_agent_v1_common_proto_msgTypes[5]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Version) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Version) ProtoMessage() {}
-
-func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_common_proto_msgTypes[5]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Version.ProtoReflect.Descriptor instead.
-func (*Version) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_common_proto_rawDescGZIP(), []int{5}
-}
-
-func (x *Version) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *Version) GetAgent() string {
-	if x != nil {
-		return x.Agent
-	}
-	return ""
-}
-
-func (x *Version) GetIncarnation() uint64 {
-	if x != nil {
-		return x.Incarnation
-	}
-	return 0
-}
-
-func (x *Version) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *Version) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *Version) GetOriginEpoch() uint64 {
-	if x != nil {
-		return x.OriginEpoch
-	}
-	return 0
-}
-
-func (x *Version) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
 // LocalValue is the value of one field of a connected system. Lists of them are sorted by name.
 type LocalValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -392,7 +299,7 @@ type LocalValue struct {
 
 func (x *LocalValue) Reset() {
 	*x = LocalValue{}
-	mi := &file_entente_agent_v1_common_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_common_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -404,7 +311,7 @@ func (x *LocalValue) String() string {
 func (*LocalValue) ProtoMessage() {}
 
 func (x *LocalValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_common_proto_msgTypes[6]
+	mi := &file_entente_agent_v1_common_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -417,7 +324,7 @@ func (x *LocalValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LocalValue.ProtoReflect.Descriptor instead.
 func (*LocalValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_common_proto_rawDescGZIP(), []int{6}
+	return file_entente_agent_v1_common_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *LocalValue) GetName() string {
@@ -452,15 +359,7 @@ const file_entente_agent_v1_common_proto_rawDesc = "" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\"f\n" +
 	"\x04Base\x12*\n" +
 	"\x04pred\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x04pred\x122\n" +
-	"\x06origin\x18\x02 \x01(\v2\x1a.entente.agent.v1.PositionR\x06origin\"\xc5\x01\n" +
-	"\aVersion\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
-	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
-	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05stamp\x18\x05 \x01(\x06R\x05stamp\x12!\n" +
-	"\forigin_epoch\x18\x06 \x01(\x06R\voriginEpoch\x12#\n" +
-	"\rorigin_offset\x18\a \x01(\x04R\foriginOffset\"6\n" +
+	"\x06origin\x18\x02 \x01(\v2\x1a.entente.agent.v1.PositionR\x06origin\"6\n" +
 	"\n" +
 	"LocalValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -478,15 +377,14 @@ func file_entente_agent_v1_common_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_common_proto_rawDescData
 }
 
-var file_entente_agent_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
+var file_entente_agent_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_entente_agent_v1_common_proto_goTypes = []any{
 	(*Marker)(nil),     // 0: entente.agent.v1.Marker
 	(*RecordRef)(nil),  // 1: entente.agent.v1.RecordRef
 	(*OpID)(nil),       // 2: entente.agent.v1.OpID
 	(*Position)(nil),   // 3: entente.agent.v1.Position
 	(*Base)(nil),       // 4: entente.agent.v1.Base
-	(*Version)(nil),    // 5: entente.agent.v1.Version
-	(*LocalValue)(nil), // 6: entente.agent.v1.LocalValue
+	(*LocalValue)(nil), // 5: entente.agent.v1.LocalValue
 }
 var file_entente_agent_v1_common_proto_depIdxs = []int32{
 	2, // 0: entente.agent.v1.Base.pred:type_name -> entente.agent.v1.OpID
@@ -509,7 +407,7 @@ func file_entente_agent_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_common_proto_rawDesc), len(file_entente_agent_v1_common_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   7,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

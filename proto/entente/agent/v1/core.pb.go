@@ -1827,11 +1827,16 @@ func (x *Intent) GetReply() uint32 {
 
 // IntentField is one field of a write.
 type IntentField struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
-	Before        []*LocalValue          `protobuf:"bytes,2,rep,name=before" json:"before,omitempty"` // local values when the write was planned
-	Writes        []*LocalValue          `protobuf:"bytes,3,rep,name=writes" json:"writes,omitempty"`
-	Version       *Version               `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"` // the version being written
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Name   string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
+	Before string                 `protobuf:"bytes,2,opt,name=before" json:"before,omitempty"` // a shadow.Values: the local values when the write was planned
+	Writes string                 `protobuf:"bytes,3,opt,name=writes" json:"writes,omitempty"` // a shadow.Values
+	// The version being written.
+	Author        *OpID  `protobuf:"bytes,4,opt,name=author" json:"author,omitempty"` // without a sequence number; absent if it is that of the previous field
+	Seq           uint64 `protobuf:"varint,5,opt,name=seq" json:"seq,omitempty"`
+	Stamp         uint64 `protobuf:"fixed64,6,opt,name=stamp" json:"stamp,omitempty"`
+	OriginEpoch   uint64 `protobuf:"fixed64,7,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
+	OriginOffset  uint64 `protobuf:"varint,8,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1873,25 +1878,53 @@ func (x *IntentField) GetName() string {
 	return ""
 }
 
-func (x *IntentField) GetBefore() []*LocalValue {
+func (x *IntentField) GetBefore() string {
 	if x != nil {
 		return x.Before
 	}
-	return nil
+	return ""
 }
 
-func (x *IntentField) GetWrites() []*LocalValue {
+func (x *IntentField) GetWrites() string {
 	if x != nil {
 		return x.Writes
 	}
+	return ""
+}
+
+func (x *IntentField) GetAuthor() *OpID {
+	if x != nil {
+		return x.Author
+	}
 	return nil
 }
 
-func (x *IntentField) GetVersion() *Version {
+func (x *IntentField) GetSeq() uint64 {
 	if x != nil {
-		return x.Version
+		return x.Seq
 	}
-	return nil
+	return 0
+}
+
+func (x *IntentField) GetStamp() uint64 {
+	if x != nil {
+		return x.Stamp
+	}
+	return 0
+}
+
+func (x *IntentField) GetOriginEpoch() uint64 {
+	if x != nil {
+		return x.OriginEpoch
+	}
+	return 0
+}
+
+func (x *IntentField) GetOriginOffset() uint64 {
+	if x != nil {
+		return x.OriginOffset
+	}
+	return 0
 }
 
 // EntryInput is the entry that a write sends. See connectors.EntryInput.
@@ -3523,12 +3556,16 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x0econtent_digest\x18\x13 \x01(\tR\rcontentDigest\x12;\n" +
 	"\rentry_version\x18\x14 \x01(\v2\x16.entente.agent.v1.OpIDR\fentryVersion\x12 \n" +
 	"\vcorrelation\x18\x15 \x01(\tR\vcorrelation\x12\x14\n" +
-	"\x05reply\x18\x16 \x01(\rR\x05reply\"\xc2\x01\n" +
+	"\x05reply\x18\x16 \x01(\rR\x05reply\"\xf1\x01\n" +
 	"\vIntentField\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x124\n" +
-	"\x06before\x18\x02 \x03(\v2\x1c.entente.agent.v1.LocalValueR\x06before\x124\n" +
-	"\x06writes\x18\x03 \x03(\v2\x1c.entente.agent.v1.LocalValueR\x06writes\x123\n" +
-	"\aversion\x18\x04 \x01(\v2\x19.entente.agent.v1.VersionR\aversion\"\xaf\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06before\x18\x02 \x01(\tR\x06before\x12\x16\n" +
+	"\x06writes\x18\x03 \x01(\tR\x06writes\x12.\n" +
+	"\x06author\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\x06author\x12\x10\n" +
+	"\x03seq\x18\x05 \x01(\x04R\x03seq\x12\x14\n" +
+	"\x05stamp\x18\x06 \x01(\x06R\x05stamp\x12!\n" +
+	"\forigin_epoch\x18\a \x01(\x06R\voriginEpoch\x12#\n" +
+	"\rorigin_offset\x18\b \x01(\x04R\foriginOffset\"\xaf\x01\n" +
 	"\n" +
 	"EntryInput\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1b\n" +
@@ -3711,9 +3748,7 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*EarlyWrites)(nil),     // 38: entente.agent.v1.EarlyWrites
 	(*Position)(nil),        // 39: entente.agent.v1.Position
 	(*OpID)(nil),            // 40: entente.agent.v1.OpID
-	(*LocalValue)(nil),      // 41: entente.agent.v1.LocalValue
-	(*Version)(nil),         // 42: entente.agent.v1.Version
-	(*Base)(nil),            // 43: entente.agent.v1.Base
+	(*Base)(nil),            // 41: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	5,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
@@ -3728,24 +3763,22 @@ var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	20, // 9: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	21, // 10: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
 	40, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	41, // 12: entente.agent.v1.IntentField.before:type_name -> entente.agent.v1.LocalValue
-	41, // 13: entente.agent.v1.IntentField.writes:type_name -> entente.agent.v1.LocalValue
-	42, // 14: entente.agent.v1.IntentField.version:type_name -> entente.agent.v1.Version
-	19, // 15: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	40, // 16: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	43, // 17: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	25, // 18: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	40, // 19: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	39, // 20: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	30, // 21: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	31, // 22: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	40, // 23: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	19, // 24: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	40, // 12: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
+	19, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
+	40, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	41, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	25, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	40, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	39, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	30, // 19: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
+	31, // 20: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
+	40, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	19, // 22: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }

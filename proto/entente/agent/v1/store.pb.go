@@ -9,7 +9,6 @@
 package agentv1
 
 import (
-	v1 "github.com/entente-sync/entente/proto/entente/batch/v1"
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
@@ -521,136 +520,6 @@ func (x *Reseed) GetRefused() uint64 {
 	return 0
 }
 
-// Record is the one row of a record. Its parts are decoded only when they are needed.
-type Record struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Registers     []byte                 `protobuf:"bytes,1,opt,name=registers" json:"registers,omitempty"` // a RecordRegisters
-	Copies        []*Record_Copy         `protobuf:"bytes,2,rep,name=copies" json:"copies,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Record) Reset() {
-	*x = Record{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Record) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Record) ProtoMessage() {}
-
-func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Record.ProtoReflect.Descriptor instead.
-func (*Record) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
-}
-
-func (x *Record) GetRegisters() []byte {
-	if x != nil {
-		return x.Registers
-	}
-	return nil
-}
-
-func (x *Record) GetCopies() []*Record_Copy {
-	if x != nil {
-		return x.Copies
-	}
-	return nil
-}
-
-// RecordRegisters holds the newest versions of a record's registers. The signed ops are in the log of batches.
-type RecordRegisters struct {
-	state         protoimpl.MessageState      `protogen:"open.v1"`
-	Sources       []*RecordRegisters_Source   `protobuf:"bytes,1,rep,name=sources" json:"sources,omitempty"`
-	Registers     []*RecordRegisters_Register `protobuf:"bytes,2,rep,name=registers" json:"registers,omitempty"`
-	Pending       []uint64                    `protobuf:"varint,3,rep,packed,name=pending" json:"pending,omitempty"` // the positions of the record's ops in the outbox, ascending
-	Spilled       bool                        `protobuf:"varint,4,opt,name=spilled" json:"spilled,omitempty"`        // further registers have rows of their own
-	Erased        bool                        `protobuf:"varint,5,opt,name=erased" json:"erased,omitempty"`          // the record has a tombstone
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecordRegisters) Reset() {
-	*x = RecordRegisters{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecordRegisters) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecordRegisters) ProtoMessage() {}
-
-func (x *RecordRegisters) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecordRegisters.ProtoReflect.Descriptor instead.
-func (*RecordRegisters) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
-}
-
-func (x *RecordRegisters) GetSources() []*RecordRegisters_Source {
-	if x != nil {
-		return x.Sources
-	}
-	return nil
-}
-
-func (x *RecordRegisters) GetRegisters() []*RecordRegisters_Register {
-	if x != nil {
-		return x.Registers
-	}
-	return nil
-}
-
-func (x *RecordRegisters) GetPending() []uint64 {
-	if x != nil {
-		return x.Pending
-	}
-	return nil
-}
-
-func (x *RecordRegisters) GetSpilled() bool {
-	if x != nil {
-		return x.Spilled
-	}
-	return false
-}
-
-func (x *RecordRegisters) GetErased() bool {
-	if x != nil {
-		return x.Erased
-	}
-	return false
-}
-
 // StoredBatch is a row of a pact's log.
 type StoredBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -661,7 +530,7 @@ type StoredBatch struct {
 
 func (x *StoredBatch) Reset() {
 	*x = StoredBatch{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -673,7 +542,7 @@ func (x *StoredBatch) String() string {
 func (*StoredBatch) ProtoMessage() {}
 
 func (x *StoredBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -686,7 +555,7 @@ func (x *StoredBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredBatch.ProtoReflect.Descriptor instead.
 func (*StoredBatch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StoredBatch) GetChanges() []byte {
@@ -710,7 +579,7 @@ type Echo struct {
 
 func (x *Echo) Reset() {
 	*x = Echo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +591,7 @@ func (x *Echo) String() string {
 func (*Echo) ProtoMessage() {}
 
 func (x *Echo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +604,7 @@ func (x *Echo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Echo.ProtoReflect.Descriptor instead.
 func (*Echo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Echo) GetBuckets() *Buckets {
@@ -776,7 +645,7 @@ type KeyFields struct {
 
 func (x *KeyFields) Reset() {
 	*x = KeyFields{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -788,7 +657,7 @@ func (x *KeyFields) String() string {
 func (*KeyFields) ProtoMessage() {}
 
 func (x *KeyFields) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -801,7 +670,7 @@ func (x *KeyFields) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFields.ProtoReflect.Descriptor instead.
 func (*KeyFields) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *KeyFields) GetFields() []string {
@@ -822,7 +691,7 @@ type HiddenScopes struct {
 
 func (x *HiddenScopes) Reset() {
 	*x = HiddenScopes{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -834,7 +703,7 @@ func (x *HiddenScopes) String() string {
 func (*HiddenScopes) ProtoMessage() {}
 
 func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -847,7 +716,7 @@ func (x *HiddenScopes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HiddenScopes.ProtoReflect.Descriptor instead.
 func (*HiddenScopes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *HiddenScopes) GetScopes() []string {
@@ -873,7 +742,7 @@ type DisclosureScan struct {
 
 func (x *DisclosureScan) Reset() {
 	*x = DisclosureScan{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +754,7 @@ func (x *DisclosureScan) String() string {
 func (*DisclosureScan) ProtoMessage() {}
 
 func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +767,7 @@ func (x *DisclosureScan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DisclosureScan.ProtoReflect.Descriptor instead.
 func (*DisclosureScan) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DisclosureScan) GetVersion() uint32 {
@@ -941,7 +810,7 @@ type KeyWait struct {
 
 func (x *KeyWait) Reset() {
 	*x = KeyWait{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +822,7 @@ func (x *KeyWait) String() string {
 func (*KeyWait) ProtoMessage() {}
 
 func (x *KeyWait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +835,7 @@ func (x *KeyWait) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWait.ProtoReflect.Descriptor instead.
 func (*KeyWait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *KeyWait) GetSinceMillis() int64 {
@@ -997,7 +866,7 @@ type KeyWaitCounts struct {
 
 func (x *KeyWaitCounts) Reset() {
 	*x = KeyWaitCounts{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1009,7 +878,7 @@ func (x *KeyWaitCounts) String() string {
 func (*KeyWaitCounts) ProtoMessage() {}
 
 func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1022,7 +891,7 @@ func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWaitCounts.ProtoReflect.Descriptor instead.
 func (*KeyWaitCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *KeyWaitCounts) GetAll() int64 {
@@ -1077,7 +946,7 @@ type OutboxState struct {
 
 func (x *OutboxState) Reset() {
 	*x = OutboxState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1089,7 +958,7 @@ func (x *OutboxState) String() string {
 func (*OutboxState) ProtoMessage() {}
 
 func (x *OutboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1102,7 +971,7 @@ func (x *OutboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxState.ProtoReflect.Descriptor instead.
 func (*OutboxState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OutboxState) GetNext() uint64 {
@@ -1176,7 +1045,7 @@ type OutboxPage struct {
 
 func (x *OutboxPage) Reset() {
 	*x = OutboxPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1188,7 +1057,7 @@ func (x *OutboxPage) String() string {
 func (*OutboxPage) ProtoMessage() {}
 
 func (x *OutboxPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1201,7 +1070,7 @@ func (x *OutboxPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage.ProtoReflect.Descriptor instead.
 func (*OutboxPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *OutboxPage) GetFirst() *OpID {
@@ -1246,305 +1115,6 @@ func (x *OutboxPage) GetEchoed() bool {
 	return false
 }
 
-// Shadow is the last synced state of a local record.
-type Shadow struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Revision       string                 `protobuf:"bytes,1,opt,name=revision" json:"revision,omitempty"` // as last read
-	Record         []byte                 `protobuf:"bytes,2,opt,name=record" json:"record,omitempty"`
-	Key            string                 `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`                                              // local key
-	Number         string                 `protobuf:"bytes,4,opt,name=number" json:"number,omitempty"`                                        // the number that users see; empty if unknown or the same as key
-	HistoryId      string                 `protobuf:"bytes,5,opt,name=history_id,json=historyId" json:"history_id,omitempty"`                 // newest history entry processed
-	UpdatedMillis  int64                  `protobuf:"varint,6,opt,name=updated_millis,json=updatedMillis" json:"updated_millis,omitempty"`    // on the system's clock
-	CreatedMillis  int64                  `protobuf:"varint,7,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"`    // on the system's clock
-	Generation     uint64                 `protobuf:"varint,8,opt,name=generation" json:"generation,omitempty"`                               // Identity.generation when the shadow was built
-	State          uint32                 `protobuf:"varint,9,opt,name=state" json:"state,omitempty"`                                         // lifecycle state: a shadow.State
-	Exempt         bool                   `protobuf:"varint,10,opt,name=exempt" json:"exempt,omitempty"`                                      // the record syncs without matching the binding
-	SplitWrites    bool                   `protobuf:"varint,11,opt,name=split_writes,json=splitWrites" json:"split_writes,omitempty"`         // fields are written one at a time
-	Binding        uint32                 `protobuf:"varint,12,opt,name=binding" json:"binding,omitempty"`                                    // binding revision with which the fields were last compared
-	KeySpace       string                 `protobuf:"bytes,13,opt,name=key_space,json=keySpace" json:"key_space,omitempty"`                   // as last accepted; empty accepts any
-	FieldSerial    int64                  `protobuf:"varint,14,opt,name=field_serial,json=fieldSerial" json:"field_serial,omitempty"`         // highest field serial as last read
-	Fields         []*ShadowField         `protobuf:"bytes,15,rep,name=fields" json:"fields,omitempty"`                                       // sorted by name
-	Partial        bool                   `protobuf:"varint,16,opt,name=partial" json:"partial,omitempty"`                                    // the last read lacked a field that was synced before
-	Rules          string                 `protobuf:"bytes,18,opt,name=rules" json:"rules,omitempty"`                                         // digests of the rules of that binding revision
-	Sources        []*Shadow_Source       `protobuf:"bytes,19,rep,name=sources" json:"sources,omitempty"`                                     // of the fields' versions
-	Followed       []byte                 `protobuf:"bytes,30,opt,name=followed" json:"followed,omitempty"`                                   // the shared record that a follower follows
-	FollowedSystem string                 `protobuf:"bytes,31,opt,name=followed_system,json=followedSystem" json:"followed_system,omitempty"` // "SITE/SYSTEM" whose comments it receives
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
-}
-
-func (x *Shadow) Reset() {
-	*x = Shadow{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Shadow) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Shadow) ProtoMessage() {}
-
-func (x *Shadow) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Shadow.ProtoReflect.Descriptor instead.
-func (*Shadow) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
-}
-
-func (x *Shadow) GetRevision() string {
-	if x != nil {
-		return x.Revision
-	}
-	return ""
-}
-
-func (x *Shadow) GetRecord() []byte {
-	if x != nil {
-		return x.Record
-	}
-	return nil
-}
-
-func (x *Shadow) GetKey() string {
-	if x != nil {
-		return x.Key
-	}
-	return ""
-}
-
-func (x *Shadow) GetNumber() string {
-	if x != nil {
-		return x.Number
-	}
-	return ""
-}
-
-func (x *Shadow) GetHistoryId() string {
-	if x != nil {
-		return x.HistoryId
-	}
-	return ""
-}
-
-func (x *Shadow) GetUpdatedMillis() int64 {
-	if x != nil {
-		return x.UpdatedMillis
-	}
-	return 0
-}
-
-func (x *Shadow) GetCreatedMillis() int64 {
-	if x != nil {
-		return x.CreatedMillis
-	}
-	return 0
-}
-
-func (x *Shadow) GetGeneration() uint64 {
-	if x != nil {
-		return x.Generation
-	}
-	return 0
-}
-
-func (x *Shadow) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Shadow) GetExempt() bool {
-	if x != nil {
-		return x.Exempt
-	}
-	return false
-}
-
-func (x *Shadow) GetSplitWrites() bool {
-	if x != nil {
-		return x.SplitWrites
-	}
-	return false
-}
-
-func (x *Shadow) GetBinding() uint32 {
-	if x != nil {
-		return x.Binding
-	}
-	return 0
-}
-
-func (x *Shadow) GetKeySpace() string {
-	if x != nil {
-		return x.KeySpace
-	}
-	return ""
-}
-
-func (x *Shadow) GetFieldSerial() int64 {
-	if x != nil {
-		return x.FieldSerial
-	}
-	return 0
-}
-
-func (x *Shadow) GetFields() []*ShadowField {
-	if x != nil {
-		return x.Fields
-	}
-	return nil
-}
-
-func (x *Shadow) GetPartial() bool {
-	if x != nil {
-		return x.Partial
-	}
-	return false
-}
-
-func (x *Shadow) GetRules() string {
-	if x != nil {
-		return x.Rules
-	}
-	return ""
-}
-
-func (x *Shadow) GetSources() []*Shadow_Source {
-	if x != nil {
-		return x.Sources
-	}
-	return nil
-}
-
-func (x *Shadow) GetFollowed() []byte {
-	if x != nil {
-		return x.Followed
-	}
-	return nil
-}
-
-func (x *Shadow) GetFollowedSystem() string {
-	if x != nil {
-		return x.FollowedSystem
-	}
-	return ""
-}
-
-// ShadowField is the last synced state of one field.
-type ShadowField struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	Name     string                 `protobuf:"bytes,1,opt,name=name" json:"name,omitempty"`
-	Observed string                 `protobuf:"bytes,2,opt,name=observed" json:"observed,omitempty"` // a shadow.Values; empty if the field was never compared
-	// The version that observed represents. It is not a message, which would cost an allocation.
-	Source        uint32              `protobuf:"varint,3,opt,name=source" json:"source,omitempty"` // position in Shadow.sources, counted from 1; 0 for none
-	Seq           uint64              `protobuf:"varint,4,opt,name=seq" json:"seq,omitempty"`
-	Stamp         uint64              `protobuf:"fixed64,5,opt,name=stamp" json:"stamp,omitempty"`
-	OriginOffset  uint64              `protobuf:"varint,6,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
-	WroteMillis   int64               `protobuf:"varint,7,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"` // when the agent's write produced observed, on the system's clock
-	Details       *ShadowFieldDetails `protobuf:"bytes,8,opt,name=details" json:"details,omitempty"`                             // absent if empty
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ShadowField) Reset() {
-	*x = ShadowField{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ShadowField) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ShadowField) ProtoMessage() {}
-
-func (x *ShadowField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ShadowField.ProtoReflect.Descriptor instead.
-func (*ShadowField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *ShadowField) GetName() string {
-	if x != nil {
-		return x.Name
-	}
-	return ""
-}
-
-func (x *ShadowField) GetObserved() string {
-	if x != nil {
-		return x.Observed
-	}
-	return ""
-}
-
-func (x *ShadowField) GetSource() uint32 {
-	if x != nil {
-		return x.Source
-	}
-	return 0
-}
-
-func (x *ShadowField) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *ShadowField) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *ShadowField) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
-func (x *ShadowField) GetWroteMillis() int64 {
-	if x != nil {
-		return x.WroteMillis
-	}
-	return 0
-}
-
-func (x *ShadowField) GetDetails() *ShadowFieldDetails {
-	if x != nil {
-		return x.Details
-	}
-	return nil
-}
-
 // ShadowFieldDetails is the state that few fields have. Generated code spends time on every field of a
 // message, even an unset one.
 type ShadowFieldDetails struct {
@@ -1564,7 +1134,7 @@ type ShadowFieldDetails struct {
 
 func (x *ShadowFieldDetails) Reset() {
 	*x = ShadowFieldDetails{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1576,7 +1146,7 @@ func (x *ShadowFieldDetails) String() string {
 func (*ShadowFieldDetails) ProtoMessage() {}
 
 func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1589,7 +1159,7 @@ func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowFieldDetails.ProtoReflect.Descriptor instead.
 func (*ShadowFieldDetails) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ShadowFieldDetails) GetEchoWritten() string {
@@ -1669,7 +1239,7 @@ type OverwrittenValue struct {
 
 func (x *OverwrittenValue) Reset() {
 	*x = OverwrittenValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1681,7 +1251,7 @@ func (x *OverwrittenValue) String() string {
 func (*OverwrittenValue) ProtoMessage() {}
 
 func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1694,7 +1264,7 @@ func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwrittenValue.ProtoReflect.Descriptor instead.
 func (*OverwrittenValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *OverwrittenValue) GetReason() string {
@@ -1745,7 +1315,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1327,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +1340,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1807,7 +1377,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1819,7 +1389,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1832,7 +1402,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1874,7 +1444,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1886,7 +1456,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1899,7 +1469,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1930,7 +1500,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1942,7 +1512,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1955,7 +1525,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -2003,7 +1573,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +1585,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +1598,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -2097,7 +1667,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +1679,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +1692,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -2142,7 +1712,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2154,7 +1724,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2167,7 +1737,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -2187,7 +1757,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2199,7 +1769,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2212,7 +1782,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -2234,7 +1804,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +1816,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +1829,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -2289,14 +1859,15 @@ type JournalLines struct {
 	Templates []*JournalTemplate     `protobuf:"bytes,1,rep,name=templates" json:"templates,omitempty"`
 	// Seven numbers for each line: the positions of its record and its template, the seqs of its op
 	// and its base, the op's stamp and uncertainty in milliseconds, and the write concerned.
-	Numbers       []uint64 `protobuf:"varint,2,rep,packed,name=numbers" json:"numbers,omitempty"`
+	// Each is the difference from the previous line, as a zigzag varint.
+	Numbers       []byte `protobuf:"bytes,2,opt,name=numbers" json:"numbers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2308,7 +1879,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2321,7 +1892,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -2331,7 +1902,7 @@ func (x *JournalLines) GetTemplates() []*JournalTemplate {
 	return nil
 }
 
-func (x *JournalLines) GetNumbers() []uint64 {
+func (x *JournalLines) GetNumbers() []byte {
 	if x != nil {
 		return x.Numbers
 	}
@@ -2349,7 +1920,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2361,7 +1932,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2374,7 +1945,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -2402,7 +1973,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2414,7 +1985,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,7 +1998,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2457,7 +2028,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2040,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2053,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2532,7 +2103,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2115,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2128,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2647,7 +2218,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2230,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2243,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2744,7 +2315,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2327,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2340,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2796,7 +2367,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2808,7 +2379,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2821,7 +2392,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2842,7 +2413,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +2425,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +2438,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{38}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2900,7 +2471,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2912,7 +2483,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[39]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2925,7 +2496,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{39}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2990,7 +2561,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3002,7 +2573,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[40]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3015,7 +2586,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{40}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -3057,7 +2628,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +2640,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[41]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3106,291 +2677,6 @@ func (x *Usage_Site) GetDroppingAt() int64 {
 	return 0
 }
 
-type Record_Copy struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system" json:"system,omitempty"`
-	Shadow        []byte                 `protobuf:"bytes,2,opt,name=shadow" json:"shadow,omitempty"` // a Shadow; empty if that is so large that it has a row of its own
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Record_Copy) Reset() {
-	*x = Record_Copy{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Record_Copy) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Record_Copy) ProtoMessage() {}
-
-func (x *Record_Copy) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[42]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Record_Copy.ProtoReflect.Descriptor instead.
-func (*Record_Copy) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{6, 0}
-}
-
-func (x *Record_Copy) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *Record_Copy) GetShadow() []byte {
-	if x != nil {
-		return x.Shadow
-	}
-	return nil
-}
-
-// Source is what the registers of one change usually have in common.
-type RecordRegisters_Source struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
-	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
-	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
-	PactVersion   uint32                 `protobuf:"varint,4,opt,name=pact_version,json=pactVersion" json:"pact_version,omitempty"`
-	Binding       uint32                 `protobuf:"varint,5,opt,name=binding" json:"binding,omitempty"`
-	EvidenceClass uint32                 `protobuf:"varint,6,opt,name=evidence_class,json=evidenceClass" json:"evidence_class,omitempty"`
-	UncertaintyMs uint32                 `protobuf:"varint,7,opt,name=uncertainty_ms,json=uncertaintyMs" json:"uncertainty_ms,omitempty"`
-	Stamp         uint64                 `protobuf:"fixed64,8,opt,name=stamp" json:"stamp,omitempty"`
-	OriginEpoch   uint64                 `protobuf:"fixed64,9,opt,name=origin_epoch,json=originEpoch" json:"origin_epoch,omitempty"`
-	Batch         uint64                 `protobuf:"varint,10,opt,name=batch" json:"batch,omitempty"` // the number of the StoredBatch
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecordRegisters_Source) Reset() {
-	*x = RecordRegisters_Source{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecordRegisters_Source) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecordRegisters_Source) ProtoMessage() {}
-
-func (x *RecordRegisters_Source) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[43]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecordRegisters_Source.ProtoReflect.Descriptor instead.
-func (*RecordRegisters_Source) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7, 0}
-}
-
-func (x *RecordRegisters_Source) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *RecordRegisters_Source) GetAgent() string {
-	if x != nil {
-		return x.Agent
-	}
-	return ""
-}
-
-func (x *RecordRegisters_Source) GetIncarnation() uint64 {
-	if x != nil {
-		return x.Incarnation
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetPactVersion() uint32 {
-	if x != nil {
-		return x.PactVersion
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetBinding() uint32 {
-	if x != nil {
-		return x.Binding
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetEvidenceClass() uint32 {
-	if x != nil {
-		return x.EvidenceClass
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetUncertaintyMs() uint32 {
-	if x != nil {
-		return x.UncertaintyMs
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetStamp() uint64 {
-	if x != nil {
-		return x.Stamp
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetOriginEpoch() uint64 {
-	if x != nil {
-		return x.OriginEpoch
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Source) GetBatch() uint64 {
-	if x != nil {
-		return x.Batch
-	}
-	return 0
-}
-
-type RecordRegisters_Register struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"`
-	Source        uint32                 `protobuf:"varint,2,opt,name=source" json:"source,omitempty"` // index in sources
-	Seq           uint64                 `protobuf:"varint,3,opt,name=seq" json:"seq,omitempty"`
-	OriginOffset  uint64                 `protobuf:"varint,4,opt,name=origin_offset,json=originOffset" json:"origin_offset,omitempty"`
-	Digest        []byte                 `protobuf:"bytes,5,opt,name=digest" json:"digest,omitempty"`
-	Envelope      []byte                 `protobuf:"bytes,6,opt,name=envelope" json:"envelope,omitempty"` // only its header if it is opened; empty if the value is too large for the row
-	Opened        []byte                 `protobuf:"bytes,7,opt,name=opened" json:"opened,omitempty"`
-	EnvelopeBytes uint32                 `protobuf:"varint,8,opt,name=envelope_bytes,json=envelopeBytes" json:"envelope_bytes,omitempty"` // set if it is opened
-	Base          *v1.Base               `protobuf:"bytes,9,opt,name=base" json:"base,omitempty"`
-	Position      uint64                 `protobuf:"varint,10,opt,name=position" json:"position,omitempty"` // in the outbox, if the op awaits its Echo; otherwise 0
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RecordRegisters_Register) Reset() {
-	*x = RecordRegisters_Register{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RecordRegisters_Register) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RecordRegisters_Register) ProtoMessage() {}
-
-func (x *RecordRegisters_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[44]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RecordRegisters_Register.ProtoReflect.Descriptor instead.
-func (*RecordRegisters_Register) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{7, 1}
-}
-
-func (x *RecordRegisters_Register) GetField() string {
-	if x != nil {
-		return x.Field
-	}
-	return ""
-}
-
-func (x *RecordRegisters_Register) GetSource() uint32 {
-	if x != nil {
-		return x.Source
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Register) GetSeq() uint64 {
-	if x != nil {
-		return x.Seq
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Register) GetOriginOffset() uint64 {
-	if x != nil {
-		return x.OriginOffset
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Register) GetDigest() []byte {
-	if x != nil {
-		return x.Digest
-	}
-	return nil
-}
-
-func (x *RecordRegisters_Register) GetEnvelope() []byte {
-	if x != nil {
-		return x.Envelope
-	}
-	return nil
-}
-
-func (x *RecordRegisters_Register) GetOpened() []byte {
-	if x != nil {
-		return x.Opened
-	}
-	return nil
-}
-
-func (x *RecordRegisters_Register) GetEnvelopeBytes() uint32 {
-	if x != nil {
-		return x.EnvelopeBytes
-	}
-	return 0
-}
-
-func (x *RecordRegisters_Register) GetBase() *v1.Base {
-	if x != nil {
-		return x.Base
-	}
-	return nil
-}
-
-func (x *RecordRegisters_Register) GetPosition() uint64 {
-	if x != nil {
-		return x.Position
-	}
-	return 0
-}
-
 // Exception holds what few entries have.
 type OutboxPage_Exception struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3403,7 +2689,7 @@ type OutboxPage_Exception struct {
 
 func (x *OutboxPage_Exception) Reset() {
 	*x = OutboxPage_Exception{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3415,7 +2701,7 @@ func (x *OutboxPage_Exception) String() string {
 func (*OutboxPage_Exception) ProtoMessage() {}
 
 func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[45]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3428,7 +2714,7 @@ func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage_Exception.ProtoReflect.Descriptor instead.
 func (*OutboxPage_Exception) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16, 0}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14, 0}
 }
 
 func (x *OutboxPage_Exception) GetIndex() uint32 {
@@ -3452,80 +2738,11 @@ func (x *OutboxPage_Exception) GetRebase() *Base {
 	return nil
 }
 
-// Source is the author of a version and the epoch of its origin.
-type Shadow_Source struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Site          string                 `protobuf:"bytes,1,opt,name=site" json:"site,omitempty"`
-	Agent         string                 `protobuf:"bytes,2,opt,name=agent" json:"agent,omitempty"`
-	Incarnation   uint64                 `protobuf:"varint,3,opt,name=incarnation" json:"incarnation,omitempty"`
-	Epoch         uint64                 `protobuf:"fixed64,4,opt,name=epoch" json:"epoch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Shadow_Source) Reset() {
-	*x = Shadow_Source{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[46]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Shadow_Source) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Shadow_Source) ProtoMessage() {}
-
-func (x *Shadow_Source) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[46]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Shadow_Source.ProtoReflect.Descriptor instead.
-func (*Shadow_Source) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17, 0}
-}
-
-func (x *Shadow_Source) GetSite() string {
-	if x != nil {
-		return x.Site
-	}
-	return ""
-}
-
-func (x *Shadow_Source) GetAgent() string {
-	if x != nil {
-		return x.Agent
-	}
-	return ""
-}
-
-func (x *Shadow_Source) GetIncarnation() uint64 {
-	if x != nil {
-		return x.Incarnation
-	}
-	return 0
-}
-
-func (x *Shadow_Source) GetEpoch() uint64 {
-	if x != nil {
-		return x.Epoch
-	}
-	return 0
-}
-
 var File_entente_agent_v1_store_proto protoreflect.FileDescriptor
 
 const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\n" +
-	"\x1centente/agent/v1/store.proto\x12\x10entente.agent.v1\x1a\x1dentente/agent/v1/common.proto\x1a\x1centente/batch/v1/batch.proto\"\xe3\x04\n" +
+	"\x1centente/agent/v1/store.proto\x12\x10entente.agent.v1\x1a\x1dentente/agent/v1/common.proto\"\xe3\x04\n" +
 	"\x04Feed\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x12\n" +
@@ -3576,43 +2793,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x129\n" +
 	"\fprev_lineage\x18\x04 \x03(\v2\x16.entente.agent.v1.ForkR\vprevLineage\x12\x1a\n" +
 	"\baccepted\x18\x05 \x01(\x04R\baccepted\x12\x18\n" +
-	"\arefused\x18\x06 \x01(\x04R\arefused\"\x95\x01\n" +
-	"\x06Record\x12\x1c\n" +
-	"\tregisters\x18\x01 \x01(\fR\tregisters\x125\n" +
-	"\x06copies\x18\x02 \x03(\v2\x1d.entente.agent.v1.Record.CopyR\x06copies\x1a6\n" +
-	"\x04Copy\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
-	"\x06shadow\x18\x02 \x01(\fR\x06shadow\"\xc9\x06\n" +
-	"\x0fRecordRegisters\x12B\n" +
-	"\asources\x18\x01 \x03(\v2(.entente.agent.v1.RecordRegisters.SourceR\asources\x12H\n" +
-	"\tregisters\x18\x02 \x03(\v2*.entente.agent.v1.RecordRegisters.RegisterR\tregisters\x12\x18\n" +
-	"\apending\x18\x03 \x03(\x04R\apending\x12\x18\n" +
-	"\aspilled\x18\x04 \x01(\bR\aspilled\x12\x16\n" +
-	"\x06erased\x18\x05 \x01(\bR\x06erased\x1a\xae\x02\n" +
-	"\x06Source\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
-	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
-	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12!\n" +
-	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12\x18\n" +
-	"\abinding\x18\x05 \x01(\rR\abinding\x12%\n" +
-	"\x0eevidence_class\x18\x06 \x01(\rR\revidenceClass\x12%\n" +
-	"\x0euncertainty_ms\x18\a \x01(\rR\runcertaintyMs\x12\x14\n" +
-	"\x05stamp\x18\b \x01(\x06R\x05stamp\x12!\n" +
-	"\forigin_epoch\x18\t \x01(\x06R\voriginEpoch\x12\x14\n" +
-	"\x05batch\x18\n" +
-	" \x01(\x04R\x05batch\x1a\xaa\x02\n" +
-	"\bRegister\x12\x14\n" +
-	"\x05field\x18\x01 \x01(\tR\x05field\x12\x16\n" +
-	"\x06source\x18\x02 \x01(\rR\x06source\x12\x10\n" +
-	"\x03seq\x18\x03 \x01(\x04R\x03seq\x12#\n" +
-	"\rorigin_offset\x18\x04 \x01(\x04R\foriginOffset\x12\x16\n" +
-	"\x06digest\x18\x05 \x01(\fR\x06digest\x12\x1a\n" +
-	"\benvelope\x18\x06 \x01(\fR\benvelope\x12\x16\n" +
-	"\x06opened\x18\a \x01(\fR\x06opened\x12%\n" +
-	"\x0eenvelope_bytes\x18\b \x01(\rR\renvelopeBytes\x12*\n" +
-	"\x04base\x18\t \x01(\v2\x16.entente.batch.v1.BaseR\x04base\x12\x1a\n" +
-	"\bposition\x18\n" +
-	" \x01(\x04R\bposition\"'\n" +
+	"\arefused\x18\x06 \x01(\x04R\arefused\"'\n" +
 	"\vStoredBatch\x12\x18\n" +
 	"\achanges\x18\x01 \x01(\fR\achanges\"\xbc\x01\n" +
 	"\x04Echo\x123\n" +
@@ -3660,46 +2841,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\tException\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\rR\x05index\x12,\n" +
 	"\x05after\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\x05after\x12.\n" +
-	"\x06rebase\x18\x03 \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\"\xf1\x05\n" +
-	"\x06Shadow\x12\x1a\n" +
-	"\brevision\x18\x01 \x01(\tR\brevision\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\fR\x06record\x12\x10\n" +
-	"\x03key\x18\x03 \x01(\tR\x03key\x12\x16\n" +
-	"\x06number\x18\x04 \x01(\tR\x06number\x12\x1d\n" +
-	"\n" +
-	"history_id\x18\x05 \x01(\tR\thistoryId\x12%\n" +
-	"\x0eupdated_millis\x18\x06 \x01(\x03R\rupdatedMillis\x12%\n" +
-	"\x0ecreated_millis\x18\a \x01(\x03R\rcreatedMillis\x12\x1e\n" +
-	"\n" +
-	"generation\x18\b \x01(\x04R\n" +
-	"generation\x12\x14\n" +
-	"\x05state\x18\t \x01(\rR\x05state\x12\x16\n" +
-	"\x06exempt\x18\n" +
-	" \x01(\bR\x06exempt\x12!\n" +
-	"\fsplit_writes\x18\v \x01(\bR\vsplitWrites\x12\x18\n" +
-	"\abinding\x18\f \x01(\rR\abinding\x12\x1b\n" +
-	"\tkey_space\x18\r \x01(\tR\bkeySpace\x12!\n" +
-	"\ffield_serial\x18\x0e \x01(\x03R\vfieldSerial\x125\n" +
-	"\x06fields\x18\x0f \x03(\v2\x1d.entente.agent.v1.ShadowFieldR\x06fields\x12\x18\n" +
-	"\apartial\x18\x10 \x01(\bR\apartial\x12\x14\n" +
-	"\x05rules\x18\x12 \x01(\tR\x05rules\x129\n" +
-	"\asources\x18\x13 \x03(\v2\x1f.entente.agent.v1.Shadow.SourceR\asources\x12\x1a\n" +
-	"\bfollowed\x18\x1e \x01(\fR\bfollowed\x12'\n" +
-	"\x0ffollowed_system\x18\x1f \x01(\tR\x0efollowedSystem\x1aj\n" +
-	"\x06Source\x12\x12\n" +
-	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
-	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
-	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\x06R\x05epoch\"\x85\x02\n" +
-	"\vShadowField\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
-	"\bobserved\x18\x02 \x01(\tR\bobserved\x12\x16\n" +
-	"\x06source\x18\x03 \x01(\rR\x06source\x12\x10\n" +
-	"\x03seq\x18\x04 \x01(\x04R\x03seq\x12\x14\n" +
-	"\x05stamp\x18\x05 \x01(\x06R\x05stamp\x12#\n" +
-	"\rorigin_offset\x18\x06 \x01(\x04R\foriginOffset\x12!\n" +
-	"\fwrote_millis\x18\a \x01(\x03R\vwroteMillis\x12>\n" +
-	"\adetails\x18\b \x01(\v2$.entente.agent.v1.ShadowFieldDetailsR\adetails\"\xe6\x02\n" +
+	"\x06rebase\x18\x03 \x01(\v2\x16.entente.agent.v1.BaseR\x06rebase\"\xe6\x02\n" +
 	"\x12ShadowFieldDetails\x12!\n" +
 	"\fecho_written\x18\x01 \x01(\tR\vechoWritten\x12#\n" +
 	"\recho_observed\x18\x02 \x01(\tR\fechoObserved\x12<\n" +
@@ -3760,7 +2902,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\x05lines\x18\x03 \x01(\fR\x05lines\"i\n" +
 	"\fJournalLines\x12?\n" +
 	"\ttemplates\x18\x01 \x03(\v2!.entente.agent.v1.JournalTemplateR\ttemplates\x12\x18\n" +
-	"\anumbers\x18\x02 \x03(\x04R\anumbers\"D\n" +
+	"\anumbers\x18\x02 \x01(\fR\anumbers\"D\n" +
 	"\fJournalIndex\x12\x16\n" +
 	"\x06hashes\x18\x01 \x03(\aR\x06hashes\x12\x1c\n" +
 	"\tdistances\x18\x02 \x03(\x04R\tdistances\"?\n" +
@@ -3828,99 +2970,83 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_entente_agent_v1_store_proto_goTypes = []any{
-	(*Feed)(nil),                     // 0: entente.agent.v1.Feed
-	(*Buckets)(nil),                  // 1: entente.agent.v1.Buckets
-	(*Bucket)(nil),                   // 2: entente.agent.v1.Bucket
-	(*Usage)(nil),                    // 3: entente.agent.v1.Usage
-	(*Fork)(nil),                     // 4: entente.agent.v1.Fork
-	(*Reseed)(nil),                   // 5: entente.agent.v1.Reseed
-	(*Record)(nil),                   // 6: entente.agent.v1.Record
-	(*RecordRegisters)(nil),          // 7: entente.agent.v1.RecordRegisters
-	(*StoredBatch)(nil),              // 8: entente.agent.v1.StoredBatch
-	(*Echo)(nil),                     // 9: entente.agent.v1.Echo
-	(*KeyFields)(nil),                // 10: entente.agent.v1.KeyFields
-	(*HiddenScopes)(nil),             // 11: entente.agent.v1.HiddenScopes
-	(*DisclosureScan)(nil),           // 12: entente.agent.v1.DisclosureScan
-	(*KeyWait)(nil),                  // 13: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),            // 14: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),              // 15: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),               // 16: entente.agent.v1.OutboxPage
-	(*Shadow)(nil),                   // 17: entente.agent.v1.Shadow
-	(*ShadowField)(nil),              // 18: entente.agent.v1.ShadowField
-	(*ShadowFieldDetails)(nil),       // 19: entente.agent.v1.ShadowFieldDetails
-	(*OverwrittenValue)(nil),         // 20: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),               // 21: entente.agent.v1.Transition
-	(*Debounce)(nil),                 // 22: entente.agent.v1.Debounce
-	(*Link)(nil),                     // 23: entente.agent.v1.Link
-	(*LinkCount)(nil),                // 24: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),                // 25: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),                // 26: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),          // 27: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),           // 28: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),              // 29: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),             // 30: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),             // 31: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),              // 32: entente.agent.v1.JournalPart
-	(*JournalState)(nil),             // 33: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),          // 34: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),           // 35: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),            // 36: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),               // 37: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),              // 38: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                     // 39: entente.agent.v1.Undo
-	(*UndoItem)(nil),                 // 40: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),               // 41: entente.agent.v1.Usage.Site
-	(*Record_Copy)(nil),              // 42: entente.agent.v1.Record.Copy
-	(*RecordRegisters_Source)(nil),   // 43: entente.agent.v1.RecordRegisters.Source
-	(*RecordRegisters_Register)(nil), // 44: entente.agent.v1.RecordRegisters.Register
-	(*OutboxPage_Exception)(nil),     // 45: entente.agent.v1.OutboxPage.Exception
-	(*Shadow_Source)(nil),            // 46: entente.agent.v1.Shadow.Source
-	(*Position)(nil),                 // 47: entente.agent.v1.Position
-	(*OpID)(nil),                     // 48: entente.agent.v1.OpID
-	(*LocalValue)(nil),               // 49: entente.agent.v1.LocalValue
-	(*v1.Base)(nil),                  // 50: entente.batch.v1.Base
-	(*Base)(nil),                     // 51: entente.agent.v1.Base
+	(*Feed)(nil),                 // 0: entente.agent.v1.Feed
+	(*Buckets)(nil),              // 1: entente.agent.v1.Buckets
+	(*Bucket)(nil),               // 2: entente.agent.v1.Bucket
+	(*Usage)(nil),                // 3: entente.agent.v1.Usage
+	(*Fork)(nil),                 // 4: entente.agent.v1.Fork
+	(*Reseed)(nil),               // 5: entente.agent.v1.Reseed
+	(*StoredBatch)(nil),          // 6: entente.agent.v1.StoredBatch
+	(*Echo)(nil),                 // 7: entente.agent.v1.Echo
+	(*KeyFields)(nil),            // 8: entente.agent.v1.KeyFields
+	(*HiddenScopes)(nil),         // 9: entente.agent.v1.HiddenScopes
+	(*DisclosureScan)(nil),       // 10: entente.agent.v1.DisclosureScan
+	(*KeyWait)(nil),              // 11: entente.agent.v1.KeyWait
+	(*KeyWaitCounts)(nil),        // 12: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),          // 13: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),           // 14: entente.agent.v1.OutboxPage
+	(*ShadowFieldDetails)(nil),   // 15: entente.agent.v1.ShadowFieldDetails
+	(*OverwrittenValue)(nil),     // 16: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),           // 17: entente.agent.v1.Transition
+	(*Debounce)(nil),             // 18: entente.agent.v1.Debounce
+	(*Link)(nil),                 // 19: entente.agent.v1.Link
+	(*LinkCount)(nil),            // 20: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),            // 21: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),            // 22: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),      // 23: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),       // 24: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),          // 25: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),         // 26: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),         // 27: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),          // 28: entente.agent.v1.JournalPart
+	(*JournalState)(nil),         // 29: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),      // 30: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),       // 31: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),        // 32: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),           // 33: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),          // 34: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                 // 35: entente.agent.v1.Undo
+	(*UndoItem)(nil),             // 36: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),           // 37: entente.agent.v1.Usage.Site
+	(*OutboxPage_Exception)(nil), // 38: entente.agent.v1.OutboxPage.Exception
+	(*Position)(nil),             // 39: entente.agent.v1.Position
+	(*OpID)(nil),                 // 40: entente.agent.v1.OpID
+	(*LocalValue)(nil),           // 41: entente.agent.v1.LocalValue
+	(*Base)(nil),                 // 42: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	47, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	41, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	37, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
-	42, // 6: entente.agent.v1.Record.copies:type_name -> entente.agent.v1.Record.Copy
-	43, // 7: entente.agent.v1.RecordRegisters.sources:type_name -> entente.agent.v1.RecordRegisters.Source
-	44, // 8: entente.agent.v1.RecordRegisters.registers:type_name -> entente.agent.v1.RecordRegisters.Register
-	1,  // 9: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
-	3,  // 10: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
-	47, // 11: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
-	48, // 12: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	48, // 13: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	48, // 14: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
-	45, // 15: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
-	18, // 16: entente.agent.v1.Shadow.fields:type_name -> entente.agent.v1.ShadowField
-	46, // 17: entente.agent.v1.Shadow.sources:type_name -> entente.agent.v1.Shadow.Source
-	19, // 18: entente.agent.v1.ShadowField.details:type_name -> entente.agent.v1.ShadowFieldDetails
-	21, // 19: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
-	22, // 20: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	49, // 21: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	48, // 22: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	34, // 23: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	48, // 24: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	48, // 25: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	40, // 26: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	48, // 27: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	48, // 28: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	50, // 29: entente.agent.v1.RecordRegisters.Register.base:type_name -> entente.batch.v1.Base
-	48, // 30: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	51, // 31: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
-	32, // [32:32] is the sub-list for method output_type
-	32, // [32:32] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	1,  // 6: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
+	3,  // 7: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
+	39, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	40, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	40, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	40, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	38, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	17, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
+	18, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
+	41, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	30, // 17: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	40, // 18: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	40, // 19: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	36, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	40, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	40, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	40, // 23: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	42, // 24: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_store_proto_init() }
@@ -3935,7 +3061,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
