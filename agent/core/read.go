@@ -354,7 +354,7 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 	if replaced && e.Fault.Class == connectors.ClassNotFound {
 		return waits.EnqueueNow(t, e.System, waits.KeyItem(key))
 	}
-	return retry(t.Config.MaxRetryDelay())
+	return retry(0)
 }
 
 // holdUnread holds a record until a later read of it succeeds.

@@ -270,7 +270,7 @@ func HoldWriteNotFound(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if err != nil {
 		return err
 	}
-	return waits.BackOffMissing(t, e.System, intents.WorkItem(in), waits.WorkState{}, t.Config.MaxRetryDelay())
+	return waits.BackOffMissing(t, e.System, intents.WorkItem(in), waits.WorkState{Attempts: in.Attempts}, 0)
 }
 
 // AbsentSince returns the time of the last report if the members' systems all report that they lack key's

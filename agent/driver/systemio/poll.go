@@ -173,6 +173,10 @@ type progress struct {
 	changedAt   time.Time // when a listing last reported a change
 	listedAt    time.Time // when the last listing began
 	failedAt    time.Time // when polls began to fail
+	// witnessed is the cursor after the last listing that had records. If they were hidden since, the empty
+	// listings may have passed changes, and the next one starts there again.
+	witnessed connectors.Cursor
+	hidden    bool
 }
 
 // Run polls until ctx ends, and then returns nil. It returns an error only if a
@@ -193,6 +197,9 @@ func (l *Poller) Run(ctx context.Context) error {
 		}
 		if _, ok := errors.AsType[rewrittenError](err); ok {
 			l.rewritten.Store(true)
+		}
+		if _, ok := errors.AsType[hiddenError](err); ok {
+			p.hidden = true
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -253,6 +260,11 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	cursor, err := l.config.Cursors.Cursor(l.config.System)
 	if err != nil {
 		return err
+	}
+	if p.witnessed == nil {
+		p.witnessed = cursor
+	} else if p.hidden {
+		cursor = p.witnessed
 	}
 	if l.relist.Load() {
 		l.relisting.Store(true)
@@ -318,7 +330,10 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 		p.changedAt = l.config.Now()
 		l.recent.add(page.Items)
 	}
-	p.rescan, p.fullListing, p.more = false, p.fullListing && page.More, page.More
+	if len(page.Items) > 0 || p.more {
+		p.witnessed = page.Next
+	}
+	p.rescan, p.hidden, p.fullListing, p.more = false, false, p.fullListing && page.More, page.More
 	return l.ack(ctx, page.Next)
 }
 
@@ -398,11 +413,15 @@ func (l *Poller) poll(ctx context.Context, q *connectors.Query) (connectors.Page
 func (l *Poller) changes(ctx context.Context, q connectors.Query, limit *BatchLimit) (connectors.Page, error) {
 	listing := l.config.Listed.beginListing()
 	polling := !q.ListsPast() // a slow page of the past does not show that the system is down
+	doubted := false
 	if polling {
 		l.config.Reach.Begin()
-		l.health.begin()
+		doubted = l.health.begin()
 	}
 	page, err := l.fetchPage(ctx, recording.Source(l.config.Connector).Changes, q, limit)
+	if err == nil && doubted && len(page.Items) == 0 {
+		err = l.checkAccess(ctx)
+	}
 	if polling {
 		l.config.Reach.End(cmp.Or(ctx.Err(), err))
 		l.health.end(err)

@@ -34,22 +34,29 @@ type health struct {
 	started, finished uint64            // numbers of polls
 	failure           *connectors.Error // of the last poll, unless that was a rate limit or an expired cursor
 	interrupted       bool              // see takeRecovery
+	// doubted, unless it is 0, is the first poll that must also check the access. Later ones do until that passes.
+	doubted uint64
 	// writeFailed is when the system was last unavailable for a write, and writeWorked whether one has worked since.
 	writeFailed, probed time.Time
 	writeWorked         bool
 	changed             chan struct{} // closed when a poll finishes; nil unless a caller waits
 }
 
-func (h *health) begin() {
+// begin reports whether the poll must check the access.
+func (h *health) begin() (doubted bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.started++
+	return h.doubted != 0
 }
 
 func (h *health) end(err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.finished, h.failure = h.started, nil
+	if err == nil && h.finished >= h.doubted {
+		h.doubted = 0
+	}
 	if e, ok := errors.AsType[*connectors.Error](err); ok && e.Class != connectors.ClassThrottled && e.Class != connectors.ClassCursorExpired {
 		h.failure, h.interrupted = e, true
 	}
@@ -106,8 +113,9 @@ func (l *Poller) Outage(ctx context.Context, probe bool) *connectors.Error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxProbeWait)
 	defer cancel()
+	h.doubted = h.started + 1
 	l.PollNow()
-	for next := h.started + 1; h.finished < next && h.failure == nil && ctx.Err() == nil; {
+	for next := h.doubted; h.finished < next && h.failure == nil && ctx.Err() == nil; {
 		if h.changed == nil {
 			h.changed = make(chan struct{})
 		}
@@ -120,6 +128,28 @@ func (l *Poller) Outage(ctx context.Context, probe bool) *connectors.Error {
 		h.mu.Lock()
 	}
 	return h.failure
+}
+
+// A hiddenError is the failure of a poll that the system has answered, but that could list no record.
+type hiddenError struct{ error }
+
+func (e hiddenError) Unwrap() error { return e.error }
+
+// checkAccess returns a hiddenError if the account sees no record at all, and fails the connector's check. Some systems,
+// such as Jira Cloud, answer an account that has lost its permission as if the project were empty.
+func (l *Poller) checkAccess(ctx context.Context) error {
+	checker, ok := l.config.Connector.(connectors.Checker)
+	if !ok || l.config.Shadows != nil { // a database refuses the query
+		return nil
+	}
+	page, err := l.config.Connector.Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
+	if err != nil || page.More || len(page.Items) > 0 {
+		return err
+	}
+	if err := checker.Check(ctx); err != nil {
+		return hiddenError{err}
+	}
+	return nil
 }
 
 // ExcuseByOutage turns a missing record or a missing permission into ClassUnavailable, if outage is not nil.

@@ -37,13 +37,7 @@ func TestMissingRecordDuringOutage(t *testing.T) {
 				t.Fatal(err)
 			}
 			synctest.Wait()
-			var got connectors.Class
-			for _, e := range d.received() {
-				if failed, ok := e.(event.ReadFailed); ok {
-					got = failed.Fault.Class
-				}
-			}
-			if got != want {
+			if got := lastFailedRead(d); got != want {
 				t.Errorf("the read failed with %q, want %q", got, want)
 			}
 		}
@@ -167,4 +161,84 @@ func TestOneRecordDoesNotFailItsBatch(t *testing.T) {
 			t.Errorf("%v: %d reads failed in %d calls", &c.err, failed, d.calls)
 		}
 	}
+}
+
+// project is a system that looks empty while the account lacks its permission. Its cursor is the time of the poll.
+type project struct {
+	*fake
+	hidden, empty atomic.Bool
+}
+
+func (p *project) Scan(context.Context, connectors.Query) (page connectors.Page, _ error) {
+	if !p.hidden.Load() && !p.empty.Load() {
+		page.Items = []connectors.Item{{Key: "8"}}
+	}
+	return page, nil
+}
+
+func (p *project) Check(context.Context) error {
+	if p.hidden.Load() {
+		return &connectors.Error{Class: connectors.ClassDenied, Message: "the account may not browse the project"}
+	}
+	return nil
+}
+
+func TestLostPermissionIsOneOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		p := &project{fake: &fake{
+			changes: func(cursor string) (page connectors.Page, _ error) {
+				if page.Next = connectors.Cursor(time.Since(began).String()); cursor == "" {
+					page.Items = []connectors.Item{{Key: "7"}, {Key: "8"}}
+				}
+				return page, nil
+			},
+			read: func(context.Context) (connectors.Record, error) {
+				return connectors.Record{}, &connectors.Error{Class: connectors.ClassNotFound}
+			},
+		}}
+		l := systemio.NewPoller(systemio.PollerConfig{System: "tracker", Connector: p, Engine: p, Cursors: p, Now: time.Now})
+		go func() { _ = l.Run(t.Context()) }() // no step fails
+		wantRead := func(want connectors.Class) {
+			t.Helper()
+			synctest.Wait()
+			if err := l.Read(t.Context(), effect.Read{Key: "7", Expected: true})(); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if got := lastFailedRead(p.fake); got != want {
+				t.Errorf("the read failed with %q, want %q", got, want)
+			}
+		}
+		wantRead(connectors.ClassNotFound) // another record is visible
+		p.empty.Store(true)
+		wantRead(connectors.ClassNotFound) // it was the last one
+
+		p.hidden.Store(true)
+		time.Sleep(time.Minute)
+		wantRead(connectors.ClassUnavailable)
+		time.Sleep(21 * time.Second)
+		if e := l.ListFailure(); e == nil || e.Message != "the account may not browse the project" {
+			t.Errorf("the polls fail with %v", e)
+		}
+		p.hidden.Store(false)
+		before := len(p.calls())
+		time.Sleep(systemio.PollDefault)
+		if recoveries, _ := listed(p.fake); recoveries != 1 || l.ListFailure() != nil {
+			t.Errorf("%d recoveries one poll after the outage; the polls fail with %v", recoveries, l.ListFailure())
+		}
+		if from := p.calls()[before]; from != "0s" {
+			t.Errorf("the poll after the outage starts at %s, and misses the changes that were hidden", from)
+		}
+	})
+}
+
+// lastFailedRead returns the class of the last read that has failed.
+func lastFailedRead(d *fake) (class connectors.Class) {
+	for _, e := range d.received() {
+		if failed, ok := e.(event.ReadFailed); ok {
+			class = failed.Fault.Class
+		}
+	}
+	return class
 }

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -13,10 +14,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt"
 )
 
-// maxBounceTime is how soon a 503 must arrive to count as a rejection. Some proxies also use that status when
+// maxBounceTime is how soon a server error must arrive to count as a rejection. Some proxies also send one when
 // they give up waiting for a request that the system is still working on.
 const maxBounceTime = 3 * time.Second
 
@@ -24,24 +26,23 @@ const maxBounceTime = 3 * time.Second
 // whole. took is the duration of the writes, and calls describes their requests.
 func (l *Writer) faultsOf(ctx context.Context, batch []*effect.Write, results []connectors.WriteResult, took time.Duration, calls string) []*model.Fault {
 	faults := make([]*model.Fault, len(results))
-	prompt := took < maxBounceTime && allUnavailable(calls)
 	failed, probe := false, false
 	for i := range results {
 		f := model.FaultOf(results[i].Err)
 		if faults[i] = f; f == nil {
 			continue
 		}
-		f.Bounced = prompt && f.Class == connectors.ClassAmbiguous && f.Status == http.StatusServiceUnavailable
+		f.Bounced = took < maxBounceTime && mayHaveBounced(f, calls)
 		failed = true
-		probe = probe || f.Bounced && f.RetryAfter == 0 || f.Class == connectors.ClassNotFound && batch[i].Write.Kind != connectors.WriteDelete
+		probe = probe || f.Bounced && !asksForRetry(f) || f.Class == connectors.ClassNotFound && batch[i].Write.Kind != connectors.WriteDelete
 	}
 	var outage *connectors.Error
 	if failed && l.config.Outage != nil {
 		outage = l.config.Outage(ctx, probe)
 	}
 	for _, f := range faults {
-		if ExcuseByOutage(f, outage); f != nil && f.Bounced {
-			f.Bounced = f.RetryAfter > 0 || outage != nil && outage.Status == http.StatusServiceUnavailable
+		if ExcuseByOutage(f, outage); f != nil && f.Bounced { // the polls must get the same answer
+			f.Bounced = asksForRetry(f) || outage != nil && outage.Status == f.Status && isHTMLPage(outage.Message) == isHTMLPage(f.Message)
 		}
 	}
 	return faults
@@ -61,11 +62,25 @@ func (l *Writer) wouldBeAmbiguous(ctx context.Context, w *connectors.Write) bool
 	return isNetwork || e.Status == http.StatusBadGateway || e.Status == http.StatusGatewayTimeout
 }
 
-// allUnavailable reports whether every request in the text of a connectors.CallLog was answered with 503. A write
-// may take several, and an earlier one may have taken effect.
-func allUnavailable(calls string) bool {
-	return calls != "" && strings.Count(calls, " -> ") == strings.Count(calls, " -> 503 ")
+// mayHaveBounced reports whether an ambiguous write got an answer that a system gives to every request while it is down:
+// 500, 503 or a login page. calls is the text of its connectors.CallLog. A write may take several requests, and an
+// earlier one may have taken effect.
+func mayHaveBounced(f *model.Fault, calls string) bool {
+	requests := strings.Count(calls, " -> ")
+	switch {
+	case f.Class != connectors.ClassAmbiguous || requests == 0:
+		return false
+	case f.Status == http.StatusInternalServerError, f.Status == http.StatusServiceUnavailable:
+		return requests == strings.Count(calls, " -> "+strconv.Itoa(f.Status)+" ")
+	}
+	return requests == 1 && isHTMLPage(f.Message)
 }
+
+func asksForRetry(f *model.Fault) bool {
+	return f.Status == http.StatusServiceUnavailable && f.RetryAfter > 0
+}
+
+func isHTMLPage(message string) bool { return strings.Contains(message, httpx.HTMLProblem) }
 
 // maxSuspects limits the records that suspects remembers.
 const maxSuspects = 10_000

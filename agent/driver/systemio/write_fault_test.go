@@ -14,22 +14,32 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/systemio"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt"
 )
 
 func TestFaultsDuringOutage(t *testing.T) {
 	unavailable, notFound := &connectors.Error{Class: connectors.ClassAmbiguous, Status: 503}, &connectors.Error{Class: connectors.ClassNotFound, Status: 404}
+	crashed := &connectors.Error{Class: connectors.ClassAmbiguous, Status: 500}
+	login := &connectors.Error{Class: connectors.ClassAmbiguous, Status: 200, Message: httpx.HTMLProblem}
+	broken := &connectors.Error{Class: connectors.ClassAmbiguous, Status: 200, Message: "the JSON is incomplete or invalid"}
 	for name, c := range map[string]struct {
 		err, outage *connectors.Error
 		responses   []string
 		class       connectors.Class
 		bounced     bool
 	}{
-		"503 for everything":   {unavailable, unavailable, []string{"503 Service Unavailable"}, connectors.ClassAmbiguous, true},
-		"503 for this write":   {unavailable, nil, []string{"503 Service Unavailable"}, connectors.ClassAmbiguous, false},
-		"503 for its 2nd call": {unavailable, unavailable, []string{"201 Created", "503 Service Unavailable"}, connectors.ClassAmbiguous, false},
-		"404 for everything":   {notFound, notFound, nil, connectors.ClassUnavailable, false},
-		"404 for this write":   {notFound, nil, nil, connectors.ClassNotFound, false},
+		"503 for everything":            {unavailable, unavailable, []string{"503 Service Unavailable"}, connectors.ClassAmbiguous, true},
+		"503 for this write":            {unavailable, nil, []string{"503 Service Unavailable"}, connectors.ClassAmbiguous, false},
+		"503 for its 2nd call":          {unavailable, unavailable, []string{"201 Created", "503 Service Unavailable"}, connectors.ClassAmbiguous, false},
+		"500 for everything":            {crashed, crashed, []string{"500 Internal Server Error"}, connectors.ClassAmbiguous, true},
+		"500 for this write":            {crashed, nil, []string{"500 Internal Server Error"}, connectors.ClassAmbiguous, false},
+		"500 after a 503":               {crashed, unavailable, []string{"500 Internal Server Error"}, connectors.ClassAmbiguous, false},
+		"a login page for everything":   {login, login, []string{"200 OK"}, connectors.ClassAmbiguous, true},
+		"a login page for its 2nd call": {login, login, []string{"200 OK", "200 OK"}, connectors.ClassAmbiguous, false},
+		"broken JSON for everything":    {broken, broken, []string{"200 OK"}, connectors.ClassAmbiguous, false},
+		"404 for everything":            {notFound, notFound, nil, connectors.ClassUnavailable, false},
+		"404 for this write":            {notFound, nil, nil, connectors.ClassNotFound, false},
 	} {
 		d := &fakeTarget{write: func(ctx context.Context) (connectors.Receipt, error) {
 			for _, response := range c.responses {

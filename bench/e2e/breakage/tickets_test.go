@@ -52,6 +52,9 @@ func ticketBreakages() []breakage {
 		}),
 		want: symptom{code: "system.invalid", cause: "does not exist for the field"},
 	}, {
+		name: "Jira Browse permission lost, searches empty", systems: jira, inflict: intercept(hideProject),
+		want: symptom{code: "system.invalid", cause: "Browse projects"},
+	}, {
 		name: "Jira down", systems: jira,
 		inflict: func(s *scene) func() {
 			must(s, s.simulator().server.Close())
@@ -148,6 +151,19 @@ func ticketBreakages() []breakage {
 		inflict: intercept(refuse(http.MethodPost, "/graphql", http.StatusOK, `{"errors":[{"type":"RATE_LIMITED","message":"API rate limit exceeded for user ID 7."}]}`)),
 		want:    symptom{code: "system.throttled", cause: "exceeded for user ID 7"},
 	}}
+}
+
+// hideProject answers as Jira Cloud's current search does for a project that the account may not browse.
+func hideProject(w http.ResponseWriter, r *http.Request) bool {
+	switch path := r.URL.Path; {
+	case strings.Contains(path, "/search"):
+		return refuse(r.Method, "", http.StatusOK, `{"issues":[],"isLast":true}`)(w, r)
+	case strings.HasSuffix(path, "/bulkfetch"):
+		return refuse(r.Method, "", http.StatusOK, `{"issues":[],"issueErrors":[]}`)(w, r)
+	case strings.Contains(path, "/issue"), strings.Contains(path, "/project"):
+		return refuse(r.Method, "", http.StatusNotFound, `{"errorMessages":["It does not exist or you do not have permission to see it."]}`)(w, r)
+	}
+	return false
 }
 
 func simulatedPair(near, far string) func(*scene) (system, system) {

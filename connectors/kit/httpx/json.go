@@ -38,7 +38,10 @@ func DecodeJSON(b []byte, out any) error {
 	return nil
 }
 
-var errHTML = errors.New("the response is an HTML page instead of JSON (probably from a proxy or a login page)")
+// HTMLProblem is a part of the message of every error that a successful response with an HTML page causes.
+const HTMLProblem = "the response is an HTML page instead of JSON (probably from a proxy or a login page)"
+
+var errHTML = errors.New(HTMLProblem)
 
 // trimBOM removes byte order marks, as RFC 8259, section 8.1, allows. PHP prints one for each source
 // file that was saved with it.
