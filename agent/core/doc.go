@@ -21,7 +21,7 @@
 //	Read             Observed or ReadFailed
 //	Write            Written
 //	Find             Found
-//	List             JobListed
+//	List             ScanListed
 //	Inspect          Inspected
 //	ReadAttachment   AttachmentRead
 //	FetchAttachment  AttachmentFetched
@@ -80,7 +80,7 @@
 //	lifecycle  creates, deletes, scope, restrictions, and systems restored from backup
 //	erasure    erased records, their local copies, and the purge of the store
 //	pipeline   the order of all stages for one record that was read
-//	scan       backfills, sweeps, dry runs and pauses
+//	scan       scans (jobs and checks), dry runs and pauses
 //	feed       handshake, feed, acknowledgments, lease and reseed
 //	operator   the operator's commands
 //

@@ -114,7 +114,7 @@ func TestNewTicketsSyncButBackfillOfAnImportWaits(t *testing.T) {
 		globex.wantHoldCodes()
 		acme.wantHoldCodes()
 
-		acme.startJob(model.JobBackfill, nil)
+		acme.startJob(model.Backfill, nil)
 		w.settle()
 		acme.wantJobCounts(pipeline.Counts{Shared: 2, Unchanged: 2})
 		acme.createTicket("new")

@@ -124,7 +124,7 @@ func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
 		}
 		return err
 	})
-	globex.startJob(model.JobRebind, nil)
+	globex.startJob(model.Rebind, nil)
 	w.runUntilIdle()
 	globex.wantTitlesIn(globex.sys, "b")
 }
@@ -181,7 +181,7 @@ func TestRoutedRecordStaysInItsProject(t *testing.T) {
 	globex.wantVerified()
 
 	globex.bindProjects(all, "") // the records of a removed route are not copied either
-	globex.startJob(model.JobRebind, nil)
+	globex.startJob(model.Rebind, nil)
 	w.runUntilIdle()
 	globex.wantTitlesIn(all["desk"], "a")
 }

@@ -16,10 +16,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) job() (j scan.Job) {
-	s.view(func(tx store.Tx) (err error) { j, _, err = scan.GetJob(tx, "desk"); return err })
-	return j
+func (s *site) scan(slot model.ScanSlot) (state scan.Scan) {
+	s.view(func(tx store.Tx) (err error) { state, _, err = scan.Get(tx, "desk", slot); return err })
+	return state
 }
+
+func (s *site) job() scan.Scan { return s.scan(model.JobSlot) }
 
 // runCommand passes an operator's command to the core and returns its result.
 func (s *site) runCommand(ev event.Event) effect.CommandResult {
@@ -33,9 +35,9 @@ func (s *site) runCommand(ev event.Event) effect.CommandResult {
 	return effect.CommandResult{}
 }
 
-func (s *site) startJob(kind model.JobKind, change func(*event.StartJobCommand)) {
+func (s *site) startJob(kind model.ScanKind, change func(*event.StartScanCommand)) {
 	s.w.t.Helper()
-	e := event.StartJobCommand{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
+	e := event.StartScanCommand{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
 	if change != nil {
 		change(&e)
 	}
@@ -47,7 +49,7 @@ func (s *site) startJob(kind model.JobKind, change func(*event.StartJobCommand))
 func (s *site) wantJobCounts(want pipeline.Counts) {
 	s.w.t.Helper()
 	j := s.job()
-	if j.Count != want || j.State != model.JobDone || j.Total != want.Done() || !j.TotalFinal {
+	if j.Count() != want || j.State != model.ScanDone || j.Total != want.Done() || !j.TotalFinal() {
 		s.w.fatalf("job %+v, want %+v", j, want)
 	}
 }
@@ -79,13 +81,13 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 func TestBackfillSharesPreviouslyExcludedRecords(t *testing.T) {
 	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 12)
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Shared: 12, Unchanged: 1})
 	if got := len(globex.sys.Keys()); got != 13 {
 		t.Errorf("globex has %d records", got)
 	}
-	acme.startJob(model.JobBackfill, nil) // a second run creates no duplicates
+	acme.startJob(model.Backfill, nil) // a second run creates no duplicates
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Unchanged: 13})
 	if got := len(globex.sys.Keys()); got != 13 || len(acme.sys.Keys()) != 13 {
@@ -99,7 +101,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	w, acme, globex := newBackfillWorld(t, 7)
 	before, notices := acme.sys.Counts(), len(acme.notices)
 	head := w.hub.head
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.DryRun = true })
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Shared: 7, Unchanged: 1})
 	if len(globex.sys.Keys()) != 1 || w.hub.head != head || len(acme.pending()) != 0 || len(acme.notices) != notices {
@@ -108,7 +110,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	if after := acme.sys.Counts(); fmt.Sprint(after.Kinds) != fmt.Sprint(before.Kinds) {
 		t.Errorf("writes %v to %v", before.Kinds, after.Kinds)
 	}
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Shared: 7, Unchanged: 1})
 }
@@ -123,11 +125,11 @@ func TestSinceAndFilterExcludeRecords(t *testing.T) {
 		return local["title"].AsText() == source, nil
 	}
 	acme.cfg.Systems["desk"] = sys
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = w.now - 1000 })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.SinceMillis = w.now - 1000 })
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Unchanged: 1, Skipped: 4})
 	rec, _ := acme.sys.Get(late)
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Filter = rec.Fields["title"].AsText() })
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Shared: 1, Unchanged: 1, Skipped: 3})
 	if len(globex.sys.Keys()) != 2 {
@@ -141,7 +143,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 	for steps := 1; steps < 40; steps += 3 {
 		for _, dry := range []bool{false, true} {
 			w, acme, globex := newBackfillWorld(t, 9)
-			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = dry })
+			acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.DryRun = dry })
 			for range steps {
 				if !acme.work() {
 					break
@@ -161,7 +163,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 func TestLiveEditsOvertakeAJob(t *testing.T) {
 	t.Parallel()
 	_, acme, globex := newBackfillWorld(t, 30)
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Rate = 1 })
 	for acme.work() {
 	}
 	key := acme.sys.Keys()[0]
@@ -173,7 +175,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 	}
 	globex.wantField(globex.sys.Keys()[0], "title", "live")
 	j := acme.job()
-	if j.State != model.JobRunning || j.WaitReason != "job.rate" || j.Count.Done() > 5 || !j.TotalFinal && j.Total == 0 {
+	if code, _ := j.Wait(acme.clock()); code != "job.rate" || j.Count().Done() > 5 || !j.TotalFinal() && j.Total == 0 {
 		t.Errorf("job %+v", j)
 	}
 }
@@ -184,10 +186,11 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead},
 	})
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	for acme.work() {
 	}
-	if j := acme.job(); j.State != model.JobRunning || j.WaitReason != "system.throttled" || j.WaitUntilMillis <= acme.clock() || j.Count.Done() != 0 {
+	j := acme.job()
+	if code, until := j.Wait(acme.clock()); code != "system.throttled" || until <= acme.clock() || j.Count().Done() != 0 {
 		t.Errorf("job %+v", j)
 	}
 	acme.sys.SetFaults()
@@ -198,41 +201,41 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 	t.Parallel()
 	w, acme, globex := newBackfillWorld(t, 6)
-	setState := func(state model.JobState) effect.CommandResult {
-		return acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
+	setState := func(state model.ScanState) effect.CommandResult {
+		return acme.runCommand(event.SetScanStateCommand{NowMillis: acme.clock(), System: "desk", Slot: model.JobSlot, State: state})
 	}
-	if a := setState(model.JobPaused); a.Refusal.Code != "admin.not_found" || a.Refusal.Message != "the system has no job" {
+	if a := setState(model.ScanPaused); a.Refusal.Code != "admin.not_found" || a.Refusal.Message != "the system has no job" {
 		t.Errorf("%+v", a)
 	}
-	acme.startJob(model.JobBackfill, nil)
-	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "desk", Kind: model.JobResync}); a.Refusal.Code != "job.running" {
+	acme.startJob(model.Backfill, nil)
+	if a := acme.runCommand(event.StartScanCommand{NowMillis: acme.clock(), System: "desk", Kind: model.Resync}); a.Refusal.Code != "job.running" {
 		t.Errorf("%+v", a)
 	}
-	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: model.JobResync}); a != effect.RefuseUnknownSystem() {
+	if a := acme.runCommand(event.StartScanCommand{NowMillis: acme.clock(), System: "none", Kind: model.Resync}); a != effect.RefuseUnknownSystem() {
 		t.Errorf("%+v", a)
 	}
-	if setState(model.JobPaused) != (effect.CommandResult{}) || setState(model.JobPaused) != (effect.CommandResult{AlreadyDone: true}) {
+	if setState(model.ScanPaused) != (effect.CommandResult{}) || setState(model.ScanPaused) != (effect.CommandResult{AlreadyDone: true}) {
 		t.Error("pause")
 	}
 	w.runUntilIdle()
-	if j := acme.job(); j.State != model.JobPaused || j.Count.Done() != 0 || len(globex.sys.Keys()) != 1 {
+	if j := acme.job(); j.State != model.ScanPaused || j.Count().Done() != 0 || len(globex.sys.Keys()) != 1 {
 		t.Errorf("paused: %+v", j)
 	}
-	if setState(model.JobRunning) != (effect.CommandResult{}) {
+	if setState(model.ScanRunning) != (effect.CommandResult{}) {
 		t.Error("resume")
 	}
 	acme.work()
 	acme.work()
-	if setState(model.JobCanceled) != (effect.CommandResult{}) || setState(model.JobRunning).Refusal.Code != "job.ended" {
+	if setState(model.ScanCanceled) != (effect.CommandResult{}) || setState(model.ScanRunning).Refusal.Code != "job.ended" {
 		t.Error("cancel")
 	}
 	w.runUntilIdle()
-	if j := acme.job(); j.State != model.JobCanceled || j.EndedMillis == 0 {
+	if j := acme.job(); j.State != model.ScanCanceled || j.FinishedMillis == 0 {
 		t.Errorf("canceled: %+v", j)
 	}
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	w.runUntilIdle()
-	if j := acme.job(); j.State != model.JobDone || j.Count.Shared+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
+	if j := acme.job(); j.State != model.ScanDone || j.Count().Shared+j.Count().Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
 		t.Errorf("again: %+v", j)
 	}
 }
@@ -242,19 +245,19 @@ func TestResyncEmitsOnlyDifferences(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	ops := w.hub.head
-	acme.startJob(model.JobResync, nil)
+	acme.startJob(model.Resync, nil)
 	w.runUntilIdle()
 	acme.wantJobCounts(pipeline.Counts{Unchanged: 1})
 	if w.hub.head != ops {
 		t.Errorf("%d ops", w.hub.head-ops)
 	}
 	acme.edit(a, "title", "unseen")
-	acme.startJob(model.JobResync, func(e *event.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.Resync, func(e *event.StartScanCommand) { e.DryRun = true })
 	for acme.work() {
 	}
 	acme.wantJobCounts(pipeline.Counts{Changed: 1})
 	globex.wantField(b, "title", "printer")
-	acme.startJob(model.JobResync, nil)
+	acme.startJob(model.Resync, nil)
 	for acme.work() || acme.publish() || globex.feed() || globex.work() {
 	}
 	acme.wantJobCounts(pipeline.Counts{Changed: 1})
@@ -286,15 +289,15 @@ func TestETAIgnoresInterruptions(t *testing.T) {
 		},
 	} {
 		w, acme, _ := newBackfillWorld(t, 79)
-		acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
+		acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Rate = 1 })
 		acme.runWithoutPolling(4 * time.Second)
 		stop(acme)
 		acme.runWithoutPolling(4 * time.Second)
 		j, start := acme.job(), w.now
 		eta, ok := j.ETAMillis(start)
 		acme.runWithoutPolling(80 * time.Second)
-		if took := acme.job().EndedMillis - start; !ok || eta < took*3/4 || eta > took*5/4 {
-			t.Errorf("%s: estimated %d ms (%v) at %d records, took %d", name, eta, ok, j.Count.Done(), took)
+		if took := acme.job().FinishedMillis - start; !ok || eta < took*3/4 || eta > took*5/4 {
+			t.Errorf("%s: estimated %d ms (%v) at %d records, took %d", name, eta, ok, j.Count().Done(), took)
 		}
 	}
 }
@@ -303,7 +306,7 @@ func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 	t.Parallel()
 	w, acme, _ := newBackfillWorld(t, 9)
 	acme.step(event.RereadFeed{NowMillis: w.now, Pact: "ops"})
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Rate = 1 })
 	w.now += time.Hour.Milliseconds()
 	for acme.feed() || acme.work() {
 	}
@@ -319,13 +322,13 @@ func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
 	})
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Rate = 1 })
 	acme.runWithoutPolling(400 * time.Second)
-	if j := acme.job(); !j.Open() || j.Count != (pipeline.Counts{Shared: 4, Unchanged: 1}) {
+	if j := acme.job(); !j.Open() || j.Count() != (pipeline.Counts{Shared: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
 	}
 	acme.list()
-	acme.runWithoutPolling(2 * time.Second)
+	acme.runWithoutPolling(120 * time.Second) // until the queue's next attempt
 	acme.wantJobCounts(pipeline.Counts{Shared: 4, Unchanged: 1, Failed: 1})
 }
 
@@ -333,17 +336,17 @@ func TestRebindRunsAfterCurrentJob(t *testing.T) {
 	t.Parallel()
 	for _, cancel := range []bool{false, true} {
 		w, acme, globex := newBackfillWorld(t, 3)
-		acme.startJob(model.JobResync, nil)
-		acme.startJob(model.JobRebind, nil)
+		acme.startJob(model.Resync, nil)
+		acme.startJob(model.Rebind, nil)
 		acme.restart()
-		if j := acme.job(); j.Kind != model.JobResync || !j.RebindPending {
+		if j := acme.job(); j.Kind != model.Resync || !j.RebindPending {
 			t.Fatalf("%+v", j)
 		}
 		if cancel {
-			acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: model.JobCanceled})
+			acme.runCommand(event.SetScanStateCommand{NowMillis: acme.clock(), System: "desk", Slot: model.JobSlot, State: model.ScanCanceled})
 		}
 		w.runUntilIdle()
-		if j := acme.job(); j.Kind != model.JobRebind || j.State != model.JobDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
+		if j := acme.job(); j.Kind != model.Rebind || j.State != model.ScanDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
 			t.Errorf("canceled %v: %+v", cancel, j)
 		}
 	}
@@ -369,13 +372,13 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 	wantShared("a listing", 0)
 	w.now += dayMillis
 	acme.runWithoutPolling(20 * time.Second)
-	acme.startJob(model.JobRebind, nil)
+	acme.startJob(model.Rebind, nil)
 	wantShared("a sweep and a rebind", 0)
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.DryRun = true })
 	wantShared("a dry run", 0)
 	acme.wantJobCounts(pipeline.Counts{Shared: 5})
 	acme.setBrakeLimit(model.BrakeCreateOut, 2)
-	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = since })
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.SinceMillis = since })
 	wantShared("a backfill", 2)
 	acme.wantJobCounts(pipeline.Counts{Shared: 2, Held: 1, Skipped: 2})
 	acme.releaseBrake(model.BrakeCreateOut)
@@ -387,14 +390,14 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 // runRandomJobCommand starts, pauses, resumes or cancels a job at a random site.
 func (w *world) runRandomJobCommand() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
-	kind := model.JobBackfill + model.JobKind(w.rng.IntN(2))
+	kind := model.Backfill + model.ScanKind(w.rng.IntN(2))
 	switch w.rng.IntN(4) {
 	case 0:
-		s.runCommand(event.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: model.JobRunning + model.JobState(w.rng.IntN(2))})
+		s.runCommand(event.SetScanStateCommand{NowMillis: s.clock(), System: "desk", Slot: model.JobSlot, State: model.ScanRunning + model.ScanState(w.rng.IntN(2))})
 	case 1:
-		s.runCommand(event.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: model.JobCanceled})
+		s.runCommand(event.SetScanStateCommand{NowMillis: s.clock(), System: "desk", Slot: model.JobSlot, State: model.ScanCanceled})
 	default:
-		s.runCommand(event.StartJobCommand{
+		s.runCommand(event.StartScanCommand{
 			NowMillis: s.clock(), System: "desk", Kind: kind, DryRun: w.rng.IntN(2) == 0, Rate: uint64(w.rng.IntN(4)),
 		})
 	}
@@ -404,15 +407,15 @@ func (w *world) runRandomJobCommand() {
 func TestCanceledJobInPausedSystemDoesNotBlockNext(t *testing.T) {
 	t.Parallel()
 	w, acme, _ := newBackfillWorld(t, 5)
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	w.runUntilIdle()
-	acme.startJob(model.JobResync, func(e *event.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.Resync, func(e *event.StartScanCommand) { e.Rate = 1 })
 	acme.pause(untilResumed)
-	acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: model.JobCanceled})
-	acme.startJob(model.JobBackfill, nil)
+	acme.runCommand(event.SetScanStateCommand{NowMillis: acme.clock(), System: "desk", Slot: model.JobSlot, State: model.ScanCanceled})
+	acme.startJob(model.Backfill, nil)
 	acme.resume()
 	w.runUntilIdle()
-	if j := acme.job(); j.Kind != model.JobBackfill || j.State != model.JobDone {
+	if j := acme.job(); j.Kind != model.Backfill || j.State != model.ScanDone {
 		t.Errorf("%+v", j)
 	}
 }

@@ -74,7 +74,7 @@ func TestListingDecidesWhichRecordsAreRead(t *testing.T) {
 
 func TestSweepsAndJobsReadOnlyRecordsThatMayMatch(t *testing.T) {
 	t.Parallel()
-	for name, kind := range map[string]model.JobKind{"sweep": 0, "backfill": model.JobBackfill, "rebind": model.JobRebind} {
+	for name, kind := range map[string]model.ScanKind{"sweep": 0, "backfill": model.Backfill, "rebind": model.Rebind} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 3, memory.All())
 			acme := w.sites[0]
@@ -84,14 +84,16 @@ func TestSweepsAndJobsReadOnlyRecordsThatMayMatch(t *testing.T) {
 			for range 2 { // both would be shared if they were read
 				keys = append(keys, acme.sys.Create("jane", textFields("title", "t", "description", "d", "status", "new"), time.Time{}))
 			}
-			page := event.JobListed{System: "desk", Items: []connectors.Item{summarized(keys[0], "done", 9), summarized(keys[1], "new", 9)}, Next: connectors.Cursor("c")}
+			page := event.ScanListed{System: "desk", Items: []connectors.Item{summarized(keys[0], "done", 9), summarized(keys[1], "new", 9)}, Next: connectors.Cursor("c")}
+			slot := model.SweepSlot
 			if name == "sweep" {
 				w.now += dayMillis
 				acme.step(event.Woken{NowMillis: acme.clock()})
 			} else {
 				acme.startJob(kind, nil)
-				page.Job = acme.job().StartedMillis
+				slot = model.JobSlot
 			}
+			page.Scan = model.ScanID{Slot: slot, StartedMillis: acme.scan(slot).StartedMillis}
 			acme.tasks, page.NowMillis = nil, acme.clock()
 			acme.step(page)
 			acme.runWithoutPolling(5 * time.Second)

@@ -63,6 +63,9 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := intents.InitBackfillTimes(t, system, firstStart && t.Self.IsRecovered()); err != nil {
 			return err
 		}
+		if err := scan.Resume(t, system, firstStart); err != nil {
+			return err
+		}
 		if err := recoverCalls(t, system); err != nil {
 			return err
 		}
@@ -123,12 +126,6 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 // recoverCalls requeues the reads and transfers that a system had in flight when the process
 // ended, and marks its writes in flight as ambiguous.
 func recoverCalls(t *txn.Txn, system string) error {
-	if err := scan.RequeueJobReads(t, system); err != nil {
-		return err
-	}
-	if err := scan.ResumeSweep(t, system); err != nil {
-		return err
-	}
 	for _, name := range []string{system, waits.TransferQueue(system)} {
 		if err := waits.RequeueIssued(t, name); err != nil {
 			return err

@@ -89,7 +89,7 @@ func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
 	acme.edit(escalated, "title", "urgent again")
 	w.runUntilIdle()
 	globex.wantNotifications(6, 6)
-	acme.startJob(model.JobBackfill, nil)
+	acme.startJob(model.Backfill, nil)
 	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 }
@@ -120,10 +120,10 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			acme.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 			acme.oldTicket(time.Hour)
 			w.runUntilIdle()
-			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
+			acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.DryRun = true })
 			w.runUntilIdle()
 			var got []*adminv1.NotificationWarning
-			writes := acme.job().Writes
+			writes := acme.job().WriteCount()
 			acme.view(func(tx store.Tx) (err error) {
 				got, err = service.NotificationWarnings(tx, acme.cfg, "desk", intents.WriteCount{}, writes)
 				return err

@@ -200,18 +200,12 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	}
 	it := waits.KeyItem(e.Record.Key)
 	state, err := waits.FinishRead(t, e.System, it)
-	if err != nil {
+	if err != nil || state.Stale {
 		return err
-	}
-	if state.Stale {
-		return scan.ShareJobRead(t, e.System, e.Record.Key)
 	}
 	if busy, err := intents.WriteInFlight(t, e.System, e.Record.Key); err != nil {
 		return err
 	} else if busy {
-		if err := scan.ShareJobRead(t, e.System, e.Record.Key); err != nil {
-			return err
-		}
 		return waits.EnqueueSoon(t, e.System, it)
 	}
 	// With Requeue set, the tombstone may be newer than this read.
@@ -221,16 +215,7 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 		}
 	}
 	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
-	handled, err := scan.FinishJobRead(t, &e, read)
-	if err != nil {
-		return err
-	}
-	if !handled {
-		if err := pipeline.IngestRecord(t, e.System, &e.Record, read); err != nil {
-			return err
-		}
-	}
-	return scan.HandleSynced(t, &e)
+	return scan.Ingest(t, &e, read, state.Cause)
 }
 
 // handleReadFailed retries or holds a record whose read failed. A record that is not found counts
@@ -250,13 +235,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 	}
 	it := waits.KeyItem(e.Key)
 	before, err := waits.FinishRead(t, e.System, it)
-	if err != nil {
-		return err
-	}
-	if before.Stale {
-		return scan.ShareJobRead(t, e.System, e.Key)
-	}
-	if jobOnly, err := scan.FailJobRead(t, &e); err != nil || jobOnly {
+	if err != nil || before.Stale {
 		return err
 	}
 	id, linked, err := t.RecordByKey(e.System, e.Key)

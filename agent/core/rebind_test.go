@@ -26,9 +26,9 @@ func (s *site) rebind(b testBinding) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
-	s.startJob(model.JobRebind, nil)
+	s.startJob(model.Rebind, nil)
 	s.w.runUntilIdle()
-	if j := s.job(); j.State != model.JobDone {
+	if j := s.job(); j.State != model.ScanDone {
 		s.w.fatalf("rebind job = %+v, want done", j)
 	}
 }
@@ -36,7 +36,7 @@ func (s *site) rebind(b testBinding) {
 // reload is like rebind, for the rules of a YAML binding.
 func (s *site) reload(rules string) {
 	s.loadBinding(rules)
-	s.startJob(model.JobRebind, nil)
+	s.startJob(model.Rebind, nil)
 	s.w.runUntilIdle()
 }
 
@@ -187,11 +187,11 @@ func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
 	if got := len(globex.sys.Keys()); got != 6 {
 		t.Errorf("globex has %d records, want 6", got)
 	}
-	if c := acme.job().Count; c.Shared != 5 || c.Unchanged != 1 {
+	if c := acme.job().Count(); c.Shared != 5 || c.Unchanged != 1 {
 		t.Errorf("counts %+v", c)
 	}
 	acme.rebind(testBinding{revision: 3}) // each record is compared once, when it is listed
-	if c := acme.job().Count; c.Unchanged != 6 || c.Done() != 6 {
+	if c := acme.job().Count(); c.Unchanged != 6 || c.Done() != 6 {
 		t.Errorf("counts %+v", c)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -24,11 +25,11 @@ func newBlockedDelete(t *testing.T) (w *world, acme, globex *shop, customer conn
 	return w, acme, globex, customer
 }
 
-func (s *shop) verifyCustomers() (st scan.SweepStatus) {
-	s.runCommand(event.VerifyCommand{NowMillis: s.clock(), System: "customer"})
+func (s *shop) verifyCustomers() (st scan.Scan) {
+	s.runCommand(event.StartScanCommand{NowMillis: s.clock(), System: "customer", Kind: model.Verification})
 	s.w.runFor(30 * time.Second)
-	s.view(func(tx store.Tx) (err error) { st, _, err = scan.SweepStatusOf(tx, "customer"); return err })
-	if st.Phase != scan.Idle {
+	s.view(func(tx store.Tx) (err error) { st, _, err = scan.Get(tx, "customer", model.VerifySlot); return err })
+	if st.CurrentPhase() != scan.Idle {
 		s.w.fatalf("%s: the sweep does not end: %+v", s.name, st)
 	}
 	return st
@@ -37,7 +38,7 @@ func (s *shop) verifyCustomers() (st scan.SweepStatus) {
 func TestVerifyCountsABlockedDeleteAsDiffering(t *testing.T) {
 	t.Parallel()
 	_, _, globex, _ := newBlockedDelete(t)
-	if got := globex.verifyCustomers().Counts; got != (verified.Counts{Differing: 1}) {
+	if got := globex.verifyCustomers().Checked(); got != (verified.Counts{Differing: 1}) {
 		t.Errorf("got %+v, want one differing record", got)
 	}
 }
@@ -46,7 +47,7 @@ func TestVerifyDoesNotCountADeletedRecord(t *testing.T) {
 	t.Parallel()
 	_, acme, _, _ := newBlockedDelete(t)
 	acme.add("customer", "ben", "stage", "lead")
-	if st := acme.verifyCustomers(); st.Unshared != 1 || st.Counts.Checked() != 0 {
+	if st := acme.verifyCustomers(); st.Unshared != 1 || st.Checked().Checked() != 0 {
 		t.Errorf("got %+v, want only the lead, as not shared", st)
 	}
 }

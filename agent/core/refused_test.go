@@ -136,7 +136,7 @@ func TestRefusedWriteIsRetriedWhenItsCauseMayBeGone(t *testing.T) {
 			globex.handshake()
 		},
 		"a resync": func(_, globex *site, _, _, _ connectors.Key) {
-			globex.step(event.StartJobCommand{NowMillis: globex.clock(), System: "desk", Kind: model.JobResync})
+			globex.step(event.StartScanCommand{NowMillis: globex.clock(), System: "desk", Kind: model.Resync})
 		},
 		"polls work again": func(_, globex *site, _, _, _ connectors.Key) {
 			globex.step(event.Listed{NowMillis: globex.clock(), System: "desk", Recovered: true})

@@ -53,7 +53,11 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = []string{e.System}
 	case event.Vanished:
 		systems = []string{e.System}
-	case event.Sampled, event.Restored, event.RestoreChecked, event.Inspected:
+	case event.Sampled, event.Restored, event.RestoreChecked:
+	case event.ScanListed:
+		systems = []string{e.System}
+	case event.Inspected:
+		systems = []string{e.System}
 	case event.Observed:
 		systems = []string{e.System}
 	case event.ReadFailed:
@@ -81,12 +85,8 @@ func scheduleSystem(t *txn.Txn, system string) error {
 	if t.Config.Draining {
 		return nil
 	}
-	paused, err := scan.RefreshPause(t, system)
-	if err != nil {
+	if paused, err := scan.RefreshPause(t, system); err != nil || paused {
 		return err
-	}
-	if paused {
-		return scan.ClearCanceledJob(t, system)
 	}
 	if err := scheduleWork(t, system); err != nil {
 		return err
@@ -105,7 +105,7 @@ func isReady(t *txn.Txn, system string) (bool, error) {
 	return !waits, err
 }
 
-// scheduleWork starts a system's due items, up to its capacity.
+// scheduleWork starts a system's due items, and then the reads of its job, up to its capacity.
 func scheduleWork(t *txn.Txn, system string) error {
 	if ready, err := isReady(t, system); err != nil || !ready {
 		return err
@@ -125,32 +125,44 @@ func scheduleWork(t *txn.Txn, system string) error {
 	if err := waits.AdvanceRefusals(t, system); err != nil {
 		return err
 	}
+	if idle, err := startDueItems(t, system); err != nil || !idle {
+		return err
+	}
+	if err := scan.AdvanceJob(t, system); err != nil {
+		return err
+	}
+	_, err := startDueItems(t, system)
+	return err
+}
+
+// startDueItems starts a system's due items. It reports whether none is left, and the system has capacity for more.
+func startDueItems(t *txn.Txn, system string) (idle bool, err error) {
 	t.RenewBudget()
 	for started := 0; ; started++ {
 		st, err := waits.LoadSystemState(t.Tx, system)
 		if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
-			return err // the next result triggers scheduling again
+			return false, err // the next result triggers scheduling again
 		}
 		if st.Items == 0 {
-			return scan.AdvanceJob(t, system)
+			return true, nil
 		}
 		if started == waits.MaxStartsPerStep || t.BudgetExhausted() {
 			t.AddEffect(effect.Wake{AtMillis: t.Now})
-			return nil
+			return false, nil
 		}
 		it, due, ok, err := pickNextItem(t, system, st)
 		if err != nil {
-			return err
+			return false, err
 		}
 		notDue := waits.IsNotYetDue(t, due)
 		if ok && notDue {
 			t.AddEffect(effect.Wake{AtMillis: due})
 		}
 		if !ok || notDue {
-			return scan.AdvanceJob(t, system)
+			return true, nil
 		}
 		if err := startWorkItem(t, system, it); err != nil {
-			return err
+			return false, err
 		}
 	}
 }

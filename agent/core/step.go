@@ -162,25 +162,18 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return entries.HandleAttachmentFetched(t, e)
 	case event.ReleaseHoldCommand:
 		return operator.HandleReleaseHold(t, e)
-	case event.StartJobCommand:
-		return scan.HandleStartJob(t, e)
-	case event.SetJobStateCommand:
-		return scan.HandleSetJobState(t, e)
-	case event.RereadFeed:
-		return feed.HandleRereadFeed(t, e)
-	case event.JobListed:
-		if e.Job == 0 {
-			return scan.HandleSweepListed(t, e)
-		}
-		return scan.HandleJobListed(t, e)
-	case event.Inspected:
-		return scan.HandleInspected(t, e)
-	case event.VerifyCommand:
-		return scan.HandleVerify(t, e)
+	case event.StartScanCommand:
+		return scan.HandleStart(t, e)
+	case event.SetScanStateCommand:
+		return scan.HandleSetState(t, e)
 	case event.RepairCommand:
 		return scan.HandleRepair(t, e)
-	case event.CancelVerifyCommand:
-		return scan.HandleCancel(t, e)
+	case event.ScanListed:
+		return scan.HandleListed(t, e)
+	case event.Inspected:
+		return scan.HandleInspected(t, e)
+	case event.RereadFeed:
+		return feed.HandleRereadFeed(t, e)
 	case event.ResolveHoldCommand:
 		return operator.HandleResolveHold(t, e)
 	case event.ResolveBrakeCommand:
@@ -260,10 +253,10 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 // handleWoken does the periodic work.
 func handleWoken(t *txn.Txn, e event.Woken) error {
 	if e.System != "" {
-		return scan.AdvanceSweep(t, e.System)
+		return scan.AdvanceChecks(t, e.System)
 	}
 	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := scan.AdvanceSweep(t, system); err != nil {
+		if err := scan.AdvanceChecks(t, system); err != nil {
 			return err
 		}
 	}

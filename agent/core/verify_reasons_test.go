@@ -37,7 +37,7 @@ func TestAFieldThatCannotBeWrittenDiffersUntilItIsAcknowledged(t *testing.T) {
 	globex.wantVerified("field description unsupported")
 	globex.wantCounts(verified.Counts{Differing: 1})
 
-	globex.runCommand(event.VerifyCommand{NowMillis: globex.clock(), System: "desk", Accept: []crdt.Field{"description"}})
+	globex.runCommand(event.StartScanCommand{NowMillis: globex.clock(), System: "desk", Kind: model.Verification, Accept: []crdt.Field{"description"}})
 	globex.awaitVerify()
 	globex.wantVerified("field description accepted")
 	globex.wantCounts(verified.Counts{Intended: 1})

@@ -20,10 +20,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) sweepStatus() (st scan.SweepStatus) {
-	s.view(func(tx store.Tx) (err error) { st, _, err = scan.SweepStatusOf(tx, "desk"); return err })
-	return st
-}
+func (s *site) sweepStatus() scan.Scan { return s.scan(model.VerifySlot) }
 
 func (s *site) latestResult() (r verified.Result) {
 	s.view(func(tx store.Tx) (err error) { r, _, err = verified.Latest(tx, "desk"); return err })
@@ -36,7 +33,7 @@ func (s *site) awaitVerify() (found []string) {
 	for seconds := 0; ; seconds++ {
 		for s.work() || s.publish() || s.feed() {
 		}
-		if s.sweepStatus().Phase == scan.Idle {
+		if s.sweepStatus().CurrentPhase() == scan.Idle {
 			break
 		}
 		if seconds == 300 {
@@ -46,7 +43,7 @@ func (s *site) awaitVerify() (found []string) {
 		s.step(event.Woken{NowMillis: s.clock()})
 	}
 	s.view(func(tx store.Tx) error {
-		return verified.Findings{System: "desk", Sweep: scan.Requested}.Each(tx, nil, func(_ verified.Subject, f verified.Finding) error {
+		return verified.Findings{System: "desk", Slot: string(model.VerifySlot)}.Each(tx, nil, func(_ verified.Subject, f verified.Finding) error {
 			for _, d := range f.Differences {
 				field, _, _ := strings.Cut(string(d.Field), "/")
 				found = append(found, strings.Join(strings.Fields(fmt.Sprint(d.Kind, " ", field, " ", d.Reason, " ", d.Code)), " "))
@@ -59,7 +56,7 @@ func (s *site) awaitVerify() (found []string) {
 }
 
 func (s *site) startVerify(sample uint64, sinceMillis int64) {
-	s.runCommand(event.VerifyCommand{NowMillis: s.clock(), System: "desk", Sample: sample, SinceMillis: sinceMillis})
+	s.runCommand(event.StartScanCommand{NowMillis: s.clock(), System: "desk", Kind: model.Verification, Sample: sample, SinceMillis: sinceMillis})
 }
 
 func (s *site) wantVerified(want ...string) {
@@ -226,7 +223,7 @@ func TestVerifyFindsDifferencesAndRepairEndsThem(t *testing.T) {
 			if writes = s.sys.Counts().Calls[memory.CallUpdate] - writes; writes != 0 || w.hub.head != ops || len(s.heldChanges()) != held {
 				t.Errorf("verify caused %d writes, %d ops and %d holds", writes, w.hub.head-ops, len(s.heldChanges())-held)
 			}
-			s.runCommand(event.RepairCommand{NowMillis: s.clock(), System: "desk", Sweep: s.sweepStatus().StartedMillis})
+			s.runCommand(event.RepairCommand{NowMillis: s.clock(), System: "desk", StartedMillis: s.sweepStatus().StartedMillis})
 			if got := s.awaitVerify(); !slices.Equal(got, c.after) {
 				t.Errorf("after the repair: %q, want %q", got, c.after)
 			}
@@ -244,7 +241,7 @@ func TestRepairKeepsTheValueThatItOverwrites(t *testing.T) {
 	_, _, globex, _, b := newSharedTicket(t, nil)
 	globex.editShadowToo(b, "title", "mine")
 	globex.wantVerified("field title drifted")
-	globex.runCommand(event.RepairCommand{NowMillis: globex.clock(), System: "desk", Sweep: globex.sweepStatus().StartedMillis})
+	globex.runCommand(event.RepairCommand{NowMillis: globex.clock(), System: "desk", StartedMillis: globex.sweepStatus().StartedMillis})
 	globex.awaitVerify()
 	globex.wantField(b, "title", "printer")
 	if kept := globex.overwritten(); len(kept) != 1 {
@@ -280,7 +277,7 @@ func TestVerifyWaitsOutALongLagOnlyForAnEditThatNoPollLists(t *testing.T) {
 		acme.startVerify(0, 0)
 		acme.runWithoutPolling(10 * time.Second)
 		w.runFor(time.Minute)
-		if st := acme.sweepStatus(); listed && st.Counts != (verified.Counts{Equal: 1}) || (st.Phase == scan.Idle) != listed {
+		if st := acme.sweepStatus(); listed && st.Checked() != (verified.Counts{Equal: 1}) || (st.CurrentPhase() == scan.Idle) != listed {
 			t.Errorf("listed: %v; status after a minute: %+v", listed, st)
 		}
 	}
@@ -311,8 +308,8 @@ func TestVerifyOfAPartReadsOnlyThatPart(t *testing.T) {
 		acme.sys.ResetCounts()
 		acme.startVerify(sample, 0)
 		acme.awaitVerify()
-		if st, reads := acme.sweepStatus(), acme.sys.Counts().Calls[memory.CallRead]; st.Counts != (verified.Counts{Equal: want}) || reads != int(want) {
-			t.Errorf("a sample of %d: %+v after %d reads", sample, st.Counts, reads)
+		if st, reads := acme.sweepStatus(), acme.sys.Counts().Calls[memory.CallRead]; st.Checked() != (verified.Counts{Equal: want}) || reads != int(want) {
+			t.Errorf("a sample of %d: %+v after %d reads", sample, st.Checked(), reads)
 		}
 	}
 	if r := acme.latestResult(); !r.Full {

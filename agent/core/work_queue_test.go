@@ -61,12 +61,12 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
 			}
 			w.clockAhead = ahead.Milliseconds()
-			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
+			acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.Rate = 1 })
 			for acme.work() {
 				continue
 			}
-			if j := acme.job(); j.WaitReason != name {
-				t.Fatalf("job %+v", j)
+			if code, _ := acme.job().Wait(acme.clock()); code != name {
+				t.Fatalf("job %+v", acme.job())
 			}
 			w.clockAhead = 0
 			acme.sys.SetFaults()

@@ -298,13 +298,13 @@ func (s *site) execute(e effect.Effect) {
 		s.tasks = append(s.tasks, func() (task, event.Event) {
 			s.listedPages++
 			page, err := s.client(e.System).List(context.Background(), e.Cursor, 1+s.w.rng.IntN(5))
-			return nil, event.JobListed{
-				System: e.System, Job: e.Job, Sweep: e.Sweep, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
+			return nil, event.ScanListed{
+				System: e.System, Scan: e.Scan, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
 			}
 		})
 	case effect.Inspect:
 		s.tasks = append(s.tasks, func() (task, event.Event) {
-			result := event.Inspected{NowMillis: s.clock(), System: e.System, Sweep: e.Sweep}
+			result := event.Inspected{NowMillis: s.clock(), System: e.System, Scan: e.Scan}
 			for _, key := range e.Keys {
 				_, read := s.readIn(e.System, key)()
 				result.Results = append(result.Results, read)
@@ -346,7 +346,7 @@ func (s *site) withCurrentTime(ev event.Event) event.Event {
 	case event.Observed:
 		e.NowMillis = s.clock()
 		return e
-	case event.JobListed:
+	case event.ScanListed:
 		e.NowMillis = s.clock()
 		return e
 	case event.ReadFailed:

@@ -107,7 +107,7 @@ func (set *Systems) newVersion(b *binding.Binding) *journal.BindingVersion {
 // binding. If the system has an unfinished job, the rebind follows it.
 func (set *Systems) startRebind(system, by string) error {
 	return set.drivers.Engine.Step(func(now int64) event.Event {
-		return event.StartJobCommand{NowMillis: now, System: system, Kind: model.JobRebind, By: by}
+		return event.StartScanCommand{NowMillis: now, System: system, Kind: model.Rebind, By: by}
 	})
 }
 

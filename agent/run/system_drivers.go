@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/engine"
@@ -153,9 +154,9 @@ func (set *Systems) paceListing(pact crdt.Pact) {
 // readSelection returns the parts of a record that the core needs. While a job has a filter, that
 // includes all fields, because the filter may use any.
 func (set *Systems) readSelection(s *System) connectors.Selection {
-	var job scan.Job
+	var job scan.Scan
 	err := set.store.View(func(tx store.Tx) (err error) {
-		job, _, err = scan.GetJob(tx, s.Name)
+		job, _, err = scan.Get(tx, s.Name, model.JobSlot)
 		return err
 	})
 	sel := s.Binding().Selection()

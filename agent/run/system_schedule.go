@@ -141,8 +141,8 @@ func (set *Systems) observeRun(s *System, run *scheduledRun) error {
 		if pending := counts.Reads + counts.Intents + counts.Files + s.Notes.Pending(); pending != run.pending {
 			run.pending, run.progressAt = pending, set.config.Now()
 		}
-		job, _, err := scan.GetJob(tx, s.Name)
-		run.waiting = run.waiting || job.State == model.JobRunning
+		job, _, err := scan.Get(tx, s.Name, model.JobSlot)
+		run.waiting = run.waiting || job.State == model.ScanRunning
 		return err
 	})
 }

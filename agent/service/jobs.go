@@ -38,12 +38,12 @@ type JobService struct {
 func NewJobService(env *Env, uplink Uplink) *JobService { return &JobService{env, uplink} }
 
 var (
-	kinds = map[model.JobKind]adminv1.Job_Kind{
-		model.JobBackfill: adminv1.Job_KIND_BACKFILL, model.JobResync: adminv1.Job_KIND_RESYNC, model.JobRebind: adminv1.Job_KIND_REBIND,
+	kinds = map[model.ScanKind]adminv1.Job_Kind{
+		model.Backfill: adminv1.Job_KIND_BACKFILL, model.Resync: adminv1.Job_KIND_RESYNC, model.Rebind: adminv1.Job_KIND_REBIND,
 	}
-	states = map[model.JobState]adminv1.Job_State{
-		model.JobRunning: adminv1.Job_STATE_RUNNING, model.JobPaused: adminv1.Job_STATE_PAUSED,
-		model.JobDone: adminv1.Job_STATE_DONE, model.JobCanceled: adminv1.Job_STATE_CANCELED,
+	states = map[model.ScanState]adminv1.Job_State{
+		model.ScanRunning: adminv1.Job_STATE_RUNNING, model.ScanPaused: adminv1.Job_STATE_PAUSED,
+		model.ScanDone: adminv1.Job_STATE_DONE, model.ScanCanceled: adminv1.Job_STATE_CANCELED, model.ScanFailed: adminv1.Job_STATE_FAILED,
 	}
 )
 
@@ -60,14 +60,14 @@ func (s *JobService) ListJobs(_ context.Context, req *adminv1.ListJobsRequest) (
 func (s *JobService) jobsOf(systems ...*System) ([]*adminv1.Job, error) {
 	return Read(s.env, func(tx store.Tx) (jobs []*adminv1.Job, err error) {
 		for _, system := range systems {
-			j, ok, err := scan.GetJob(tx, system.Name)
+			j, ok, err := scan.Get(tx, system.Name, model.JobSlot)
 			if err != nil {
 				return nil, err
 			}
 			if !ok {
 				continue
 			}
-			job, err := s.describe(tx, system, &j)
+			job, err := s.describe(tx, system, j)
 			if err != nil {
 				return nil, err
 			}
@@ -77,7 +77,7 @@ func (s *JobService) jobsOf(systems ...*System) ([]*adminv1.Job, error) {
 	})
 }
 
-func (s *JobService) describe(tx store.Tx, system *System, j *scan.Job) (*adminv1.Job, error) {
+func (s *JobService) describe(tx store.Tx, system *System, j scan.Scan) (*adminv1.Job, error) {
 	feed, err := inbox.GetFeed(tx, system.Pact.Name)
 	if err != nil {
 		return nil, err
@@ -90,21 +90,23 @@ func (s *JobService) describe(tx store.Tx, system *System, j *scan.Job) (*adminv
 	out := &adminv1.Job{
 		Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), Kind: kinds[j.Kind], State: states[j.State],
 		DryRun: j.DryRun, Since: Time(j.SinceMillis), Filter: j.Filter, Rate: uint32(j.Rate), By: j.By,
-		Started: Time(j.StartedMillis), Ended: Time(j.EndedMillis),
-		Done: uint32(j.Count.Done()), Total: uint32(j.Total), Listing: !j.TotalFinal, Counts: PlanCounts(j.Count),
+		Started: Time(j.StartedMillis), Ended: Time(j.FinishedMillis),
+		Done: uint32(j.Count().Done()), Total: uint32(j.Total), Listing: !j.TotalFinal(), Counts: PlanCounts(j.Count()),
 		PerSecond: j.PerSecond(), RebindPending: j.RebindPending,
 	}
 	if millis, ok := j.ETAMillis(now); ok && feed.Ready() && !paused {
 		out.Remaining = durationpb.New((time.Duration(millis) * time.Millisecond).Round(time.Second))
 	}
 	switch {
-	case j.State != model.JobRunning:
+	case j.State != model.ScanRunning:
+		out.WaitCode = j.ErrorCode
 	case paused:
 		out.WaitCode = "system.paused"
 	case !feed.Ready():
-		out.WaitCode = "hub.catching_up" // no record is captured until the agent has caught up with the feed
+		out.WaitCode = scan.WaitFeed // no record is captured until the agent has caught up with the feed
 	default:
-		out.WaitCode, out.WaitUntil = j.WaitReason, Time(j.WaitUntilMillis)
+		code, until := j.Wait(now)
+		out.WaitCode, out.WaitUntil = code, Time(until)
 	}
 	if !j.DryRun {
 		return out, nil
@@ -116,7 +118,7 @@ func (s *JobService) describe(tx store.Tx, system *System, j *scan.Job) (*adminv
 		return nil, err
 	}
 	out.BeyondBrake = out.Counts.Shared - uint32(min(uint64(out.Counts.Shared), allowed))
-	out.Warnings, err = NotificationWarnings(tx, config, system.Name, intents.WriteCount{}, j.Writes)
+	out.Warnings, err = NotificationWarnings(tx, config, system.Name, intents.WriteCount{}, j.WriteCount())
 	return out, err
 }
 
@@ -150,13 +152,13 @@ func (s *JobService) StartJob(ctx context.Context, req *adminv1.StartJobRequest)
 			return nil, err
 		}
 	}
-	kind, action := model.JobBackfill, "backfill started"
+	kind, action := model.Backfill, "backfill started"
 	if resync {
-		kind, action = model.JobResync, "resync started"
+		kind, action = model.Resync, "resync started"
 	}
 	for _, system := range systems {
 		err := s.command(system.Name, func(now int64) event.Event {
-			return event.StartJobCommand{
+			return event.StartScanCommand{
 				NowMillis: now, System: system.Name, Key: keys[system.Name], Kind: kind,
 				SinceMillis: Millis(req.Since), Filter: req.Filter, Rate: uint64(req.Rate), DryRun: req.DryRun, By: Operator(ctx),
 			}
@@ -237,7 +239,7 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 func (s *JobService) checkNoOpenJob(systems []*System) error {
 	return s.env.Store.View(func(tx store.Tx) error {
 		for _, system := range systems {
-			j, _, err := scan.GetJob(tx, system.Name)
+			j, _, err := scan.Get(tx, system.Name, model.JobSlot)
 			if err != nil {
 				return err
 			}
@@ -274,15 +276,15 @@ func (s *JobService) SetJobState(ctx context.Context, req *adminv1.SetJobStateRe
 	if err := CheckLimits(req); err != nil {
 		return nil, err
 	}
-	var state model.JobState
+	var state model.ScanState
 	var action string
 	switch req.State {
 	case adminv1.Job_STATE_PAUSED:
-		state, action = model.JobPaused, "job paused"
+		state, action = model.ScanPaused, "job paused"
 	case adminv1.Job_STATE_RUNNING:
-		state, action = model.JobRunning, "job resumed"
+		state, action = model.ScanRunning, "job resumed"
 	case adminv1.Job_STATE_CANCELED:
-		state, action = model.JobCanceled, "job canceled"
+		state, action = model.ScanCanceled, "job canceled"
 	default:
 		return nil, adminrpc.Invalidf("state must be running, paused or canceled")
 	}
@@ -291,7 +293,7 @@ func (s *JobService) SetJobState(ctx context.Context, req *adminv1.SetJobStateRe
 		return nil, notFound("system", req.System)
 	}
 	err := s.command(system.Name, func(now int64) event.Event {
-		return event.SetJobStateCommand{NowMillis: now, System: system.Name, State: state}
+		return event.SetScanStateCommand{NowMillis: now, System: system.Name, Slot: model.JobSlot, State: state}
 	})
 	if err != nil {
 		return nil, err

@@ -319,11 +319,11 @@ func (s *StatusService) systemStatus(tx store.Tx, system *SystemState) (*adminv1
 
 // jobProgress summarizes the newest job of a system. It returns nil if there was none.
 func jobProgress(tx store.Tx, system string, paused bool) (*adminv1.JobProgress, error) {
-	job, ok, err := scan.GetJob(tx, system)
+	job, ok, err := scan.Get(tx, system, model.JobSlot)
 	if err != nil || !ok {
 		return nil, err
 	}
-	progress := &adminv1.JobProgress{Running: job.State == model.JobRunning && !paused, Listed: max(job.Total, job.Count.Done()), Done: job.Count.Done()}
+	progress := &adminv1.JobProgress{Running: job.State == model.ScanRunning && !paused, Listed: max(job.Total, job.Count().Done()), Done: job.Count().Done()}
 	if job.Open() {
 		progress.Waiting = progress.Listed - progress.Done
 	}

@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding/tables"
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -78,9 +80,9 @@ func (s *VerifyService) StartVerification(ctx context.Context, req *adminv1.Star
 	}
 	resp := &adminv1.StartVerificationResponse{}
 	for _, system := range systems {
-		_, err := s.command(func(now int64) event.Event {
-			return event.VerifyCommand{
-				NowMillis: now, System: system.Name, Sample: uint64(req.Sample), SinceMillis: Millis(req.Since), Accept: accept[system], By: Operator(ctx),
+		err := s.command(func(now int64) event.Event {
+			return event.StartScanCommand{
+				NowMillis: now, System: system.Name, Kind: model.Verification, Sample: uint64(req.Sample), SinceMillis: Millis(req.Since), Accept: accept[system], By: Operator(ctx),
 			}
 		})
 		if err != nil {
@@ -104,7 +106,7 @@ func (s *VerifyService) isWriteOnly(system *System) bool {
 	return s.env.Engine.Core().Systems[system.Name].WriteOnly
 }
 
-// resolveAcknowledged returns event.VerifyCommand.Accept for each system.
+// resolveAcknowledged returns event.StartScanCommand.Accept for each system.
 func (s *VerifyService) resolveAcknowledged(names []string, systems []*System) (map[*System][]crdt.Field, error) {
 	accept := map[*System][]crdt.Field{}
 	for _, name := range names {
@@ -157,15 +159,12 @@ func isRunning(v *adminv1.Verification) bool {
 }
 
 // command sends a command, and returns a refusal as an error.
-func (s *VerifyService) command(build func(nowMillis int64) event.Event) (alreadyDone bool, err error) {
+func (s *VerifyService) command(build func(nowMillis int64) event.Event) error {
 	result, err := s.env.Command(build)
-	if err != nil {
-		return false, err
+	if err == nil && result.Refusal.Code != "" {
+		return RefusalError(result.Refusal, "run entente verify again")
 	}
-	if result.Refusal.Code != "" {
-		return false, RefusalError(result.Refusal, "run entente verify again")
-	}
-	return result.AlreadyDone, nil
+	return err
 }
 
 // ListVerifications returns the latest verification of each selected system, or nothing if none has had one.
@@ -195,7 +194,7 @@ func (s *VerifyService) ListVerifications(ctx context.Context, req *adminv1.List
 func (s *VerifyService) describeAll(systems []*System) ([]*adminv1.Verification, error) {
 	return Read(s.env, func(tx store.Tx) (all []*adminv1.Verification, err error) {
 		for _, system := range systems {
-			status, ok, err := scan.SweepStatusOf(tx, system.Name)
+			status, ok, err := scan.Get(tx, system.Name, model.VerifySlot)
 			if err != nil {
 				return nil, err
 			}
@@ -215,7 +214,7 @@ func (s *VerifyService) describeAll(systems []*System) ([]*adminv1.Verification,
 			case !ok:
 				all = append(all, s.describeSkipped(system.Name, pact, "system "+system.Name+", which has had no check yet"))
 			default:
-				all = append(all, s.describe(system, &status, uint32(linked-inactive)))
+				all = append(all, s.describe(system, status, uint32(linked-inactive)))
 			}
 		}
 		return all, nil
@@ -226,8 +225,8 @@ func (s *VerifyService) describeSkipped(system, pact string, uncompared ...strin
 	return &adminv1.Verification{Site: string(s.env.Site), System: system, Pact: pact, State: adminv1.Verification_STATE_SKIPPED, Uncompared: uncompared}
 }
 
-func (s *VerifyService) describe(system *System, status *scan.SweepStatus, linked uint32) *adminv1.Verification {
-	c := status.Counts
+func (s *VerifyService) describe(system *System, status scan.Scan, linked uint32) *adminv1.Verification {
+	c := status.Checked()
 	v := &adminv1.Verification{
 		Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), Started: Time(status.StartedMillis),
 		Sample: uint32(status.Sample), Since: Time(status.SinceMillis), Done: uint32(c.Checked() + status.Unsettled),
@@ -239,16 +238,16 @@ func (s *VerifyService) describe(system *System, status *scan.SweepStatus, linke
 		v.CopyOf = string(record)
 	}
 	if v.Total = v.Done; v.WaitCode != "" {
-		v.WaitUntil = Time(status.WaitUntilMillis)
+		v.WaitUntil = Time(status.DueMillis)
 	}
 	switch {
-	case status.Canceled:
+	case status.State == model.ScanCanceled:
 		v.State = adminv1.Verification_STATE_CANCELED
-	case status.ErrorCode != "":
+	case status.State == model.ScanFailed:
 		v.State = adminv1.Verification_STATE_FAILED
-	case status.Phase == scan.Idle:
+	case status.State == model.ScanDone:
 		v.State = adminv1.Verification_STATE_DONE
-	case status.Phase >= scan.Reopening:
+	case status.CurrentPhase() >= scan.Reopening:
 		v.State = adminv1.Verification_STATE_CONFIRMING
 	default:
 		if v.Sample > 0 {
@@ -268,18 +267,18 @@ func (s *VerifyService) ListDifferingRecords(_ context.Context, req *adminv1.Lis
 	if err != nil {
 		return nil, err
 	}
-	findings := verified.Findings{System: req.System, Sweep: scan.Requested}
+	findings := verified.Findings{System: req.System, Slot: string(model.VerifySlot)}
 	return Read(s.env, func(tx store.Tx) (*adminv1.ListDifferingRecordsResponse, error) {
-		status, ok, err := scan.SweepStatusOf(tx, req.System)
+		status, ok, err := scan.Get(tx, req.System, model.VerifySlot)
 		if err != nil {
 			return nil, err
 		}
-		if !ok || status.Phase != scan.Idle || status.StartedMillis != Millis(req.Started) {
+		if !ok || status.Open() || status.StartedMillis != Millis(req.Started) {
 			return nil, adminrpc.Errorf(adminrpc.Refused, "verify.replaced", "another verification of %s has started since", req.System).
 				WithHint("entente verify %s --last", req.System)
 		}
 		resp, differences := &adminv1.ListDifferingRecordsResponse{}, 0
-		if status.Canceled || status.ErrorCode != "" { // it may not have removed the findings of the one before
+		if status.State != model.ScanDone { // it may not have removed the findings of the one before
 			return resp, nil
 		}
 		err = findings.Each(tx, []byte(after), func(subject verified.Subject, found verified.Finding) error {
@@ -330,8 +329,8 @@ func (s *VerifyService) RepairVerification(ctx context.Context, req *adminv1.Rep
 	if system == nil {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, CodeUnknownName, "the agent has no system %q", req.System).WithHint("use a name from: entente status")
 	}
-	_, err := s.command(func(now int64) event.Event {
-		return event.RepairCommand{NowMillis: now, System: system.Name, Sweep: Millis(req.Started)}
+	err := s.command(func(now int64) event.Event {
+		return event.RepairCommand{NowMillis: now, System: system.Name, StartedMillis: Millis(req.Started)}
 	})
 	if err != nil {
 		return nil, err
@@ -352,11 +351,13 @@ func (s *VerifyService) CancelVerification(ctx context.Context, req *adminv1.Can
 	}
 	var canceled []*System
 	for _, system := range systems {
-		idle, err := s.command(func(now int64) event.Event { return event.CancelVerifyCommand{NowMillis: now, System: system.Name} })
+		result, err := s.env.Command(func(now int64) event.Event {
+			return event.SetScanStateCommand{NowMillis: now, System: system.Name, Slot: model.VerifySlot, State: model.ScanCanceled}
+		})
 		if err != nil {
 			return nil, err
 		}
-		if !idle {
+		if result == (effect.CommandResult{}) { // otherwise none was running
 			canceled = append(canceled, system)
 			s.env.Audit(ctx, "verification canceled", "", "system", system.Name)
 		}

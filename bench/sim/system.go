@@ -197,7 +197,7 @@ func (sys *system) listPage(e effect.List) task {
 	return func() (task, *taskResult) {
 		page, err := sys.conn.List(context.Background(), e.Cursor, 0)
 		return nil, &taskResult{event: func(now int64) event.Event {
-			return event.JobListed{NowMillis: now, System: sys.name, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err)}
+			return event.ScanListed{NowMillis: now, System: sys.name, Scan: e.Scan, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err)}
 		}}
 	}
 }

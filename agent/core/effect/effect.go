@@ -112,21 +112,20 @@ type FetchAttachment struct {
 	Bytes  int64
 }
 
-// List requests Source.Scan for a job or a requested sweep, or for the periodic sweep if Job and Sweep
-// are 0. The driver answers with event.JobListed.
+// List requests Source.Scan for a scan. The driver answers with event.ScanListed.
 type List struct {
-	System     string
-	Job, Sweep int64
-	Cursor     connectors.Cursor
+	System string
+	Scan   model.ScanID
+	Cursor connectors.Cursor
 	// Records asks for Item.Record, and Times for Summary.Updated, if the connector can provide them.
 	Records, Times bool
 }
 
-// Inspect requests Connector.Read for a requested sweep, which only compares the records. The driver
+// Inspect requests Connector.Read for a scan that changes nothing. The driver
 // answers with event.Inspected.
 type Inspect struct {
 	System string
-	Sweep  int64
+	Scan   model.ScanID
 	Keys   []connectors.Key
 }
 

@@ -76,67 +76,53 @@ type ResolveHoldCommand struct {
 // Now implements Event.
 func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
 
-// StartJobCommand starts a job. A rebind that cannot start now runs after the current job. It
-// produces an effect.CommandResult.
-type StartJobCommand struct {
-	NowMillis   int64
-	System      string
-	Kind        model.JobKind
-	SinceMillis int64
-	Filter      string // must be valid
-	Rate        uint64
-	DryRun      bool
-	By          string
-	Key         connectors.Key // the only record to read; "" means all
-}
-
-// Now implements Event.
-func (e StartJobCommand) Now() int64 { return e.NowMillis }
-
-// VerifyCommand starts a requested sweep, which compares a system with its pact and changes neither.
-// The command is already done if such a sweep is running.
-type VerifyCommand struct {
-	NowMillis   int64
-	System      string
-	Sample      uint64 // the number of records to compare; 0 means all
-	SinceMillis int64  // excludes the records that were last changed earlier
-	// Accept lists the fields for waits.AcceptLimitation, which the operator By has acknowledged.
-	Accept []crdt.Field
-	By     string
-}
-
-// Now implements Event.
-func (e VerifyCommand) Now() int64 { return e.NowMillis }
-
-// RepairCommand syncs the records in which a finished sweep has found differences, and compares them again.
-type RepairCommand struct {
+// StartScanCommand starts a job or a verification. It produces an effect.CommandResult. A rebind that cannot start now
+// runs after the current job. The command is already done if it is for a verification, and one is running.
+type StartScanCommand struct {
 	NowMillis int64
 	System    string
-	Sweep     int64 // when the requested sweep started
+	Kind      model.ScanKind
+	By        string
+	// SinceMillis excludes the records that were last changed earlier. In a job, that applies only to unlinked ones.
+	SinceMillis int64
+	Rate        uint64 // records per second; 0 means no limit
+
+	// Of a job.
+
+	Filter string         // excludes the unlinked records that do not pass it; must be valid
+	DryRun bool           // change nothing; only count
+	Key    connectors.Key // the only record to read; "" means all
+
+	// Of a verification.
+
+	Sample uint64       // the number of records to compare; 0 means all
+	Accept []crdt.Field // the fields for waits.AcceptLimitation, which By has acknowledged
+}
+
+// Now implements Event.
+func (e StartScanCommand) Now() int64 { return e.NowMillis }
+
+// SetScanStateCommand pauses, resumes (model.ScanRunning) or cancels a scan. It is not an error if the scan
+// is in that state already. It produces an effect.CommandResult.
+type SetScanStateCommand struct {
+	NowMillis int64
+	System    string
+	Slot      model.ScanSlot
+	State     model.ScanState
+}
+
+// Now implements Event.
+func (e SetScanStateCommand) Now() int64 { return e.NowMillis }
+
+// RepairCommand syncs the records in which a finished verification has found differences, and compares them again.
+type RepairCommand struct {
+	NowMillis     int64
+	System        string
+	StartedMillis int64 // of the verification
 }
 
 // Now implements Event.
 func (e RepairCommand) Now() int64 { return e.NowMillis }
-
-// CancelVerifyCommand cancels a system's requested sweep.
-type CancelVerifyCommand struct {
-	NowMillis int64
-	System    string
-}
-
-// Now implements Event.
-func (e CancelVerifyCommand) Now() int64 { return e.NowMillis }
-
-// SetJobStateCommand pauses, resumes (model.JobRunning) or cancels a job. It is not an error if the job
-// is in that state already. It produces an effect.CommandResult.
-type SetJobStateCommand struct {
-	NowMillis int64
-	System    string
-	State     model.JobState
-}
-
-// Now implements Event.
-func (e SetJobStateCommand) Now() int64 { return e.NowMillis }
 
 // MergeCommand merges two records of a pact at an operator's request, or undoes that if Unmerge is
 // set. The record with the smaller ID is the merge target. It takes over the newer field values of

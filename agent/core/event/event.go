@@ -251,13 +251,12 @@ type AttachmentFetched struct {
 // Now implements Event.
 func (e AttachmentFetched) Now() int64 { return e.NowMillis }
 
-// JobListed is the result of a List. The driver may deliver the page of a requested sweep in parts, of which only the
-// last has Next.
-type JobListed struct {
+// ScanListed is the result of a List. The driver may deliver a page in parts, of which only the last is not Partial.
+type ScanListed struct {
 	NowMillis  int64
 	System     string
-	Job        int64
-	Sweep      int64
+	Scan       model.ScanID
+	Partial    bool
 	ClockAhead time.Duration // as in Observed
 	Items      []connectors.Item
 	Next       connectors.Cursor
@@ -266,13 +265,13 @@ type JobListed struct {
 }
 
 // Now implements Event.
-func (e JobListed) Now() int64 { return e.NowMillis }
+func (e ScanListed) Now() int64 { return e.NowMillis }
 
 // Inspected is the result of an Inspect.
 type Inspected struct {
 	NowMillis int64
 	System    string
-	Sweep     int64
+	Scan      model.ScanID
 	// Results has an Observed or a ReadFailed for each key, in order.
 	Results []Event
 }

@@ -109,12 +109,6 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 
 func discloseDue(t *txn.Txn, due []crdt.Key) error {
 	for _, key := range due {
-		if waits, err := awaitsSweepRead(t, key); err != nil {
-			return err
-		} else if waits {
-			t.AddEffect(effect.Wake{AtMillis: t.Now + retryMillis})
-			return nil
-		}
 		done, err := discloseRecord(t, key)
 		if err != nil {
 			return err
@@ -156,22 +150,6 @@ func awaitSweeps(t *txn.Txn, p *pact.Pact) (*agentv1.DisclosureScan, error) {
 		return old, nil
 	}
 	return listing, row.Put(t.Tx, listing)
-}
-
-func awaitsSweepRead(t *txn.Txn, key crdt.Key) (bool, error) {
-	for _, system := range t.SystemsFor(key.Pact, key.Type) {
-		sh, err := t.LoadShadow(system, key.Record)
-		if err != nil {
-			return false, err
-		}
-		if sh == nil {
-			continue
-		}
-		if waits, err := scan.AwaitsRead(t, system, sh.Key); err != nil || waits {
-			return waits, err
-		}
-	}
-	return false, nil
 }
 
 // continueScan makes the next records due that were not visited under the active version.

@@ -1,31 +1,32 @@
-// Package scan runs the work that concerns a whole system: backfills, sweeps, dry runs and pauses.
+// Package scan runs the work that concerns a whole system: scans, dry runs and pauses.
 //
 // Within agent, it may import store/..., effect, entries, event, fields, intents, lifecycle, links, model,
 // pipeline, plan, record, txn and waits.
 //
-// # Jobs
+// # Scans
 //
-// The package reads many records of a system in the background, at a lower priority than live
-// edits.
+// A [Scan] walks over the records of a system in the background. It is stored, and continues after a restart. Its
+// phases ([Phase]) visit the system's listing, the linked records that the listing lacked, and the pact's records
+// that have no link. It reads a record in one of two ways: through the work queue, which syncs it and retries
+// failures, or beside the queue, which changes nothing.
 //
-// A [Job] is a backfill, resync or rebind. [AdvanceJob] lists its records and starts their reads, and
-// [FinishJobRead] and [FailJobRead] count the results.
+// The walk (walk.go) and the reads (reads.go) are the same for all kinds. A preset chooses the records, and judges them:
 //
-// The package owns the tables Jobs and JobItems.
+//	kind      preset  visits                       reads
+//	backfill  job     listing                      through the queue; beside it in a dry run
+//	resync    job     linked                       through the queue
+//	rebind    job     listing, linked, uncreated   through the queue
+//	sweep     check   listing, linked, uncreated   through the queue, one call a second
+//	verify    check   listing, linked, uncreated   beside the queue
 //
-// # Sweeps
+// A job counts what syncing has done with each record. A check compares each record with the pact, and so finds what
+// the change stream missed. The periodic sweep reads only the records that have an unknown revision or a hold, and one
+// in [rereadPeriod] of the others. A verification ("entente verify") reads all of them, and reports a difference only
+// after it has seen the same state twice, with a poll in between. [HandleRepair] then hands those records to the work queue.
 //
-// The package compares all records of a system with its pact. It finds what the change stream missed, such as a
-// skipped change or a deleted record, and whatever else keeps the two from being equal. A dry run judges each record.
+// A system runs at most one job, one sweep and one verification at a time; see model.ScanSlot.
 //
-// A system has two sweeps, which go through the same phases ([Phase]) independently of each other:
-//
-//   - The periodic sweep reads through the work queue, so each record is synced before it is compared. It makes one call
-//     a second. It reads only the records that have an unknown revision or a hold, and one in [rereadPeriod] of the others.
-//   - The requested sweep ("entente verify") reads every record, and changes nothing. It reports a difference only after
-//     it has seen the same state twice, with a poll in between. [HandleRepair] then hands those records to the work queue.
-//
-// The package owns the tables Sweeps and SweptRecords, and fills those of package verified.
+// The package owns the tables Scans and ScanItems, and fills those of package verified.
 //
 // # Dry runs
 //

@@ -1,136 +1,64 @@
 package scan
 
 import (
+	"slices"
+	"time"
+
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Job rereads many records of one system, at a lower priority than live edits. A system has one job
-// at a time. The last one is kept for status queries.
-type Job struct {
-	Kind   model.JobKind
-	State  model.JobState
-	DryRun bool // change nothing; only count
-	// SinceMillis and Filter exclude unlinked records that were last changed earlier or do not pass
-	// the filter.
-	SinceMillis int64
-	Filter      string
-	Rate        uint64 // records per second; 0 means no limit
-	By          string
-	// StartedMillis also identifies the job. RunMillis is when it last counted a record or resumed,
-	// and ActiveMillis is its running time until then.
-	StartedMillis, ActiveMillis, RunMillis, EndedMillis int64
+// job is the preset of backfills, resyncs and rebinds. It syncs records at a lower priority than live edits.
+type job struct{ *run }
 
-	TotalFinal bool // all records are queued, so Total is final
-	Total      uint64
-	Count      pipeline.Counts
-	// Writes counts the writes that copy the newly shared records to each other system.
-	Writes intents.WriteCount
-	// WaitReason is why the job waits until WaitUntilMillis: "system." and an error class, or
-	// "job.rate".
-	WaitReason      string
-	WaitUntilMillis int64
-	// RebindPending means that the binding changed, and a rebind starts after this job.
-	RebindPending bool
-
-	cursor      []byte // the listing's cursor, or the last linked key
-	listing     bool   // a List is in flight
-	listingDone bool   // a rebind has finished its listing
-	linksDone   bool   // a rebind has queued the linked records, and cursor is the last shared record
-	unread      uint64 // the part of Count.Skipped that took no read, and so no time
+var jobPhases = map[model.ScanKind][]Phase{
+	model.Backfill: {Clearing, Listing, Reading},
+	model.Resync:   {Clearing, Unlisted, Reading},
+	model.Rebind:   {Clearing, Listing, Unlisted, Uncreated, Reading},
 }
 
-// Open reports whether the job is running or paused.
-func (j *Job) Open() bool { return j.State == model.JobRunning || j.State == model.JobPaused }
-
-// PerSecond returns the measured rate. It includes waits for rate limits and quotas, which recur,
-// but not pauses, outages or the agent's downtime.
-func (j *Job) PerSecond() float64 {
-	measured := float64(j.Count.Done()-j.unread) * 1000 / float64(max(j.ActiveMillis, 1))
-	if j.Rate > 0 { // the first record is read without a wait
-		return min(measured, float64(j.Rate))
-	}
-	return measured
-}
-
-// ETAMillis estimates the remaining time. ok is false if there is no estimate yet.
-func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
-	done := j.Count.Done()
-	if j.State != model.JobRunning || !j.TotalFinal || done == j.unread {
-		return 0, false
-	}
-	return max(j.WaitUntilMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
-}
-
-// addActiveTime adds the time since RunMillis to a running job.
-func (j *Job) addActiveTime(nowMillis int64) {
-	if j.State == model.JobRunning {
-		j.ActiveMillis += max(nowMillis-j.RunMillis, 0)
-	}
-	j.RunMillis = nowMillis
-}
-
-// GetJob returns the newest job of a system. ok is false if it never had one.
-func GetJob(tx store.Tx, system string) (j Job, ok bool, err error) {
-	return jobTable.At(system).Get(tx)
-}
+// rebindDelayMillis is how long a finished job stays visible before a pending rebind replaces it.
+const rebindDelayMillis = 5000
 
 // RunningRefusal returns the refusal for starting a job in a system that has an open one.
 func RunningRefusal() effect.Refusal {
 	return effect.Refusal{Code: effect.RefusedJobRunning, Message: "the system already has a running or paused job; wait for it or cancel it"}
 }
 
-// HandleStartJob starts a job, unless the system has an open one.
-func HandleStartJob(t *txn.Txn, e event.StartJobCommand) error {
-	if t.PactOf(e.System) == nil {
-		t.AddEffect(effect.RefuseUnknownSystem())
-		return nil
-	}
-	old, _, err := GetJob(t.Tx, e.System)
-	if err != nil {
-		return err
-	}
-	inFlight, waiting, err := countJobItems(t, e.System)
+// startJob starts a job, unless the system has an open one.
+func startJob(t *txn.Txn, system string, settings *agentv1.Scan) error {
+	r, err := load(t, system, model.JobSlot)
 	switch {
 	case err != nil:
 		return err
-	case e.Kind == model.JobRebind && (old.Open() || waiting):
-		t.AddEffect(effect.CommandResult{})
-		old.RebindPending = true
-		return saveJob(t, e.System, &old)
-	case old.Open():
+	case r.Open() && settings.Kind != model.Rebind:
 		t.AddEffect(effect.CommandResult{Refusal: RunningRefusal()})
 		return nil
-	case waiting:
-		t.AddEffect(effect.RefuseForNow(effect.RefusedJobRunning, "the queue of the previous job is still being cleared; try again shortly"))
-		return nil
+	case r.Open():
+		r.RebindPending = true
+	default:
+		settings.RebindPending = r.RebindPending && settings.Kind != model.Rebind
+		r.begin(settings)
 	}
 	t.AddEffect(effect.CommandResult{})
-	j := &Job{
-		Kind: e.Kind, State: model.JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: t.Now, RunMillis: t.Now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != model.JobRebind,
-	}
-	if e.Kind == model.JobResync {
-		if err := retryRefused(t, e.System, e.Key); err != nil {
+	if settings.Kind == model.Resync {
+		if err := retryRefused(t, system, connectors.Key(settings.Key)); err != nil {
 			return err
 		}
 	}
-	if e.Key != "" {
-		j.TotalFinal = true
-		if err := addJobItem(t, e.System, j, e.Key); err != nil {
-			return err
-		}
-	}
-	return saveJob(t, e.System, j)
+	return r.save()
 }
 
 // retryRefused retries the refused writes of one local record, or of all records if key is "".
@@ -145,78 +73,250 @@ func retryRefused(t *txn.Txn, system string, key connectors.Key) error {
 	return waits.ReleaseRecord(t, system, id)
 }
 
-// countJobItems counts a job's reads in flight. It stops at the first item whose read has not
-// started, and then reports waiting.
-func countJobItems(t *txn.Txn, system string) (inFlight uint64, waiting bool, err error) {
-	err = table.JobItems.Range(system).Scan(t.Tx, func(_ table.Key, item *agentv1.JobItem) error {
-		if waiting = !item.Issued; waiting {
-			return store.ErrStop
-		}
-		inFlight++
-		return nil
-	})
-	return inFlight, waiting, err
-}
-
-// HandleSetJobState pauses, resumes or cancels a system's job.
-func HandleSetJobState(t *txn.Txn, e event.SetJobStateCommand) error {
-	j, ok, err := GetJob(t.Tx, e.System)
+// AdvanceJob continues the job of a system. It runs after all due live work has started.
+func AdvanceJob(t *txn.Txn, system string) error {
+	r, err := load(t, system, model.JobSlot)
 	if err != nil {
 		return err
 	}
-	switch {
-	case !ok:
-		t.AddEffect(effect.Refuse(effect.RefusedNoJob, "the system has no job"))
-		return nil
-	case j.State == e.State:
-		t.AddEffect(effect.CommandResult{AlreadyDone: true})
-		return nil
-	case !j.Open():
-		t.AddEffect(effect.Refuse(effect.RefusedJobEnded, "the job has ended"))
+	if r.State == model.ScanRunning {
+		if r.isBackfill() {
+			if ready, err := links.AnnounceBackfill(t, system); err != nil || !ready {
+				return err
+			}
+		}
+		if err := r.advance(); err != nil {
+			return err
+		}
+	}
+	if !r.RebindPending || r.Open() {
 		return nil
 	}
-	t.AddEffect(effect.CommandResult{})
-	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, t.Now, "", 0
-	if e.State == model.JobCanceled {
-		j.EndedMillis = t.Now
+	if due := r.FinishedMillis + rebindDelayMillis; waits.IsNotYetDue(t, due) {
+		r.wakeAt(due)
+		return nil
 	}
-	return saveJob(t, e.System, &j)
+	r.begin(&agentv1.Scan{Kind: model.Rebind})
+	return r.advance()
 }
 
-var jobTable = table.Convert(table.Jobs, encodeJob, decodeJob)
+func (s Scan) isBackfill() bool { return s.Open() && s.Kind == model.Backfill && !s.DryRun }
 
-func saveJob(t *txn.Txn, system string, j *Job) error { return jobTable.At(system).Put(t.Tx, *j) }
-
-// itemRow returns the row of a record that a job has yet to read.
-func itemRow(system string, key connectors.Key) table.Row[*agentv1.JobItem] {
-	return table.JobItems.At(system, string(key))
+// IsBackfilling reports whether a job of a system shares old records, or is paused in that.
+func IsBackfilling(t *txn.Txn, system string) (bool, error) {
+	s, _, err := Get(t.Tx, system, model.JobSlot)
+	return s.isBackfill(), err
 }
 
-func encodeJob(j Job) *agentv1.Job {
-	c, w := j.Count, j.Writes
-	return &agentv1.Job{
-		Kind: uint32(j.Kind), State: uint32(j.State), DryRun: j.DryRun, SinceMillis: j.SinceMillis, Filter: j.Filter, Rate: j.Rate, By: j.By,
-		StartedMillis: j.StartedMillis, ActiveMillis: j.ActiveMillis, RunMillis: j.RunMillis, EndedMillis: j.EndedMillis,
-		TotalFinal: j.TotalFinal, Total: j.Total, WaitReason: j.WaitReason, WaitUntilMillis: j.WaitUntilMillis,
-		RebindPending: j.RebindPending, Cursor: j.cursor, Listing: j.listing, ListingDone: j.listingDone, LinksDone: j.linksDone, Unread: j.unread,
-		Counts: &agentv1.JobCounts{
-			Shared: c.Shared, Linked: c.Linked, Changed: c.Changed, Held: c.Held, Unchanged: c.Unchanged, Skipped: c.Skipped, Failed: c.Failed,
-		},
-		Writes: &agentv1.WriteCounts{Records: w.Records, Comments: w.Comments, Worklogs: w.Worklogs, Attachments: w.Attachments},
+func (j job) leavePhase() error {
+	phases := jobPhases[j.Kind]
+	switch p := j.CurrentPhase(); {
+	case p == Reading:
+		j.end(model.ScanDone)
+	case j.Key != "":
+		j.enter(Reading)
+		return j.want(connectors.Key(j.Key))
+	default:
+		j.enter(phases[slices.Index(phases, p)+1])
+	}
+	if j.CurrentPhase() == Listing && !j.DryRun {
+		return j.advanceBackfillTime()
+	}
+	return nil
+}
+
+func (j job) visitPage() error {
+	switch j.CurrentPhase() {
+	case Listing:
+		j.requestPage(false, false)
+		return nil
+	case Unlisted:
+		return j.visitUnlisted(j.visitLinked)
+	case Uncreated:
+		if sys := j.t.Config.Systems[j.system]; sys.Creates() {
+			return j.visitShared(j.offer)
+		}
+		j.LastPage = true
+		return nil
+	}
+	failing, err := j.firstItems(stageQueued, 1)
+	j.LastPage = len(failing) == 0
+	return err
+}
+
+// visitListed selects a record, or counts it as skipped if the listing shows that it needs no read.
+func (j job) visitListed(item connectors.Item, _ time.Duration) error {
+	notBefore := time.UnixMilli(j.SinceMillis)
+	if j.Kind == model.Rebind {
+		notBefore = j.t.Config.Systems[j.system].BackfillBefore
+	}
+	skip, err := pipeline.NeedsNoRead(j.t, j.system, item, notBefore)
+	if err != nil {
+		return err
+	}
+	if !skip {
+		return j.want(item.Key)
+	}
+	j.Total, j.Unread = j.Total+1, j.Unread+1
+	j.addCounts(pipeline.Counts{Skipped: 1})
+	return nil
+}
+
+func (j job) handleListingFailure(f *model.Fault) error {
+	j.backOff(f)
+	return nil
+}
+
+// visitLinked selects a linked record, unless a rebind finds that it has been synced under the active binding.
+func (j job) visitLinked(sh *shadow.Record) error {
+	if j.Kind == model.Rebind && sh.Binding == j.t.Config.Systems[j.system].Binding.Revision() {
+		return nil
+	}
+	return j.want(sh.Key)
+}
+
+// offer enqueues a shared record that the system lacks, because its new binding may accept it.
+func (j job) offer(id crdt.RecordID) error {
+	if linked, err := inbox.HasShadow(j.t.Tx, j.system, id); err != nil || linked {
+		return err
+	}
+	life, err := txn.DesiredID(j.t, record.Key(j.t.PactOf(j.system), id, crdt.FieldLifecycle))
+	if err != nil || life.IsZero() {
+		return err
+	}
+	j.t.SpendRow()
+	return waits.EnqueueNow(j.t, j.system, waits.RecordItem(id))
+}
+
+// advanceBackfillTime makes the records that a job shares count as a backfill, except those
+// that changed since the last poll.
+func (j job) advanceBackfillTime() error {
+	st, err := waits.LoadSystemState(j.t.Tx, j.system)
+	if err != nil {
+		return err
+	}
+	times, err := intents.LoadBackfillTimes(j.t, j.system)
+	if err != nil {
+		return err
+	}
+	times.BeforeMillis = max(times.BeforeMillis, min(j.StartedMillis, st.ListedMillis))
+	return intents.PutBackfillTimes(j.t, j.system, times)
+}
+
+func (j job) compareRead(rec *connectors.Record, clockAhead time.Duration) error {
+	return j.ingest(j.t.ForkDryRun(), rec, record.ReadInfo{ClockAhead: clockAhead}, true)
+}
+
+func (j job) compareFailed(*event.ReadFailed) error {
+	j.count(pipeline.Counts{Failed: 1})
+	return nil
+}
+
+// ingest syncs a record in t, and counts the outcome. A backfill shares the record even if it is older than
+// System.BackfillBefore. jobOnly means that nothing else has asked for the read.
+func (j job) ingest(t *txn.Txn, rec *connectors.Record, read record.ReadInfo, jobOnly bool) error {
+	excluded, err := j.excludes(rec)
+	if err != nil {
+		return err
+	}
+	if excluded && jobOnly {
+		j.count(pipeline.Counts{Skipped: 1})
+		return nil
+	}
+	if read.Backfill = j.Kind == model.Backfill && !excluded; read.Backfill {
+		if err := pipeline.SelectForBackfill(t, j.system, rec); err != nil {
+			return err
+		}
+	}
+	outcome, err := pipeline.IngestAndReport(t, j.system, rec, read)
+	if err != nil {
+		return err
+	}
+	var counts pipeline.Counts
+	counts.AddOutcome(outcome)
+	j.count(counts)
+	w := j.WriteCount()
+	w.Add(outcome.Writes)
+	j.Writes = &agentv1.WriteCounts{Records: w.Records, Comments: w.Comments, Worklogs: w.Worklogs, Attachments: w.Attachments}
+	return nil
+}
+
+// excludes reports whether the job's SinceMillis or Filter excludes an unlinked record.
+func (j job) excludes(rec *connectors.Record) (bool, error) {
+	if _, linked, err := j.t.RecordByKey(j.system, rec.Key); err != nil || linked {
+		return false, err
+	}
+	if j.SinceMillis > 0 && model.Millis(rec.Updated) < j.SinceMillis {
+		return true, nil
+	}
+	filter := j.t.Config.Systems[j.system].Filter
+	if j.Filter == "" || filter == nil {
+		return false, nil
+	}
+	passes, problem := filter(j.Filter, rec.Fields)
+	return problem != nil || !passes, nil
+}
+
+// count adds the outcome of a read, and the time that it took.
+func (j job) count(outcome pipeline.Counts) {
+	j.addCounts(outcome)
+	if j.State == model.ScanRunning {
+		j.ActiveMillis += max(j.t.Now-j.RunMillis, 0)
+	}
+	j.RunMillis = j.t.Now
+}
+
+func (j job) addCounts(c pipeline.Counts) {
+	c.Add(j.Count())
+	j.Counts = &agentv1.JobCounts{
+		Shared: c.Shared, Linked: c.Linked, Changed: c.Changed, Held: c.Held, Unchanged: c.Unchanged, Skipped: c.Skipped, Failed: c.Failed,
 	}
 }
 
-func decodeJob(_ *table.Decoder, m *agentv1.Job) Job {
-	c, w := m.Counts, m.Writes
-	return Job{
-		Kind: model.JobKind(m.Kind), State: model.JobState(m.State), DryRun: m.DryRun, SinceMillis: m.SinceMillis, Filter: m.Filter, Rate: m.Rate, By: m.By,
-		StartedMillis: m.StartedMillis, ActiveMillis: m.ActiveMillis, RunMillis: m.RunMillis, EndedMillis: m.EndedMillis,
-		TotalFinal: m.TotalFinal, Total: m.Total, WaitReason: m.WaitReason, WaitUntilMillis: m.WaitUntilMillis,
-		RebindPending: m.RebindPending, cursor: m.Cursor, listing: m.Listing, listingDone: m.ListingDone, linksDone: m.LinksDone, unread: m.Unread,
-		Count: pipeline.Counts{
-			Shared: c.GetShared(), Linked: c.GetLinked(), Changed: c.GetChanged(), Held: c.GetHeld(),
-			Unchanged: c.GetUnchanged(), Skipped: c.GetSkipped(), Failed: c.GetFailed(),
-		},
-		Writes: intents.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
+// Count returns a job's records by outcome.
+func (s Scan) Count() pipeline.Counts {
+	c := s.GetCounts()
+	return pipeline.Counts{
+		Shared: c.GetShared(), Linked: c.GetLinked(), Changed: c.GetChanged(), Held: c.GetHeld(),
+		Unchanged: c.GetUnchanged(), Skipped: c.GetSkipped(), Failed: c.GetFailed(),
 	}
+}
+
+// WriteCount returns the writes that copy a job's newly shared records to each other system.
+func (s Scan) WriteCount() intents.WriteCount {
+	w := s.GetWrites()
+	return intents.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()}
+}
+
+// TotalFinal reports whether a job has found all its records.
+func (s Scan) TotalFinal() bool { return s.CurrentPhase() == Reading || !s.Open() }
+
+// PerSecond returns a job's measured rate. It includes waits for rate limits and quotas, which recur,
+// but not pauses, outages or the agent's downtime.
+func (s Scan) PerSecond() float64 {
+	measured := float64(s.Count().Done()-s.Unread) * 1000 / float64(max(s.ActiveMillis, 1))
+	if s.Rate > 0 { // the first record is read without a wait
+		return min(measured, float64(s.Rate))
+	}
+	return measured
+}
+
+// ETAMillis estimates a job's remaining time. ok is false if there is no estimate yet.
+func (s Scan) ETAMillis(nowMillis int64) (millis int64, ok bool) {
+	done := s.Count().Done()
+	if s.State != model.ScanRunning || !s.TotalFinal() || done == s.Unread {
+		return 0, false
+	}
+	_, until := s.Wait(nowMillis)
+	return max(until-nowMillis, 0) + int64(float64(s.Total-min(done, s.Total))*1000/s.PerSecond()), true
+}
+
+// restartJobClock excludes the time since RunMillis, in which the job could not run, from its rate.
+func restartJobClock(t *txn.Txn, system string) error {
+	r, err := load(t, system, model.JobSlot)
+	if err != nil || !r.Open() {
+		return err
+	}
+	r.RunMillis = t.Now
+	return r.save()
 }

@@ -60,7 +60,7 @@ func EndPause(t *txn.Txn, system string) error {
 	if err := table.Pauses.At(system).Delete(t.Tx); err != nil {
 		return err
 	}
-	return RestartJobClock(t, system)
+	return restartJobClock(t, system)
 }
 
 // RefreshPause ends a system's pause if it has expired, and reports whether the system is still

@@ -53,6 +53,7 @@ const (
 	CauseHint                     // a webhook named the key, which may be outside the system's scope
 	CauseParked                   // a fresh item of the backlog waits in the live lane until it is due; see Unpark
 	CauseFeed                     // the feed has new values of a linked record's scalar fields
+	CauseJob                      // a job reads the record
 )
 
 // SystemState is the stored state of one system.
@@ -242,7 +243,7 @@ func (state *WorkState) Priority(nowMillis int64) connectors.Priority {
 	switch {
 	case state.Cause == CauseSweep:
 		return connectors.PrioritySweep
-	case state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
+	case state.Cause == CauseJob, state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
 	return connectors.PriorityLive
@@ -256,7 +257,11 @@ func RequeueIssued(t *txn.Txn, system string) error {
 		return err
 	}
 	for _, it := range issued {
-		if err := put(t, system, it, &WorkState{Issued: true}, &WorkState{DueMillis: t.Now}); err != nil {
+		old, _, err := LoadWork(t, system, it)
+		if err != nil {
+			return err
+		}
+		if err := put(t, system, it, &old, &WorkState{DueMillis: t.Now, Cause: old.Cause.next()}); err != nil {
 			return err
 		}
 	}
@@ -381,10 +386,10 @@ func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) err
 	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
 }
 
-// next returns the cause of a read that repeats one with cause c. Only CauseHint is kept.
+// next returns the cause of a read that repeats one with cause c. Only CauseHint and CauseJob are kept.
 func (c WorkCause) next() WorkCause {
-	if c == CauseHint {
-		return CauseHint
+	if c == CauseHint || c == CauseJob {
+		return c
 	}
 	return CauseOther
 }

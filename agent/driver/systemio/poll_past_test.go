@@ -155,7 +155,7 @@ func TestPagesAreHalvedUntilTheyPass(t *testing.T) {
 		if err := l.List(t.Context(), effect.List{System: "tracker"}); err != nil {
 			t.Fatal(err)
 		}
-		if events := d.received(); events[len(events)-1].(event.JobListed).Fault != nil {
+		if events := d.received(); events[len(events)-1].(event.ScanListed).Fault != nil {
 			t.Errorf("a scan failed: %+v", d.asked())
 		}
 	})

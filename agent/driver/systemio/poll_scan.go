@@ -16,25 +16,21 @@ import (
 // maxComparedPerStep limits the records that one step compares, because live work waits for that step.
 const maxComparedPerStep = 250
 
-// List scans one page for a job or a sweep and passes it to the core.
+// List scans one page for a scan and passes it to the core.
 func (l *Poller) List(ctx context.Context, e effect.List) error {
-	priority := connectors.PriorityBackfill
-	if e.Job == 0 {
-		priority = connectors.PrioritySweep
-	}
 	q := connectors.Query{Cursor: e.Cursor, Select: l.config.Select(), KeysOnly: !e.Records, Summarize: l.config.Summarize()}
 	if e.Times && q.Summarize == nil {
 		q.Summarize = []string{}
 	}
 	var page connectors.Page
-	err := l.passGate(ctx, e.Sweep != 0)
+	err := l.passGate(ctx, e.Scan.Slot == model.VerifySlot)
 	if err == nil {
-		page, err = l.fetchPage(connectors.WithPriority(ctx, priority), recording.Source(l.config.Connector).Scan, q, &l.bulkLimit)
+		page, err = l.fetchPage(connectors.WithPriority(ctx, priorityOf(e.Scan)), recording.Source(l.config.Connector).Scan, q, &l.bulkLimit)
 	}
 	if ctx.Err() != nil {
 		return nil // requested again at the next start
 	}
-	result := event.JobListed{System: e.System, Job: e.Job, Sweep: e.Sweep, ClockAhead: ClockOffset(l.config.Connector), More: true}
+	result := event.ScanListed{System: e.System, Scan: e.Scan, ClockAhead: ClockOffset(l.config.Connector), Partial: true}
 	step := func() error {
 		return l.config.Engine.StepAll(func(now int64) event.Event {
 			result.NowMillis = now
@@ -55,8 +51,15 @@ func (l *Poller) List(ctx context.Context, e effect.List) error {
 			}
 		}
 	}
-	result.Items, result.Next, result.More = page.Items, page.Next, page.More
+	result.Items, result.Next, result.More, result.Partial = page.Items, page.Next, page.More, false
 	return step()
+}
+
+func priorityOf(scan model.ScanID) connectors.Priority {
+	if scan.Slot == model.JobSlot {
+		return connectors.PriorityBackfill
+	}
+	return connectors.PrioritySweep
 }
 
 // passGate waits while the system rejects the credentials. If an operator is waiting, it returns that as an error instead.
@@ -68,11 +71,11 @@ func (l *Poller) passGate(ctx context.Context, attended bool) error {
 	return nil
 }
 
-// Inspect reads the records of a requested sweep, with all batches at once, and passes them to the core.
+// Inspect reads the records of a scan that changes nothing, with all batches at once, and passes them to the core.
 func (l *Poller) Inspect(ctx context.Context, e effect.Inspect) error {
 	reads := make([]effect.Read, len(e.Keys))
 	for i, key := range e.Keys {
-		reads[i] = effect.Read{System: e.System, Key: key, Priority: connectors.PrioritySweep, Expected: true}
+		reads[i] = effect.Read{System: e.System, Key: key, Priority: priorityOf(e.Scan), Expected: true}
 	}
 	batches := slices.Collect(slices.Chunk(reads, l.readLimit.Size(max(l.config.ReadBatch, 1))))
 	builders := make([][]func(int64) event.Event, len(batches))
@@ -94,7 +97,7 @@ func (l *Poller) Inspect(ctx context.Context, e effect.Inspect) error {
 		return err // requested again at the next start
 	}
 	return l.config.Engine.StepAll(func(now int64) event.Event {
-		result := event.Inspected{NowMillis: now, System: e.System, Sweep: e.Sweep}
+		result := event.Inspected{NowMillis: now, System: e.System, Scan: e.Scan}
 		for _, build := range slices.Concat(builders...) {
 			result.Results = append(result.Results, build(now))
 		}

@@ -23,7 +23,7 @@ func prefixes(first keyPart, name string) (keys []Key) {
 // logs. The hub cannot rebuild them, and they hold no state of a record, so a store that
 // has only these rows recovers like an empty one.
 func OperatorPrefixes() [][]byte {
-	return append(SettingPrefixes(),
+	return append(SettingPrefixes(), Scans.At().Key(), ScanItems.At().Key(),
 		SelectedRecords.At().Key(), JournalPages.At().Key(), JournalIndexes.At().Key(), JournalTimes.At().Key(), JournalStates.At().Key(), Undos.At().Key())
 }
 
@@ -31,7 +31,7 @@ func OperatorPrefixes() [][]byte {
 func SettingPrefixes() [][]byte {
 	return [][]byte{
 		Pauses.At().Key(), Brakes.At().Key(), BindingVersions.At().Key(), ActiveBindings.At().Key(), PactOrigins.At().Key(), BoundSystems.At().Key(),
-		Jobs.At().Key(), JobItems.At().Key(), BackfillTimes.At().Key(),
+		BackfillTimes.At().Key(),
 	}
 }
 

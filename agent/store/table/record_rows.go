@@ -13,7 +13,7 @@ import (
 // counted, are needed after an erasure, or are removed by their owners. A new table is thus erased by default.
 var keptAtErasure = []byte{
 	Records.prefix, Registers.prefix, KeyWaits.prefix, Shadows.prefix, Links.prefix, UnlinkedRecords.prefix,
-	NaturalIDs.prefix, Holds.prefix, Intents.prefix, JobItems.prefix, Erasures.prefix, DueErasures.prefix, DuePurges.prefix, ErasedKeys.prefix,
+	NaturalIDs.prefix, Holds.prefix, Intents.prefix, Erasures.prefix, DueErasures.prefix, DuePurges.prefix, ErasedKeys.prefix,
 }
 
 // RecordFilters selects the rows of a pact and of its systems whose keys have one of the IDs. keys has

@@ -60,7 +60,7 @@ var (
 
 	// agent/store/verified
 	VerifyResults = define[agentv1.VerifyResult](0x90, "verify results", system)
-	Findings      = define[agentv1.Finding](0x91, "findings", system, text("sweep"), localKey, record)
+	Findings      = define[agentv1.Finding](0x91, "findings", system, text("slot"), localKey, record)
 
 	// agent/core
 	EarlyWrites = define[agentv1.EarlyWrites]('2', "early writes", number("first intent"))
@@ -130,11 +130,9 @@ var (
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
 
 	// agent/core/scan
-	Jobs         = define[agentv1.Job]('b', "jobs", system)
-	JobItems     = define[agentv1.JobItem]('B', "job items", system, localKey)
-	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system, text("sweep"))
-	SweptRecords = define[agentv1.Marker]('m', "swept records", system, text("sweep"), localKey)
-	Pauses       = define[agentv1.Pause]('H', "pauses", system)
+	Scans     = define[agentv1.Scan]('W', "scans", system, text("slot"))
+	ScanItems = define[agentv1.ScanItem]('m', "scan items", system, text("slot"), text("stage"), localKey)
+	Pauses    = define[agentv1.Pause]('H', "pauses", system)
 
 	// agent/core/feed
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)

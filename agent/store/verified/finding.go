@@ -134,13 +134,13 @@ type Finding struct {
 	Reads       uint64
 }
 
-// Findings are the findings of one sweep of a system.
-type Findings struct{ System, Sweep string }
+// Findings are the findings of the scan in one slot of a system.
+type Findings struct{ System, Slot string }
 
 var findings = table.Convert(table.Findings, encodeFinding, decodeFinding)
 
 func (f Findings) row(s Subject) table.Row[Finding] {
-	return findings.At(f.System, f.Sweep, string(s.Key), table.ID(s.ID))
+	return findings.At(f.System, f.Slot, string(s.Key), table.ID(s.ID))
 }
 
 // Get returns the finding of a record. ok is false if it has none.
@@ -163,7 +163,7 @@ func (f Findings) Position(s Subject) []byte { return f.row(s).Key() }
 // Each calls fn for each finding after the given Position, or from the start if that is empty, until fn returns
 // store.ErrStop.
 func (f Findings) Each(tx store.Tx, after []byte, fn func(Subject, Finding) error) error {
-	rows := findings.Range(f.System, f.Sweep)
+	rows := findings.Range(f.System, f.Slot)
 	if len(after) > 0 {
 		rows = rows.After(after)
 	}

@@ -202,7 +202,7 @@ func (a *agent) execute(e effect.Effect) {
 		a.later(func() { a.step(event.Found{NowMillis: w.now, System: e.System, Intent: e.Intent, Keys: keys}) })
 	case effect.List:
 		page := must(w.system.Connector().Scan(ctx, connectors.Query{Cursor: e.Cursor}))
-		a.step(event.JobListed{NowMillis: w.now, System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More})
+		a.step(event.ScanListed{NowMillis: w.now, System: e.System, Scan: e.Scan, Items: page.Items, Next: page.Next, More: page.More})
 	case effect.ReadAttachment:
 		content := w.system.Content(e.Key, e.Attachment)
 		a.step(event.AttachmentRead{NowMillis: w.now, System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sha256.Sum256(content), Bytes: int64(len(content))})

@@ -86,6 +86,8 @@ const (
 	Job_STATE_PAUSED      Job_State = 2
 	Job_STATE_DONE        Job_State = 3
 	Job_STATE_CANCELED    Job_State = 4
+	// Only a dry run fails. wait_code then has the cause.
+	Job_STATE_FAILED Job_State = 5
 )
 
 // Enum value maps for Job_State.
@@ -96,6 +98,7 @@ var (
 		2: "STATE_PAUSED",
 		3: "STATE_DONE",
 		4: "STATE_CANCELED",
+		5: "STATE_FAILED",
 	}
 	Job_State_value = map[string]int32{
 		"STATE_UNSPECIFIED": 0,
@@ -103,6 +106,7 @@ var (
 		"STATE_PAUSED":      2,
 		"STATE_DONE":        3,
 		"STATE_CANCELED":    4,
+		"STATE_FAILED":      5,
 	}
 )
 
@@ -2210,7 +2214,7 @@ var File_entente_admin_v1_agent_jobs_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\n" +
-	"!entente/admin/v1/agent_jobs.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x8c\b\n" +
+	"!entente/admin/v1/agent_jobs.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_history.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9e\b\n" +
 	"\x03Job\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x16\n" +
 	"\x06system\x18\x02 \x01(\tR\x06system\x12\x12\n" +
@@ -2242,14 +2246,15 @@ const file_entente_admin_v1_agent_jobs_proto_rawDesc = "" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rKIND_BACKFILL\x10\x01\x12\x0f\n" +
 	"\vKIND_RESYNC\x10\x02\x12\x0f\n" +
-	"\vKIND_REBIND\x10\x03\"g\n" +
+	"\vKIND_REBIND\x10\x03\"y\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSTATE_RUNNING\x10\x01\x12\x10\n" +
 	"\fSTATE_PAUSED\x10\x02\x12\x0e\n" +
 	"\n" +
 	"STATE_DONE\x10\x03\x12\x12\n" +
-	"\x0eSTATE_CANCELED\x10\x04\"\xbc\x01\n" +
+	"\x0eSTATE_CANCELED\x10\x04\x12\x10\n" +
+	"\fSTATE_FAILED\x10\x05\"\xbc\x01\n" +
 	"\fRecordCounts\x12\x16\n" +
 	"\x06shared\x18\x01 \x01(\rR\x06shared\x12\x16\n" +
 	"\x06linked\x18\x02 \x01(\rR\x06linked\x12\x18\n" +

@@ -2464,466 +2464,6 @@ func (x *Recheck) GetAfter() string {
 	return ""
 }
 
-// Job rereads many records of one system, at a lower priority than live edits.
-type Job struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Kind            uint32                 `protobuf:"varint,1,opt,name=kind" json:"kind,omitempty"`   // see model.JobKind
-	State           uint32                 `protobuf:"varint,2,opt,name=state" json:"state,omitempty"` // see model.JobState
-	DryRun          bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun" json:"dry_run,omitempty"`
-	SinceMillis     int64                  `protobuf:"varint,4,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // excludes unlinked records that were last changed earlier
-	Filter          string                 `protobuf:"bytes,5,opt,name=filter" json:"filter,omitempty"`                               // excludes unlinked records that do not pass it
-	Rate            uint64                 `protobuf:"varint,6,opt,name=rate" json:"rate,omitempty"`                                  // records per second; 0 means no limit
-	By              string                 `protobuf:"bytes,7,opt,name=by" json:"by,omitempty"`
-	StartedMillis   int64                  `protobuf:"varint,8,opt,name=started_millis,json=startedMillis" json:"started_millis,omitempty"` // also identifies the job
-	ActiveMillis    int64                  `protobuf:"varint,9,opt,name=active_millis,json=activeMillis" json:"active_millis,omitempty"`    // running time until run_millis
-	RunMillis       int64                  `protobuf:"varint,10,opt,name=run_millis,json=runMillis" json:"run_millis,omitempty"`            // when the job last counted a record or resumed
-	EndedMillis     int64                  `protobuf:"varint,11,opt,name=ended_millis,json=endedMillis" json:"ended_millis,omitempty"`
-	TotalFinal      bool                   `protobuf:"varint,12,opt,name=total_final,json=totalFinal" json:"total_final,omitempty"` // all records are queued
-	Total           uint64                 `protobuf:"varint,13,opt,name=total" json:"total,omitempty"`
-	Counts          *JobCounts             `protobuf:"bytes,14,opt,name=counts" json:"counts,omitempty"`
-	Writes          *WriteCounts           `protobuf:"bytes,15,opt,name=writes" json:"writes,omitempty"`
-	WaitReason      string                 `protobuf:"bytes,16,opt,name=wait_reason,json=waitReason" json:"wait_reason,omitempty"` // why the job waits until wait_until_millis
-	WaitUntilMillis int64                  `protobuf:"varint,17,opt,name=wait_until_millis,json=waitUntilMillis" json:"wait_until_millis,omitempty"`
-	RebindPending   bool                   `protobuf:"varint,18,opt,name=rebind_pending,json=rebindPending" json:"rebind_pending,omitempty"` // the binding changed, and a rebind starts after this job
-	Cursor          []byte                 `protobuf:"bytes,19,opt,name=cursor" json:"cursor,omitempty"`                                     // the listing's cursor, or the last linked key
-	Listing         bool                   `protobuf:"varint,20,opt,name=listing" json:"listing,omitempty"`                                  // a listing is in flight
-	ListingDone     bool                   `protobuf:"varint,21,opt,name=listing_done,json=listingDone" json:"listing_done,omitempty"`       // a rebind has finished its listing
-	Unread          uint64                 `protobuf:"varint,22,opt,name=unread" json:"unread,omitempty"`                                    // the skipped records that the listing has excluded
-	LinksDone       bool                   `protobuf:"varint,23,opt,name=links_done,json=linksDone" json:"links_done,omitempty"`             // a rebind has queued the linked records, and cursor is the last shared record
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
-}
-
-func (x *Job) Reset() {
-	*x = Job{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Job) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Job) ProtoMessage() {}
-
-func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Job.ProtoReflect.Descriptor instead.
-func (*Job) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
-}
-
-func (x *Job) GetKind() uint32 {
-	if x != nil {
-		return x.Kind
-	}
-	return 0
-}
-
-func (x *Job) GetState() uint32 {
-	if x != nil {
-		return x.State
-	}
-	return 0
-}
-
-func (x *Job) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *Job) GetSinceMillis() int64 {
-	if x != nil {
-		return x.SinceMillis
-	}
-	return 0
-}
-
-func (x *Job) GetFilter() string {
-	if x != nil {
-		return x.Filter
-	}
-	return ""
-}
-
-func (x *Job) GetRate() uint64 {
-	if x != nil {
-		return x.Rate
-	}
-	return 0
-}
-
-func (x *Job) GetBy() string {
-	if x != nil {
-		return x.By
-	}
-	return ""
-}
-
-func (x *Job) GetStartedMillis() int64 {
-	if x != nil {
-		return x.StartedMillis
-	}
-	return 0
-}
-
-func (x *Job) GetActiveMillis() int64 {
-	if x != nil {
-		return x.ActiveMillis
-	}
-	return 0
-}
-
-func (x *Job) GetRunMillis() int64 {
-	if x != nil {
-		return x.RunMillis
-	}
-	return 0
-}
-
-func (x *Job) GetEndedMillis() int64 {
-	if x != nil {
-		return x.EndedMillis
-	}
-	return 0
-}
-
-func (x *Job) GetTotalFinal() bool {
-	if x != nil {
-		return x.TotalFinal
-	}
-	return false
-}
-
-func (x *Job) GetTotal() uint64 {
-	if x != nil {
-		return x.Total
-	}
-	return 0
-}
-
-func (x *Job) GetCounts() *JobCounts {
-	if x != nil {
-		return x.Counts
-	}
-	return nil
-}
-
-func (x *Job) GetWrites() *WriteCounts {
-	if x != nil {
-		return x.Writes
-	}
-	return nil
-}
-
-func (x *Job) GetWaitReason() string {
-	if x != nil {
-		return x.WaitReason
-	}
-	return ""
-}
-
-func (x *Job) GetWaitUntilMillis() int64 {
-	if x != nil {
-		return x.WaitUntilMillis
-	}
-	return 0
-}
-
-func (x *Job) GetRebindPending() bool {
-	if x != nil {
-		return x.RebindPending
-	}
-	return false
-}
-
-func (x *Job) GetCursor() []byte {
-	if x != nil {
-		return x.Cursor
-	}
-	return nil
-}
-
-func (x *Job) GetListing() bool {
-	if x != nil {
-		return x.Listing
-	}
-	return false
-}
-
-func (x *Job) GetListingDone() bool {
-	if x != nil {
-		return x.ListingDone
-	}
-	return false
-}
-
-func (x *Job) GetUnread() uint64 {
-	if x != nil {
-		return x.Unread
-	}
-	return 0
-}
-
-func (x *Job) GetLinksDone() bool {
-	if x != nil {
-		return x.LinksDone
-	}
-	return false
-}
-
-// JobCounts counts a job's records by outcome.
-type JobCounts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shared        uint64                 `protobuf:"varint,1,opt,name=shared" json:"shared,omitempty"` // newly shared
-	Linked        uint64                 `protobuf:"varint,2,opt,name=linked" json:"linked,omitempty"` // linked to an existing shared record
-	Changed       uint64                 `protobuf:"varint,3,opt,name=changed" json:"changed,omitempty"`
-	Held          uint64                 `protobuf:"varint,4,opt,name=held" json:"held,omitempty"`
-	Unchanged     uint64                 `protobuf:"varint,5,opt,name=unchanged" json:"unchanged,omitempty"`
-	Skipped       uint64                 `protobuf:"varint,6,opt,name=skipped" json:"skipped,omitempty"` // out of scope or excluded
-	Failed        uint64                 `protobuf:"varint,7,opt,name=failed" json:"failed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *JobCounts) Reset() {
-	*x = JobCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *JobCounts) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*JobCounts) ProtoMessage() {}
-
-func (x *JobCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use JobCounts.ProtoReflect.Descriptor instead.
-func (*JobCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
-}
-
-func (x *JobCounts) GetShared() uint64 {
-	if x != nil {
-		return x.Shared
-	}
-	return 0
-}
-
-func (x *JobCounts) GetLinked() uint64 {
-	if x != nil {
-		return x.Linked
-	}
-	return 0
-}
-
-func (x *JobCounts) GetChanged() uint64 {
-	if x != nil {
-		return x.Changed
-	}
-	return 0
-}
-
-func (x *JobCounts) GetHeld() uint64 {
-	if x != nil {
-		return x.Held
-	}
-	return 0
-}
-
-func (x *JobCounts) GetUnchanged() uint64 {
-	if x != nil {
-		return x.Unchanged
-	}
-	return 0
-}
-
-func (x *JobCounts) GetSkipped() uint64 {
-	if x != nil {
-		return x.Skipped
-	}
-	return 0
-}
-
-func (x *JobCounts) GetFailed() uint64 {
-	if x != nil {
-		return x.Failed
-	}
-	return 0
-}
-
-// WriteCounts counts the writes that copy newly shared records to each other system.
-type WriteCounts struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Records       uint64                 `protobuf:"varint,1,opt,name=records" json:"records,omitempty"`
-	Comments      uint64                 `protobuf:"varint,2,opt,name=comments" json:"comments,omitempty"`
-	Worklogs      uint64                 `protobuf:"varint,3,opt,name=worklogs" json:"worklogs,omitempty"`
-	Attachments   uint64                 `protobuf:"varint,4,opt,name=attachments" json:"attachments,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *WriteCounts) Reset() {
-	*x = WriteCounts{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *WriteCounts) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*WriteCounts) ProtoMessage() {}
-
-func (x *WriteCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use WriteCounts.ProtoReflect.Descriptor instead.
-func (*WriteCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
-}
-
-func (x *WriteCounts) GetRecords() uint64 {
-	if x != nil {
-		return x.Records
-	}
-	return 0
-}
-
-func (x *WriteCounts) GetComments() uint64 {
-	if x != nil {
-		return x.Comments
-	}
-	return 0
-}
-
-func (x *WriteCounts) GetWorklogs() uint64 {
-	if x != nil {
-		return x.Worklogs
-	}
-	return 0
-}
-
-func (x *WriteCounts) GetAttachments() uint64 {
-	if x != nil {
-		return x.Attachments
-	}
-	return 0
-}
-
-// JobItem is a record that a job has yet to read.
-type JobItem struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Issued        bool                   `protobuf:"varint,1,opt,name=issued" json:"issued,omitempty"`                                 // a read is in flight or in the work queue
-	JobOnly       bool                   `protobuf:"varint,2,opt,name=job_only,json=jobOnly" json:"job_only,omitempty"`                // the job is the only reason for the read
-	DryRun        bool                   `protobuf:"varint,3,opt,name=dry_run,json=dryRun" json:"dry_run,omitempty"`                   // the job is a dry run, so a job_only read changes nothing
-	Failures      uint64                 `protobuf:"varint,4,opt,name=failures" json:"failures,omitempty"`                             // failed reads
-	FailedMillis  int64                  `protobuf:"varint,5,opt,name=failed_millis,json=failedMillis" json:"failed_millis,omitempty"` // time of the first of them
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *JobItem) Reset() {
-	*x = JobItem{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *JobItem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*JobItem) ProtoMessage() {}
-
-func (x *JobItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use JobItem.ProtoReflect.Descriptor instead.
-func (*JobItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
-}
-
-func (x *JobItem) GetIssued() bool {
-	if x != nil {
-		return x.Issued
-	}
-	return false
-}
-
-func (x *JobItem) GetJobOnly() bool {
-	if x != nil {
-		return x.JobOnly
-	}
-	return false
-}
-
-func (x *JobItem) GetDryRun() bool {
-	if x != nil {
-		return x.DryRun
-	}
-	return false
-}
-
-func (x *JobItem) GetFailures() uint64 {
-	if x != nil {
-		return x.Failures
-	}
-	return 0
-}
-
-func (x *JobItem) GetFailedMillis() int64 {
-	if x != nil {
-		return x.FailedMillis
-	}
-	return 0
-}
-
 // Pause describes a paused system. None of its records is read or written.
 type Pause struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2938,7 +2478,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2950,7 +2490,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2963,7 +2503,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -3013,7 +2553,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3025,7 +2565,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3038,7 +2578,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -3080,7 +2620,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +2632,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +2645,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -3188,7 +2728,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +2740,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +2753,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -3283,7 +2823,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +2835,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +2848,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{37}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -3336,7 +2876,7 @@ type EarlyWrites struct {
 
 func (x *EarlyWrites) Reset() {
 	*x = EarlyWrites{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +2888,7 @@ func (x *EarlyWrites) String() string {
 func (*EarlyWrites) ProtoMessage() {}
 
 func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +2901,7 @@ func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlyWrites.ProtoReflect.Descriptor instead.
 func (*EarlyWrites) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{38}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EarlyWrites) GetSystems() []string {
@@ -3606,55 +3146,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"lastMillis\x12\x16\n" +
 	"\x06recent\x18\x02 \x03(\tR\x06recent\x12\x12\n" +
 	"\x04turn\x18\x03 \x01(\x04R\x04turn\x12\x14\n" +
-	"\x05after\x18\x04 \x01(\tR\x05after\"\xd8\x05\n" +
-	"\x03Job\x12\x12\n" +
-	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
-	"\x05state\x18\x02 \x01(\rR\x05state\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12!\n" +
-	"\fsince_millis\x18\x04 \x01(\x03R\vsinceMillis\x12\x16\n" +
-	"\x06filter\x18\x05 \x01(\tR\x06filter\x12\x12\n" +
-	"\x04rate\x18\x06 \x01(\x04R\x04rate\x12\x0e\n" +
-	"\x02by\x18\a \x01(\tR\x02by\x12%\n" +
-	"\x0estarted_millis\x18\b \x01(\x03R\rstartedMillis\x12#\n" +
-	"\ractive_millis\x18\t \x01(\x03R\factiveMillis\x12\x1d\n" +
-	"\n" +
-	"run_millis\x18\n" +
-	" \x01(\x03R\trunMillis\x12!\n" +
-	"\fended_millis\x18\v \x01(\x03R\vendedMillis\x12\x1f\n" +
-	"\vtotal_final\x18\f \x01(\bR\n" +
-	"totalFinal\x12\x14\n" +
-	"\x05total\x18\r \x01(\x04R\x05total\x123\n" +
-	"\x06counts\x18\x0e \x01(\v2\x1b.entente.agent.v1.JobCountsR\x06counts\x125\n" +
-	"\x06writes\x18\x0f \x01(\v2\x1d.entente.agent.v1.WriteCountsR\x06writes\x12\x1f\n" +
-	"\vwait_reason\x18\x10 \x01(\tR\n" +
-	"waitReason\x12*\n" +
-	"\x11wait_until_millis\x18\x11 \x01(\x03R\x0fwaitUntilMillis\x12%\n" +
-	"\x0erebind_pending\x18\x12 \x01(\bR\rrebindPending\x12\x16\n" +
-	"\x06cursor\x18\x13 \x01(\fR\x06cursor\x12\x18\n" +
-	"\alisting\x18\x14 \x01(\bR\alisting\x12!\n" +
-	"\flisting_done\x18\x15 \x01(\bR\vlistingDone\x12\x16\n" +
-	"\x06unread\x18\x16 \x01(\x04R\x06unread\x12\x1d\n" +
-	"\n" +
-	"links_done\x18\x17 \x01(\bR\tlinksDone\"\xb9\x01\n" +
-	"\tJobCounts\x12\x16\n" +
-	"\x06shared\x18\x01 \x01(\x04R\x06shared\x12\x16\n" +
-	"\x06linked\x18\x02 \x01(\x04R\x06linked\x12\x18\n" +
-	"\achanged\x18\x03 \x01(\x04R\achanged\x12\x12\n" +
-	"\x04held\x18\x04 \x01(\x04R\x04held\x12\x1c\n" +
-	"\tunchanged\x18\x05 \x01(\x04R\tunchanged\x12\x18\n" +
-	"\askipped\x18\x06 \x01(\x04R\askipped\x12\x16\n" +
-	"\x06failed\x18\a \x01(\x04R\x06failed\"\x81\x01\n" +
-	"\vWriteCounts\x12\x18\n" +
-	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x1a\n" +
-	"\bcomments\x18\x02 \x01(\x04R\bcomments\x12\x1a\n" +
-	"\bworklogs\x18\x03 \x01(\x04R\bworklogs\x12 \n" +
-	"\vattachments\x18\x04 \x01(\x04R\vattachments\"\x96\x01\n" +
-	"\aJobItem\x12\x16\n" +
-	"\x06issued\x18\x01 \x01(\bR\x06issued\x12\x19\n" +
-	"\bjob_only\x18\x02 \x01(\bR\ajobOnly\x12\x17\n" +
-	"\adry_run\x18\x03 \x01(\bR\x06dryRun\x12\x1a\n" +
-	"\bfailures\x18\x04 \x01(\x04R\bfailures\x12#\n" +
-	"\rfailed_millis\x18\x05 \x01(\x03R\ffailedMillis\"\x8d\x01\n" +
+	"\x05after\x18\x04 \x01(\tR\x05after\"\x8d\x01\n" +
 	"\x05Pause\x12!\n" +
 	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12!\n" +
 	"\funtil_millis\x18\x02 \x01(\x03R\vuntilMillis\x12\x0e\n" +
@@ -3705,7 +3197,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
@@ -3736,49 +3228,43 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*RefRewrite)(nil),      // 26: entente.agent.v1.RefRewrite
 	(*FileSum)(nil),         // 27: entente.agent.v1.FileSum
 	(*Recheck)(nil),         // 28: entente.agent.v1.Recheck
-	(*Job)(nil),             // 29: entente.agent.v1.Job
-	(*JobCounts)(nil),       // 30: entente.agent.v1.JobCounts
-	(*WriteCounts)(nil),     // 31: entente.agent.v1.WriteCounts
-	(*JobItem)(nil),         // 32: entente.agent.v1.JobItem
-	(*Pause)(nil),           // 33: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 34: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 35: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 36: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 37: entente.agent.v1.LostOp
-	(*EarlyWrites)(nil),     // 38: entente.agent.v1.EarlyWrites
-	(*Position)(nil),        // 39: entente.agent.v1.Position
-	(*OpID)(nil),            // 40: entente.agent.v1.OpID
-	(*Base)(nil),            // 41: entente.agent.v1.Base
+	(*Pause)(nil),           // 29: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 30: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 31: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 32: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 33: entente.agent.v1.LostOp
+	(*EarlyWrites)(nil),     // 34: entente.agent.v1.EarlyWrites
+	(*Position)(nil),        // 35: entente.agent.v1.Position
+	(*OpID)(nil),            // 36: entente.agent.v1.OpID
+	(*Base)(nil),            // 37: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
 	5,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
 	4,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	39, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	35, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
 	2,  // 3: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	40, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	36, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
 	9,  // 5: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	40, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	40, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	40, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
+	36, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
+	36, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
+	36, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
 	20, // 9: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
 	21, // 10: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	40, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	40, // 12: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
+	36, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	36, // 12: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
 	19, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	40, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	41, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	36, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	37, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
 	25, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	40, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	39, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	30, // 19: entente.agent.v1.Job.counts:type_name -> entente.agent.v1.JobCounts
-	31, // 20: entente.agent.v1.Job.writes:type_name -> entente.agent.v1.WriteCounts
-	40, // 21: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	19, // 22: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	36, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	35, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	36, // 19: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	19, // 20: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
+	21, // [21:21] is the sub-list for method output_type
+	21, // [21:21] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3793,7 +3279,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

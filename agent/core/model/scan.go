@@ -1,0 +1,43 @@
+package model
+
+import agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+
+// ScanKind selects the records that a scan visits, and what it does with them. Package scan describes the kinds.
+type ScanKind = agentv1.Scan_Kind
+
+// Kinds of scans. The first three are jobs.
+const (
+	Backfill     = agentv1.Scan_KIND_BACKFILL
+	Resync       = agentv1.Scan_KIND_RESYNC
+	Rebind       = agentv1.Scan_KIND_REBIND
+	Verification = agentv1.Scan_KIND_VERIFY
+	Sweep        = agentv1.Scan_KIND_SWEEP
+)
+
+// ScanState is the state of a scan.
+type ScanState = agentv1.Scan_State
+
+// States of scans.
+const (
+	ScanRunning  = agentv1.Scan_STATE_RUNNING
+	ScanPaused   = agentv1.Scan_STATE_PAUSED
+	ScanDone     = agentv1.Scan_STATE_DONE
+	ScanCanceled = agentv1.Scan_STATE_CANCELED
+	ScanFailed   = agentv1.Scan_STATE_FAILED
+)
+
+// ScanSlot holds one scan of a system at a time. The scans of different slots do not interrupt each other.
+type ScanSlot string
+
+// The slots of a system.
+const (
+	JobSlot    ScanSlot = "job"
+	VerifySlot ScanSlot = "verify"
+	SweepSlot  ScanSlot = "sweep"
+)
+
+// ScanID names a scan in the calls that the driver makes for it, and in their results.
+type ScanID struct {
+	Slot          ScanSlot
+	StartedMillis int64
+}

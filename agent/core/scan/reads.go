@@ -1,0 +1,349 @@
+package scan
+
+import (
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// The stages of the rows in the table ScanItems.
+const (
+	stagePending = "p" // the record is yet to be read
+	stageQueued  = "q" // the work queue reads it
+	stageListed  = "l" // the phase Unlisted passes over it
+)
+
+func (r *run) item(stage string, key connectors.Key) table.Row[*agentv1.ScanItem] {
+	return table.ScanItems.At(r.system, string(r.slot), stage, string(key))
+}
+
+// firstItems returns up to n keys of a stage.
+func (r *run) firstItems(stage string, n int) (keys []connectors.Key, err error) {
+	err = table.ScanItems.Range(r.system, string(r.slot), stage).Keys(r.t.Tx, func(key table.Key) error {
+		if keys = append(keys, connectors.Key(key.Text(3))); len(keys) >= n {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return keys, err
+}
+
+// want selects a record for a read, unless one is pending or queued.
+func (r *run) want(key connectors.Key) error {
+	for _, stage := range []string{stagePending, stageQueued} {
+		if exists, err := r.item(stage, key).Exists(r.t.Tx); err != nil || exists {
+			return err
+		}
+	}
+	r.Pending, r.Total = r.Pending+1, r.Total+1
+	return r.item(stagePending, key).Put(r.t.Tx, nil)
+}
+
+// dropPending removes a record from the pending ones, and reports whether it was among them.
+func (r *run) dropPending(key connectors.Key) (bool, error) {
+	pending, err := r.item(stagePending, key).Remove(r.t.Tx)
+	if pending {
+		r.Pending--
+	}
+	return pending, err
+}
+
+// isReadOnly reports whether the scan reads beside the work queue.
+func (r *run) isReadOnly() bool { return r.slot == model.VerifySlot || r.DryRun }
+
+// startReads starts as many of the pending reads as the limits allow.
+func (r *run) startReads() error {
+	st, err := waits.LoadSystemState(r.t.Tx, r.system)
+	if err != nil {
+		return err
+	}
+	if st.InFlight == 0 && (r.Reading > 0 || r.CurrentPhase() == Reading) {
+		if err := r.requeueDropped(); err != nil {
+			return err
+		}
+	}
+	n := min(r.room(int(st.InFlight)), int(r.Pending))
+	if n <= 0 {
+		return nil
+	}
+	if r.Rate > 0 {
+		if r.awaitsRate(r.t.Now) {
+			r.wakeAt(r.ReadMillis)
+			return nil
+		}
+		n, r.ReadMillis = 1, r.t.Now+int64(999/r.Rate)+1 // round up to stay within the rate
+		r.wakeAt(r.ReadMillis)
+	}
+	if r.Pending == r.Total-r.Unread { // the first read; exclude any wait for the feed from the rate
+		r.RunMillis = r.t.Now
+	}
+	keys, err := r.firstItems(stagePending, n)
+	if err != nil {
+		return err
+	}
+	if len(keys) == 0 { // an erasure has removed the others
+		r.Pending = 0
+		return nil
+	}
+	if r.isReadOnly() {
+		r.Calling = true
+		r.t.AddEffect(effect.Inspect{System: r.system, Scan: r.id(), Keys: keys})
+		return nil
+	}
+	r.pace()
+	return r.enqueue(keys)
+}
+
+// room returns how many reads the scan may start, given the cost of the system's calls in flight.
+func (r *run) room(inFlight int) int {
+	config, batch := r.t.Config, max(r.t.Config.Systems[r.system].Capabilities.ReadBatch, 1)
+	switch {
+	case r.isReadOnly() && (r.Calling || r.DryRun && r.CurrentPhase() != Reading):
+		return 0
+	case r.isReadOnly():
+		return min(batch*model.InspectedBatches, model.MaxBatch)
+	case r.Failures > 0: // build no backlog in a system that is down
+		return 1 - int(r.Reading)
+	case r.slot == model.JobSlot: // an edit waits only for the job's reads in flight
+		return min(max(config.Window(r.system, model.CallRead)/2, 1)-int(r.Reading), config.Capacity(r.system)-inFlight)
+	case r.Reading > 0:
+		return 0
+	}
+	return min(batch, model.MaxBatch)
+}
+
+// enqueue hands pending records to the work queue.
+func (r *run) enqueue(keys []connectors.Key) error {
+	for _, key := range keys {
+		if _, err := r.dropPending(key); err != nil {
+			return err
+		}
+		if r.slot == model.SweepSlot {
+			if err := (check{r}).expect(key, 1); err != nil {
+				return err
+			}
+		}
+		backsOff, err := r.enqueueRead(key)
+		switch {
+		case err != nil:
+		case !backsOff:
+			r.Reading++
+			err = r.item(stageQueued, key).Put(r.t.Tx, nil)
+		case r.slot == model.JobSlot:
+			err = r.item(stageQueued, key).Put(r.t.Tx, &agentv1.ScanItem{FailedMillis: r.t.Now})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enqueueRead makes sure that the work queue reads a record, and reports whether it first waits after a failure.
+func (r *run) enqueueRead(key connectors.Key) (backsOff bool, err error) {
+	it, cause := waits.KeyItem(key), waits.CauseJob
+	if r.slot == model.SweepSlot {
+		cause = waits.CauseSweep
+	}
+	state, queued, err := waits.LoadWork(r.t, r.system, it)
+	if err == nil && (!queued || state.Revision != "" || state.Cause == waits.CauseFeed) {
+		err = waits.EnqueueItem(r.t, r.system, it, r.t.Now, false, cause)
+	}
+	return state.Attempts > 0, err
+}
+
+// requeueDropped queues the scan's first queued record again, in case the queue has dropped it without a read, as it
+// does after an unlink.
+func (r *run) requeueDropped() error {
+	keys, err := r.firstItems(stageQueued, 1)
+	if err != nil {
+		return err
+	}
+	if len(keys) == 0 { // an erasure has removed the others
+		r.Reading = 0
+		return nil
+	}
+	_, err = r.enqueueRead(keys[0])
+	return err
+}
+
+// awaiting returns the scan of a slot if it waits for the work queue to read a record, and otherwise nil.
+func awaiting(t *txn.Txn, system string, slot model.ScanSlot, key connectors.Key) (*run, *agentv1.ScanItem, error) {
+	if table.ScanItems.IsKnownEmpty(t.Tx) {
+		return nil, nil, nil
+	}
+	item, ok, err := table.ScanItems.At(system, string(slot), stageQueued, string(key)).Get(t.Tx)
+	if err != nil || !ok {
+		return nil, nil, err
+	}
+	r, err := load(t, system, slot)
+	if err != nil || r.CurrentPhase() <= Clearing { // the row is left from a canceled scan
+		return nil, nil, err
+	}
+	return r, item, nil
+}
+
+// finishRead ends the wait for a queued record, and saves the scan.
+func (r *run) finishRead(key connectors.Key, item *agentv1.ScanItem) error {
+	if item.FailedMillis == 0 {
+		r.Reading--
+	}
+	if err := r.item(stageQueued, key).Delete(r.t.Tx); err != nil {
+		return err
+	}
+	return r.save()
+}
+
+// Ingest syncs a record that the work queue has read for the given cause, and passes it to the scans that wait for it.
+func Ingest(t *txn.Txn, e *event.Observed, read record.ReadInfo, cause waits.WorkCause) error {
+	r, item, err := awaiting(t, e.System, model.JobSlot, e.Record.Key)
+	if err != nil {
+		return err
+	}
+	if r != nil {
+		r.Failures = 0
+		if err := (job{r}).ingest(t, &e.Record, read, cause == waits.CauseJob); err != nil {
+			return err
+		}
+		err = r.finishRead(e.Record.Key, item)
+	} else {
+		err = ingestUnawaited(t, e, read, cause)
+	}
+	if err != nil {
+		return err
+	}
+	if r, item, err = awaiting(t, e.System, model.SweepSlot, e.Record.Key); r != nil {
+		r.Failures = 0
+		err = r.finishRead(e.Record.Key, item)
+	}
+	if err != nil {
+		return err
+	}
+	return compareSynced(t, e.System, e.Record.Key, func() (Verdict, error) { return VerifyRead(t, e.System, &e.Record, e.ClockAhead) })
+}
+
+// ingestUnawaited syncs a record, unless it is unlinked and was read only for a job that has ended.
+func ingestUnawaited(t *txn.Txn, e *event.Observed, read record.ReadInfo, cause waits.WorkCause) error {
+	if cause == waits.CauseJob {
+		if _, linked, err := t.RecordByKey(e.System, e.Record.Key); err != nil || !linked {
+			return err
+		}
+	}
+	return pipeline.IngestRecord(t, e.System, &e.Record, read)
+}
+
+// HandleReadFailed passes a failed read of the work queue to the scans that wait for it. The queue retries it.
+func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
+	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot} {
+		r, item, err := awaiting(t, e.System, slot, e.Key)
+		if r != nil {
+			err = r.failRead(e, item)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if e.Fault.Class == connectors.ClassThrottled {
+		return nil
+	}
+	return compareSynced(t, e.System, e.Key, func() (Verdict, error) { return VerifyFailed(t, e.System, e.Key, &e.Fault) })
+}
+
+// failRead handles a failed read of a queued record. The scan goes on with others, so that one record cannot stop it.
+func (r *run) failRead(e *event.ReadFailed, item *agentv1.ScanItem) error {
+	class := e.Fault.Class
+	final := class == connectors.ClassNotFound || class == connectors.ClassDenied || e.Oversize || e.Fault.IsInvalidRecord()
+	if class == connectors.ClassThrottled || !final && item.FailedMillis == 0 && r.WaitCode == "" {
+		r.backOff(&e.Fault)
+	}
+	if class == connectors.ClassThrottled {
+		return r.save()
+	}
+	if r.slot == model.SweepSlot { // its finding waits for the retry
+		return r.finishRead(e.Key, item)
+	}
+	hopeless, err := r.isHopeless(e.Key, item)
+	switch {
+	case err != nil:
+		return err
+	case final || hopeless:
+		job{r}.count(pipeline.Counts{Failed: 1})
+		return r.finishRead(e.Key, item)
+	case item.FailedMillis != 0:
+		return nil
+	}
+	r.Reading--
+	if err := r.item(stageQueued, e.Key).Put(r.t.Tx, &agentv1.ScanItem{FailedMillis: r.t.Now}); err != nil {
+		return err
+	}
+	return r.save()
+}
+
+// isHopeless reports whether the reads of a record keep failing although polls succeed.
+func (r *run) isHopeless(key connectors.Key, item *agentv1.ScanItem) (bool, error) {
+	state, _, err := waits.LoadWork(r.t, r.system, waits.KeyItem(key))
+	if err != nil || item.FailedMillis == 0 || state.Attempts < waits.MaxUnlinkedReads {
+		return false, err
+	}
+	st, err := waits.LoadSystemState(r.t.Tx, r.system)
+	return err == nil && st.ListedMillis > item.FailedMillis+r.t.Config.MaxRetryDelay().Milliseconds(), err
+}
+
+// HandleInspected judges the records that a scan has read beside the work queue.
+func HandleInspected(t *txn.Txn, e event.Inspected) error {
+	r, err := loadCaller(t, e.System, e.Scan)
+	if err != nil || r == nil {
+		return err
+	}
+	t.RenewBudget()
+	var outage *model.Fault
+	answered := false
+	for _, result := range e.Results {
+		if t.BudgetExhausted() { // the others are read again
+			break
+		}
+		fault, err := r.judgeInspected(result)
+		switch {
+		case err != nil:
+			return err
+		case fault == nil || !isOutage(fault):
+			answered = true
+		case outage == nil || outage.Class != connectors.ClassThrottled:
+			outage = fault
+		}
+	}
+	if r.Calling = false; answered || r.CurrentPhase() == Settling { // which reads the records that have failed before
+		r.Failures = 0
+	}
+	if outage != nil && (!answered || outage.Class == connectors.ClassThrottled) {
+		r.backOff(outage)
+	}
+	return r.finishCall()
+}
+
+// judgeInspected passes one result of an Inspect to the preset, and returns its fault. A throttled read stays pending.
+func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error) {
+	var key connectors.Key
+	switch e := result.(type) {
+	case event.Observed:
+		key, err = e.Record.Key, r.preset().compareRead(&e.Record, e.ClockAhead)
+	case event.ReadFailed:
+		if e.Fault.Class == connectors.ClassThrottled {
+			return &e.Fault, nil
+		}
+		key, fault, err = e.Key, &e.Fault, r.preset().compareFailed(&e)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, err = r.dropPending(key)
+	return fault, err
+}

@@ -1,0 +1,179 @@
+package scan
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Scan is the stored state of a scan. The last one of each slot is kept for status queries.
+type Scan struct{ *agentv1.Scan }
+
+// Reasons why a scan waits, besides "system." and an error class.
+const (
+	WaitRate = "job.rate"
+	WaitPoll = "verify.awaiting_poll"
+	WaitFeed = "hub.catching_up"
+)
+
+// maxWait limits one wait for a quota, which resets at least daily. A later due time means that the clock went back.
+const maxWait = 24 * time.Hour
+
+var scans = table.Scans.Buffered()
+
+// Get returns the newest scan in a slot of a system. If there never was one, ok is false and s is empty.
+func Get(tx store.Tx, system string, slot model.ScanSlot) (s Scan, ok bool, err error) {
+	s.Scan, ok, err = scans.At(system, string(slot)).Get(tx)
+	return s, ok, err
+}
+
+// Open reports whether the scan is running or paused.
+func (s Scan) Open() bool { return s.State == model.ScanRunning || s.State == model.ScanPaused }
+
+// CurrentPhase returns what the scan is doing.
+func (s Scan) CurrentPhase() Phase { return Phase(s.Phase) }
+
+// Wait returns why a running scan makes no progress, and until when. code is "" if it does not wait.
+func (s Scan) Wait(nowMillis int64) (code string, untilMillis int64) {
+	switch {
+	case s.State != model.ScanRunning:
+	case s.WaitCode != "":
+		return s.WaitCode, s.DueMillis
+	case s.awaitsRate(nowMillis):
+		return WaitRate, s.ReadMillis
+	}
+	return "", 0
+}
+
+// awaitsRate ignores a wait that no rate causes, because it means that the clock went back.
+func (s Scan) awaitsRate(nowMillis int64) bool {
+	return s.ReadMillis > nowMillis && s.ReadMillis <= nowMillis+time.Second.Milliseconds()
+}
+
+// A preset chooses the phases and the records of a scan, and judges the records.
+type preset interface {
+	// visitPage does the next part of a phase other than Clearing. It sets LastPage if that was the last.
+	visitPage() error
+	// leavePhase enters the next phase, or ends the scan.
+	leavePhase() error
+	// visitListed handles one record of the listing.
+	visitListed(item connectors.Item, clockAhead time.Duration) error
+	// handleListingFailure handles a failure of the listing that a repeated call will not fix.
+	handleListingFailure(*model.Fault) error
+	// compareRead and compareFailed judge a read beside the work queue.
+	compareRead(rec *connectors.Record, clockAhead time.Duration) error
+	compareFailed(*event.ReadFailed) error
+}
+
+// run is one scan within one step.
+type run struct {
+	Scan
+	t      *txn.Txn
+	system string
+	slot   model.ScanSlot
+	cell   *table.Cell[*agentv1.Scan]
+}
+
+func load(t *txn.Txn, system string, slot model.ScanSlot) (*run, error) {
+	cell, err := scans.At(system, string(slot)).Cell(t.Tx)
+	if err != nil {
+		return nil, err
+	}
+	return &run{Scan{cell.Row}, t, system, slot, cell}, nil
+}
+
+func (r *run) save() error {
+	r.cell.Row = r.Scan.Scan
+	return r.cell.Save()
+}
+
+func (r *run) preset() preset {
+	if r.slot == model.JobSlot {
+		return job{r}
+	}
+	return check{r}
+}
+
+func (r *run) id() model.ScanID { return model.ScanID{Slot: r.slot, StartedMillis: r.StartedMillis} }
+
+// begin replaces the slot's last scan with a new one that has the given kind and settings.
+func (r *run) begin(s *agentv1.Scan) {
+	s.State, s.StartedMillis, s.RunMillis = model.ScanRunning, max(r.t.Now, r.StartedMillis+1), r.t.Now
+	r.Scan.Scan = s
+	r.enter(Clearing)
+}
+
+// end ends the scan. Its rows stay until the next one clears them.
+func (r *run) end(state model.ScanState) {
+	r.enter(Idle)
+	r.State, r.FinishedMillis, r.Calling, r.WaitCode = state, r.t.Now, false, ""
+}
+
+// HandleStart starts a job or a verification.
+func HandleStart(t *txn.Txn, e event.StartScanCommand) error {
+	if t.PactOf(e.System) == nil {
+		t.AddEffect(effect.RefuseUnknownSystem())
+		return nil
+	}
+	settings := &agentv1.Scan{
+		Kind: e.Kind, By: e.By, DryRun: e.DryRun, Key: string(e.Key), SinceMillis: e.SinceMillis, Filter: e.Filter, Sample: e.Sample, Rate: e.Rate,
+	}
+	if e.Kind == model.Verification {
+		return startVerification(t, &e, settings)
+	}
+	return startJob(t, e.System, settings)
+}
+
+// HandleSetState pauses, resumes or cancels a scan. Reads and repairs that it has queued go on.
+func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
+	r, err := load(t, e.System, e.Slot)
+	switch {
+	case err != nil:
+		return err
+	case r.StartedMillis == 0:
+		t.AddEffect(effect.Refuse(effect.RefusedNoJob, "the system has no job"))
+		return nil
+	case r.State == e.State:
+		t.AddEffect(effect.CommandResult{AlreadyDone: true})
+		return nil
+	case !r.Open():
+		t.AddEffect(effect.Refuse(effect.RefusedJobEnded, "the job has ended"))
+		return nil
+	}
+	t.AddEffect(effect.CommandResult{})
+	r.State, r.RunMillis, r.WaitCode, r.DueMillis, r.ReadMillis = e.State, t.Now, "", 0, 0
+	if e.State == model.ScanCanceled {
+		r.end(e.State)
+	}
+	return r.save()
+}
+
+// Resume makes the scans of a system repeat their calls at once, because a restart drops those in flight. A rebuilt
+// store keeps its job, but has lost the findings of its checks.
+func Resume(t *txn.Txn, system string, rebuilt bool) error {
+	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot, model.VerifySlot} {
+		r, err := load(t, system, slot)
+		if err != nil {
+			return err
+		}
+		switch {
+		case rebuilt && slot != model.JobSlot:
+			err = r.cell.Delete()
+		case r.Open():
+			r.Calling, r.RunMillis = false, t.Now
+			t.AddEffect(effect.Wake{AtMillis: t.Now})
+			err = r.save()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

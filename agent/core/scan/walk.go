@@ -1,0 +1,334 @@
+package scan
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Phase is what a scan is doing. The values are stored.
+type Phase uint32
+
+// The phases, in their order. Each kind of scan has some of them.
+const (
+	Idle        Phase = iota
+	Clearing          // removes the rows of the previous scan
+	NotingHolds       // selects the held records for a read
+	Listing           // visits the records that the system lists
+	Unlisted          // visits the linked records that were not listed
+	Uncreated         // visits the pact's records that have no link, or those of a sample
+	Reading           // a job has found all its records, and reads the rest of them
+	Reopening         // makes findings unsettled again, for a repair or a follow-up
+	Settling          // compares the unsettled records again, in rounds
+)
+
+const (
+	// paceMillis is the least time between two calls of the sweep.
+	paceMillis = 1000
+	// maxRows limits the rows that one step visits.
+	maxRows = 1024
+	// maxFailures is the number of consecutive calls without any result after which a scan that changes nothing fails.
+	maxFailures = 4
+	// maxBackoff limits the wait after a failed call, unless the system asks for a longer one.
+	maxBackoff = 30 * time.Second
+)
+
+func (r *run) enter(p Phase) {
+	r.Phase, r.Position, r.LastPage = uint32(p), nil, false
+	if p == Uncreated && r.Sample > 0 {
+		r.Position = r.sampleStart()
+	}
+}
+
+// advance continues a running scan until it has to wait, has done enough for one step, or ends. It then saves it.
+func (r *run) advance() error {
+	r.t.RenewBudget()
+	for more := true; more && r.State == model.ScanRunning; {
+		var err error
+		if more, err = r.step(); err != nil {
+			return err
+		}
+	}
+	return r.save()
+}
+
+// step starts the reads that can start, and then visits a page or leaves the phase. It reports whether to go on.
+func (r *run) step() (more bool, err error) {
+	if r.isWaiting() {
+		r.wakeAt(r.DueMillis)
+		return false, nil
+	}
+	r.WaitCode, r.DueMillis = "", 0
+	if err := r.startReads(); err != nil {
+		return false, err
+	}
+	// Only a job walks ahead of its reads, so that it soon knows its total.
+	if r.Calling || r.Pending+r.Reading > 0 && (r.slot != model.JobSlot || r.CurrentPhase() == Reading) {
+		return false, nil
+	}
+	if r.LastPage {
+		return true, r.preset().leavePhase()
+	}
+	pending := r.Pending
+	if r.CurrentPhase() == Clearing {
+		err = r.clear()
+	} else {
+		err = r.preset().visitPage()
+	}
+	if more = r.LastPage || r.Pending > pending && r.slot != model.JobSlot; !more && !r.Calling && r.CurrentPhase() != Reading {
+		r.wakeAt(r.DueMillis)
+	}
+	return more, err
+}
+
+func (r *run) isWaiting() bool {
+	return r.DueMillis > r.t.Now && r.DueMillis <= r.t.Now+maxWait.Milliseconds()
+}
+
+// wakeAt requests a step at the given time, or now if that has passed.
+func (r *run) wakeAt(millis int64) {
+	if r.slot != model.SweepSlot { // which has a timer of its own
+		r.t.AddEffect(effect.Wake{AtMillis: max(min(millis, r.t.Now+maxWait.Milliseconds()), r.t.Now)})
+	}
+}
+
+// pace makes the sweep wait before its next call.
+func (r *run) pace() {
+	if r.slot == model.SweepSlot {
+		r.DueMillis = r.t.Now + paceMillis
+	}
+}
+
+// backOff makes the scan wait after a call that had no result. If that keeps happening, it ends a scan that changes
+// nothing, because an operator is waiting for it.
+func (r *run) backOff(f *model.Fault) {
+	wait := min(model.MinRetryDelay<<min(r.Failures, 20), maxBackoff)
+	if r.slot == model.SweepSlot && f.Class != connectors.ClassThrottled { // it is in no hurry
+		wait = r.t.Config.MaxRetryDelay()
+	}
+	r.WaitCode, r.DueMillis = "system."+string(f.Class), r.t.Now+min(max(wait, f.RetryAfter), maxWait).Milliseconds()
+	if f.Class == connectors.ClassThrottled {
+		return
+	}
+	r.RunMillis = r.DueMillis // unlike a wait for the quota, an outage says nothing about the rate
+	if r.Failures++; r.isReadOnly() && (r.Failures >= maxFailures || f.Class == connectors.ClassUnauthenticated) {
+		r.ErrorCode, r.ErrorMessage = r.WaitCode, f.Message
+		r.end(model.ScanFailed)
+	}
+}
+
+// isOutage reports whether f concerns the whole system, and not one call.
+func isOutage(f *model.Fault) bool {
+	return f.Class == connectors.ClassUnavailable || f.Class == connectors.ClassThrottled || f.Class == connectors.ClassUnauthenticated
+}
+
+// clear removes a page of the previous scan's rows.
+func (r *run) clear() error {
+	left := maxRows
+	remove := func(key table.Key) error {
+		if left == 0 {
+			return store.ErrStop
+		}
+		left--
+		return r.t.Tx.Delete(key)
+	}
+	if err := table.ScanItems.Range(r.system, string(r.slot)).Keys(r.t.Tx, remove); err != nil {
+		return err
+	}
+	findings := r.findings()
+	err := findings.Each(r.t.Tx, nil, func(s verified.Subject, _ verified.Finding) error { return remove(findings.Position(s)) })
+	r.LastPage = left > 0
+	return err
+}
+
+func (r *run) findings() verified.Findings {
+	return verified.Findings{System: r.system, Slot: string(r.slot)}
+}
+
+// shadowOf returns the shadow of a local record, or nil if it is not linked.
+func (r *run) shadowOf(key connectors.Key) (*shadow.Record, error) {
+	return linkedShadow(r.t, r.system, key)
+}
+
+// requestPage requests the next page of the listing. See effect.List for records and times.
+func (r *run) requestPage(records, times bool) {
+	r.Calling = true
+	r.t.AddEffect(effect.List{System: r.system, Scan: r.id(), Cursor: r.Position, Records: records, Times: times})
+}
+
+// loadCaller returns the scan that has made a call, or nil if that scan is over.
+func loadCaller(t *txn.Txn, system string, id model.ScanID) (*run, error) {
+	r, err := load(t, system, id.Slot)
+	if err != nil || r.id() != id || !r.Calling {
+		return nil, err
+	}
+	if t.PactOf(system) == nil && r.slot != model.SweepSlot { // the call is repeated if the pact comes back
+		r.Calling = false
+		return nil, r.save()
+	}
+	return r, nil
+}
+
+// finishCall saves the scan after the result of a call. A verification goes on at once. The scheduler continues a
+// job after the live work, and its timer continues the sweep.
+func (r *run) finishCall() error {
+	if r.slot == model.VerifySlot {
+		return check{r}.advanceVerification()
+	}
+	return r.save()
+}
+
+// HandleListed handles a page of the listing of a scan.
+func HandleListed(t *txn.Txn, e event.ScanListed) error {
+	r, err := loadCaller(t, e.System, e.Scan)
+	if err != nil || r == nil {
+		return err
+	}
+	r.Calling = e.Partial
+	r.pace()
+	if e.Fault != nil {
+		err = r.handleFailedPage(e.Fault)
+	} else {
+		err = r.handlePage(&e)
+	}
+	if err != nil {
+		return err
+	}
+	return r.finishCall()
+}
+
+func (r *run) handlePage(e *event.ScanListed) error {
+	r.t.RenewBudget()
+	for _, item := range e.Items {
+		if err := r.preset().visitListed(item, e.ClockAhead); err != nil {
+			return err
+		}
+	}
+	if r.Failures, r.FailingMillis = 0, 0; !e.Partial {
+		r.Position, r.LastPage = e.Next, !e.More
+	}
+	return nil
+}
+
+func (r *run) handleFailedPage(f *model.Fault) error {
+	switch {
+	case f.Class == connectors.ClassCursorExpired && len(r.Position) > 0 && (!r.Relisted || r.slot == model.JobSlot):
+		r.Position, r.Relisted = nil, true
+	case !isOutage(f):
+		return r.preset().handleListingFailure(f)
+	}
+	if r.FailingMillis == 0 {
+		r.FailingMillis = r.t.Now
+	}
+	r.backOff(f)
+	return nil
+}
+
+// markListed notes that the phase Unlisted has to pass over a linked record. It reports whether that is new.
+func (r *run) markListed(key connectors.Key) (bool, error) {
+	row := r.item(stageListed, key)
+	if seen, err := row.Exists(r.t.Tx); err != nil || seen {
+		return false, err
+	}
+	return true, row.Put(r.t.Tx, nil)
+}
+
+// visitUnlisted calls visit for the next linked records that are not marked as listed. On the way, the sweep
+// expires the tombstones of unlinked keys.
+func (r *run) visitUnlisted(visit func(*shadow.Record) error) error {
+	keys, err := r.nextKeys(connectors.Key(r.Position))
+	if err != nil {
+		return err
+	}
+	r.LastPage = len(keys) < maxRows
+	for _, key := range keys {
+		r.Position = []byte(key)
+		if listed, err := r.item(stageListed, key).Remove(r.t.Tx); err != nil {
+			return err
+		} else if listed {
+			continue
+		}
+		sh, err := r.shadowOf(key)
+		switch {
+		case err != nil:
+		case sh == nil:
+			err = waits.ExpireTombstone(r.t, r.system, key)
+		default:
+			err = visit(sh)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// nextKeys returns up to maxRows keys after the given one that are linked or, in the sweep, have a tombstone.
+func (r *run) nextKeys(after connectors.Key) (keys []connectors.Key, err error) {
+	limit := maxRows
+	add := func(key connectors.Key) error {
+		if keys = append(keys, key); len(keys) >= limit {
+			return store.ErrStop
+		}
+		return nil
+	}
+	if err := shadow.Keys(r.t.Tx, r.system, &after, add); err != nil || r.slot != model.SweepSlot {
+		return keys, err
+	}
+	limit = len(keys) + maxRows
+	if err := waits.TombstoneKeys(r.t, r.system, after, add); err != nil {
+		return nil, err
+	}
+	slices.SortFunc(keys, func(a, b connectors.Key) int {
+		return bytes.Compare(table.Join(0, string(a)), table.Join(0, string(b)))
+	})
+	keys = slices.Compact(keys)
+	return keys[:min(len(keys), maxRows)], nil
+}
+
+// sampleStart returns the record ID after which a sample begins. IDs are hashes, so any range of them is a random sample.
+func (r *run) sampleStart() []byte {
+	sum := sha256.Sum256(strconv.AppendInt(nil, r.StartedMillis, 10))
+	return sum[:len(crdt.RecordID{})]
+}
+
+// visitShared calls visit for the next records of the pact. In a sample, visit adds to Sampled.
+func (r *run) visitShared(visit func(crdt.RecordID) error) error {
+	p := r.t.PactOf(r.system)
+	ids, err := inbox.RecordIDs(r.t.Tx, p.Name, p.Record, r.Position, maxRows)
+	if err != nil {
+		return err
+	}
+	for _, id := range ids {
+		if r.Sample > 0 && (r.Sampled == r.Sample || r.Wrapped && bytes.Compare(id[:], r.sampleStart()) > 0) {
+			r.LastPage = true
+			return nil
+		}
+		if r.t.BudgetExhausted() {
+			return nil
+		}
+		r.Position = id[:]
+		if err := visit(id); err != nil {
+			return err
+		}
+	}
+	if r.LastPage = len(ids) < maxRows; r.LastPage && r.Sample > 0 && !r.Wrapped {
+		r.LastPage, r.Wrapped, r.Position = false, true, nil
+	}
+	return nil
+}
