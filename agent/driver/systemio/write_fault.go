@@ -41,8 +41,8 @@ func (l *Writer) faultsOf(ctx context.Context, batch []*effect.Write, results []
 		outage = l.config.Outage(ctx, probe)
 	}
 	for _, f := range faults {
-		if ExcuseByOutage(f, outage); f != nil && f.Bounced { // the polls must get the same answer
-			f.Bounced = asksForRetry(f) || outage != nil && outage.Status == f.Status && isHTMLPage(outage.Message) == isHTMLPage(f.Message)
+		if ExcuseByOutage(f, outage); f != nil && f.Bounced {
+			f.Bounced = asksForRetry(f) || outage != nil && isSameAnswer(f, outage)
 		}
 	}
 	return faults
@@ -78,6 +78,14 @@ func mayHaveBounced(f *model.Fault, calls string) bool {
 
 func asksForRetry(f *model.Fault) bool {
 	return f.Status == http.StatusServiceUnavailable && f.RetryAfter > 0
+}
+
+// isSameAnswer reports whether a poll has failed like a write that may have bounced.
+func isSameAnswer(f *model.Fault, poll *connectors.Error) bool {
+	if isHTMLPage(f.Message) {
+		return isHTMLPage(poll.Message)
+	}
+	return poll.Status == f.Status
 }
 
 func isHTMLPage(message string) bool { return strings.Contains(message, httpx.HTMLProblem) }
