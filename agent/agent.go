@@ -74,6 +74,7 @@ type Agent struct {
 	activity  *health.Activity
 	api       *admin.API
 	records   *service.RecordService
+	plans     *service.BindingService
 	editor    *editor.Service
 
 	// reload means that an earlier agent of this process has run the open store, and stopped in order.
@@ -314,6 +315,10 @@ func (a *Agent) dispatch(eff effect.Effect) {
 	case effect.List:
 		if s := a.systems.Running[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.Poller.List(a.ctx, e) })
+		}
+	case effect.Plan:
+		if !stopping {
+			a.group.Go(func() error { return a.plans.Plan(a.ctx, e) })
 		}
 	case effect.Inspect:
 		if s := a.systems.Running[e.System]; s != nil && !stopping {

@@ -35,7 +35,7 @@ func startWithOneRecord(t *testing.T, h *hub, desk *memory.System) (*runningAgen
 }
 
 // runPlan starts a plan and waits until it ends in the given state.
-func (a *runningAgent) runPlan(req *adminv1.StartPlanRequest, want adminv1.Plan_State) *adminv1.Plan {
+func (a *runningAgent) runPlan(req *adminv1.StartPlanRequest, want adminv1.Scan_State) *adminv1.Scan {
 	a.t.Helper()
 	started, err := a.StartPlan(a.t.Context(), req)
 	if err != nil {
@@ -43,9 +43,8 @@ func (a *runningAgent) runPlan(req *adminv1.StartPlanRequest, want adminv1.Plan_
 	}
 	p := started.Plan
 	eventually(a.t, "the end of the plan", func() bool {
-		resp, err := a.GetPlan(a.t.Context(), &adminv1.GetPlanRequest{Id: started.Plan.Id})
-		p = resp.GetPlan()
-		return err == nil && p.State != adminv1.Plan_STATE_RUNNING
+		p, err = a.Scan(a.t.Context(), started.Plan.Id)
+		return err == nil && p.State != adminv1.Scan_STATE_RUNNING
 	})
 	if p.State != want {
 		a.t.Fatalf("plan = %v, want %s", p, want)
@@ -69,7 +68,7 @@ func (a *runningAgent) wantActiveBinding(number uint32, source string) {
 func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
 	h := &hub{}
 	a, c := startWithOneRecord(t, h, newDesk())
-	p := a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding}, adminv1.Plan_STATE_DONE)
+	p := a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding}, adminv1.Scan_STATE_DONE)
 	if e := p.Outcome.Effects; p.Outcome.Counts.Changed != 1 || len(e) != 1 || e[0].Action.Kind != "edited" || e[0].Examples[0].To.Text != "!printer" {
 		t.Fatalf("plan = %v", p)
 	}
@@ -79,9 +78,9 @@ func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
 		eventually(t, description, func() bool { return h.head.Load() == head+n })
 		head += n
 	}
-	a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding, Apply: true, Hash: p.Hash}, adminv1.Plan_STATE_APPLIED)
+	a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding, Apply: true, Hash: p.Hash}, adminv1.Scan_STATE_APPLIED)
 	waitForOps("the planned edit and its checkpoint", 2)
-	a.waitForJob(adminv1.Job_KIND_REBIND)
+	a.waitForJob(adminv1.Scan_KIND_REBIND)
 	a.waitUntilIdle(1)
 	a.stop()
 
@@ -113,11 +112,11 @@ func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
 	} {
 		wantError(t, want)(a.StartPlan(t.Context(), req))
 	}
-	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Plan_STATE_STALE); p.Hash == "" {
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Scan_STATE_STALE); p.Hash == "" {
 		t.Error("a stale plan has no hash")
 	}
 	desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallList}, Class: connectors.ClassInvalid})
-	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true}, adminv1.Plan_STATE_FAILED); p.Error == "" {
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true}, adminv1.Scan_STATE_FAILED); p.ErrorMessage == "" {
 		t.Error("a failed plan has no error")
 	}
 	a.wantActiveBinding(1, bindingText)
@@ -125,14 +124,44 @@ func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
 
 func TestAppliedBindingOutlivesPactVersionsThatItFits(t *testing.T) {
 	s, _ := startPair(t, otherField, "description")
-	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingText, Apply: true}, adminv1.Plan_STATE_APPLIED)
+	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingText, Apply: true}, adminv1.Scan_STATE_APPLIED)
 	s.activate(2, "") // the file maps the removed field, but the applied binding does not
 	if status := s.waitUntilIdle(1); len(status.Systems) != 2 {
 		t.Errorf("status = %v", status)
 	}
 
 	s.activate(3, otherField)
-	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingOf("crm", "description"), Apply: true}, adminv1.Plan_STATE_APPLIED)
+	s.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: bindingOf("crm", "description"), Apply: true}, adminv1.Scan_STATE_APPLIED)
 	s.activate(4, "")
 	s.waitForLine("system crm is stopped: binding.misfit: the applied binding (version 2) does not fit version 4")
+}
+
+func TestPlanContinuesAfterRestart(t *testing.T) {
+	desk := newDesk()
+	for range 5 {
+		desk.Create("ana", titled("scanner"), time.Time{})
+	}
+	c := newConfig(t, &hub{}, desk)
+	a := start(t, c)
+	a.waitUntilIdle(5)
+	whole := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding}, adminv1.Scan_STATE_DONE)
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Sample: 2}, adminv1.Scan_STATE_DONE); p.Done != 2 || p.Outcome.Counts.Changed != 2 {
+		t.Errorf("a sample of two: %v", p)
+	}
+
+	started, err := a.StartPlan(t.Context(), &adminv1.StartPlanRequest{Source: markingBinding, Rate: 5})
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := started.Plan
+	eventually(t, "the first record", func() bool { p, err = a.Scan(t.Context(), started.Plan.Id); return err == nil && p.Done > 0 })
+	a.stop()
+	a = start(t, c)
+	eventually(t, "the end of the plan", func() bool {
+		p, err = a.Scan(t.Context(), started.Plan.Id)
+		return err == nil && p.State != adminv1.Scan_STATE_RUNNING
+	})
+	if p.State != adminv1.Scan_STATE_DONE || p.Done != 5 || p.Outcome.Counts.Changed != 5 || p.Hash != whole.Hash {
+		t.Errorf("after a restart: %v\nwithout one: %v", p, whole)
+	}
 }

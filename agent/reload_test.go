@@ -346,7 +346,7 @@ func TestPactVersionThatAddsAField(t *testing.T) {
 		t.Errorf("the new version started jobs: %v, %v", jobs, err)
 	}
 	s.reload("desk", bindingOf("desk", "description"))
-	s.waitForJob(adminv1.Job_KIND_REBIND)
+	s.waitForJob(adminv1.Scan_KIND_REBIND)
 	s.reload("crm", bindingOf("crm", "description"))
 	s.waitForValues("crm", "description", "jams")
 	s.waitForValues("desk", "description", "jams")

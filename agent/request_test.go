@@ -36,7 +36,7 @@ func TestEveryMethodEnforcesLimits(t *testing.T) {
 	for i := range api.NumMethod() {
 		method, name := api.Method(i), api.Type().Method(i).Name
 		// A trace stores nothing. Package setup imports this one, so it tests RemoveSync itself.
-		if method.Type().NumIn() != 2 || name == "TraceRecord" || name == "RemoveSync" {
+		if method.Type().NumIn() != 2 || method.Type().In(1).Kind() != reflect.Pointer || name == "TraceRecord" || name == "RemoveSync" {
 			continue
 		}
 		for field, invalid := range map[string]any{

@@ -36,7 +36,7 @@ func TestFileAndRunningBindingStayTheSame(t *testing.T) {
 	write(first)
 	s.reload("desk", first)
 
-	s.runPlan(&adminv1.StartPlanRequest{File: "copy.yaml", Source: second, Apply: true}, adminv1.Plan_STATE_APPLIED)
+	s.runPlan(&adminv1.StartPlanRequest{File: "copy.yaml", Source: second, Apply: true}, adminv1.Scan_STATE_APPLIED)
 	want(2, second, second)
 	s.activate(2, otherField) // builds another agent without loading the files
 	want(2, second, second)
@@ -46,8 +46,8 @@ func TestFileAndRunningBindingStayTheSame(t *testing.T) {
 	unloaded := second + "# not loaded\n"
 	write(unloaded)
 	rollback := &adminv1.StartPlanRequest{System: "desk", Version: 1, Apply: true}
-	if p := s.runPlan(rollback, adminv1.Plan_STATE_FAILED); !strings.Contains(p.Error, adminrpc.CodeStale) {
-		t.Errorf("got %q, want a refusal to overwrite the file", p.Error)
+	if p := s.runPlan(rollback, adminv1.Scan_STATE_FAILED); !strings.Contains(p.ErrorMessage, adminrpc.CodeStale) {
+		t.Errorf("got %q, want a refusal to overwrite the file", p.ErrorMessage)
 	}
 	draft := &adminv1.StartPlanRequest{System: "desk", Source: first, FileHash: bindingfile.Hash([]byte(second)), Apply: true}
 	if _, err := s.StartPlan(t.Context(), draft); err == nil {
@@ -59,6 +59,6 @@ func TestFileAndRunningBindingStayTheSame(t *testing.T) {
 	want(2, second, unloaded)
 
 	write(second)
-	s.runPlan(rollback, adminv1.Plan_STATE_APPLIED)
+	s.runPlan(rollback, adminv1.Scan_STATE_APPLIED)
 	want(3, first, first)
 }

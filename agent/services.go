@@ -53,27 +53,27 @@ func (a *Agent) buildServices() {
 	}
 	hooks := serviceHooks{a.systems, a}
 	a.records = service.NewRecordService(env, hooks)
+	a.plans = service.NewBindingService(env, hooks)
 	a.editor = editor.New(env, hooks, c.Dir)
 	a.api = &admin.API{
 		ActivityServiceClient: a.status,
 		AgentServiceClient:    a.status,
 		AuditServiceClient:    env.AuditLog,
-		BindingServiceClient:  service.NewBindingService(env, hooks),
+		BindingServiceClient:  a.plans,
 		ConfigServiceClient:   admin.FixedConfig{},
 		ConflictServiceClient: service.NewConflictService(env),
 		ErasureServiceClient:  service.NewErasureService(env),
 		HistoryServiceClient:  service.NewHistoryService(env, a.hubs, a.status.Summaries, c.JournalRetention),
 		HoldServiceClient:     service.NewHoldService(env),
-		JobServiceClient:      service.NewJobService(env, a.hubs),
 		MappingServiceClient:  a.editor,
 		PersonServiceClient:   service.NewPeopleService(env, a.hubs, a.status.StoppedSystems),
 		RecordServiceClient:   a.records,
+		ScanServiceClient:     &service.ScanService{Env: env, Hubs: a.hubs, Plans: a.plans, Stopped: a.systems.Stopped(), Uncompared: a.uncompared},
 		UndoServiceClient:     service.NewUndoService(env, a.hubs),
-		VerifyServiceClient:   service.NewVerifyService(env, a.hubs.IsConnected, a.systems.Stopped(), a.uncompared),
 	}
 }
 
-func (a *Agent) uncompared(ctx context.Context, name string) []*adminv1.Verification {
+func (a *Agent) uncompared(ctx context.Context, name string) []*adminv1.Scan {
 	return run.Uncompared(ctx, a.systems, name)
 }
 
@@ -103,6 +103,5 @@ type serviceHooks struct {
 	agent *Agent
 }
 
-func (h serviceHooks) Go(task func(context.Context) error)   { h.agent.spawn(task) }
 func (h serviceHooks) HubConnected(name crdt.Pact) bool      { return h.agent.hubs.IsConnected(name) }
 func (h serviceHooks) Status() (*adminv1.AgentStatus, error) { return h.agent.status.Status() }

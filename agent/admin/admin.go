@@ -57,7 +57,6 @@ type API struct {
 	adminv1.ErasureServiceClient
 	adminv1.HistoryServiceClient
 	adminv1.HoldServiceClient
-	adminv1.JobServiceClient
 	adminv1.MappingServiceClient
 	adminv1.OwnHubServiceClient
 	adminv1.PactServiceClient
@@ -65,7 +64,7 @@ type API struct {
 	adminv1.RecordServiceClient
 	adminv1.SetupServiceClient
 	adminv1.UndoServiceClient
-	adminv1.VerifyServiceClient
+	adminv1.ScanServiceClient
 }
 
 // NewClient returns the API of the agent that listens on the socket at path.
@@ -85,7 +84,6 @@ func Bind(c *adminrpc.Client) *API {
 		ErasureServiceClient:  adminrpc.Bind(c, adminv1.NewErasureServiceClient, timeout),
 		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
 		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
-		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient),
 		MappingServiceClient:  adminrpc.Bind(c, adminv1.NewMappingServiceClient, timeout),
 		OwnHubServiceClient:   adminrpc.Bind(c, adminv1.NewOwnHubServiceClient, timeout),
 		PactServiceClient:     adminrpc.Bind(c, adminv1.NewPactServiceClient, timeout),
@@ -93,7 +91,7 @@ func Bind(c *adminrpc.Client) *API {
 		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
 		SetupServiceClient:    adminrpc.Bind(c, adminv1.NewSetupServiceClient),
 		UndoServiceClient:     adminrpc.Bind(c, adminv1.NewUndoServiceClient, timeout),
-		VerifyServiceClient:   adminrpc.Bind(c, adminv1.NewVerifyServiceClient),
+		ScanServiceClient:     adminrpc.Bind(c, adminv1.NewScanServiceClient),
 	}
 }
 
@@ -110,12 +108,11 @@ func Handler(api *API) http.Handler {
 	mux.Handle(adminv1.NewErasureServiceHandler(api, options))
 	mux.Handle(adminv1.NewHistoryServiceHandler(api, options))
 	mux.Handle(adminv1.NewHoldServiceHandler(api, options))
-	mux.Handle(adminrpc.NoTimeout(adminv1.NewJobServiceHandler(api, options)))
 	mux.Handle(adminv1.NewMappingServiceHandler(api, options, large))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
 	mux.Handle(adminrpc.NoTimeout(adminv1.NewPersonServiceHandler(api, options)))
 	mux.Handle(adminv1.NewUndoServiceHandler(api, options))
-	mux.Handle(adminrpc.NoTimeout(adminv1.NewVerifyServiceHandler(api, options)))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewScanServiceHandler(api, options)))
 	return mux
 }
 
@@ -208,14 +205,31 @@ func (a *API) ConflictGroups(ctx context.Context) ([]*adminv1.ConflictGroup, err
 	return listAll(ctx, a.ListConflictGroups, &adminv1.ListConflictGroupsRequest{}, (*adminv1.ListConflictGroupsResponse).GetGroups)
 }
 
-// Jobs returns the latest job of every system.
-func (a *API) Jobs(ctx context.Context) ([]*adminv1.Job, error) {
-	return listAll(ctx, a.ListJobs, &adminv1.ListJobsRequest{}, (*adminv1.ListJobsResponse).GetJobs)
+// Scans returns the scans that req selects.
+func (a *API) Scans(ctx context.Context, req *adminv1.ListScansRequest) ([]*adminv1.Scan, error) {
+	return listAll(ctx, a.ListScans, req, (*adminv1.ListScansResponse).GetScans)
 }
 
-// Verifications returns the latest verification of each system that req selects.
-func (a *API) Verifications(ctx context.Context, req *adminv1.ListVerificationsRequest) ([]*adminv1.Verification, error) {
-	return listAll(ctx, a.ListVerifications, req, (*adminv1.ListVerificationsResponse).GetVerifications)
+// Scan returns the scan with an ID.
+func (a *API) Scan(ctx context.Context, id string) (*adminv1.Scan, error) {
+	all, err := a.Scans(ctx, &adminv1.ListScansRequest{Id: id})
+	if err == nil && (id == "" || len(all) == 0) {
+		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no scan %q", id)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return all[0], nil
+}
+
+// Jobs returns the latest job of every system.
+func (a *API) Jobs(ctx context.Context) ([]*adminv1.Scan, error) {
+	return a.Scans(ctx, &adminv1.ListScansRequest{Kind: adminv1.Scan_KIND_BACKFILL})
+}
+
+// Verifications returns the latest verification of each system that name selects; see adminv1.ListScansRequest.
+func (a *API) Verifications(ctx context.Context, name string) ([]*adminv1.Scan, error) {
+	return a.Scans(ctx, &adminv1.ListScansRequest{Kind: adminv1.Scan_KIND_VERIFY, Name: name})
 }
 
 // Bindings returns all stored versions of all bindings.
@@ -244,9 +258,9 @@ func (a *API) PactsWithHistories(ctx context.Context) ([]*adminv1.PactInfo, erro
 	return pacts, nil
 }
 
-// Plans returns all plans that the agent keeps.
-func (a *API) Plans(ctx context.Context) ([]*adminv1.Plan, error) {
-	return listAll(ctx, a.ListPlans, &adminv1.ListPlansRequest{}, (*adminv1.ListPlansResponse).GetPlans)
+// Plans returns the latest plan of every system, without examples.
+func (a *API) Plans(ctx context.Context) ([]*adminv1.Scan, error) {
+	return a.Scans(ctx, &adminv1.ListScansRequest{Kind: adminv1.Scan_KIND_PLAN})
 }
 
 // Undos returns all completed undos.

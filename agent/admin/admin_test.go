@@ -44,8 +44,7 @@ func TestLinkPairsAcceptsLargeRequest(t *testing.T) {
 
 // deadlineReporter fails a call that has a deadline.
 type deadlineReporter struct {
-	adminv1.UnimplementedJobServiceHandler
-	adminv1.UnimplementedVerifyServiceHandler
+	adminv1.UnimplementedScanServiceHandler
 }
 
 func refuseDeadline(ctx context.Context) error {
@@ -55,25 +54,18 @@ func refuseDeadline(ctx context.Context) error {
 	return nil
 }
 
-func (deadlineReporter) StartJob(ctx context.Context, _ *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
-	return &adminv1.StartJobResponse{}, refuseDeadline(ctx)
-}
-
-func (deadlineReporter) StartVerification(ctx context.Context, _ *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
-	return &adminv1.StartVerificationResponse{}, refuseDeadline(ctx)
+func (deadlineReporter) StartScan(ctx context.Context, _ *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
+	return &adminv1.StartScanResponse{}, refuseDeadline(ctx)
 }
 
 // Each table's start waits behind the work of the earlier ones, so the time grows with the database.
 func TestStartsForAllTablesHaveNoDeadline(t *testing.T) {
-	server := httptest.NewServer(Handler(&API{JobServiceClient: deadlineReporter{}, VerifyServiceClient: deadlineReporter{}}))
+	server := httptest.NewServer(Handler(&API{ScanServiceClient: deadlineReporter{}}))
 	defer server.Close()
 	api := Bind(adminrpc.NewClientWithDialer(func(ctx context.Context) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "tcp", server.Listener.Addr().String())
 	}))
-	if _, err := api.StartJob(t.Context(), &adminv1.StartJobRequest{}); err != nil {
-		t.Errorf("StartJob: %v", err)
-	}
-	if _, err := api.StartVerification(t.Context(), &adminv1.StartVerificationRequest{}); err != nil {
-		t.Errorf("StartVerification: %v", err)
+	if _, err := api.StartScan(t.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY}); err != nil {
+		t.Errorf("StartScan: %v", err)
 	}
 }

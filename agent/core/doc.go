@@ -23,6 +23,7 @@
 //	Find             Found
 //	List             ScanListed
 //	Inspect          Inspected
+//	Plan             Planned
 //	ReadAttachment   AttachmentRead
 //	FetchAttachment  AttachmentFetched
 //

@@ -53,7 +53,7 @@ func requestScheduling(t *txn.Txn, ev event.Event) {
 		systems = []string{e.System}
 	case event.Vanished:
 		systems = []string{e.System}
-	case event.Sampled, event.Restored, event.RestoreChecked:
+	case event.Sampled, event.Restored, event.RestoreChecked, event.Planned:
 	case event.ScanListed:
 		systems = []string{e.System}
 	case event.Inspected:

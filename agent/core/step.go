@@ -172,6 +172,8 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		return scan.HandleListed(t, e)
 	case event.Inspected:
 		return scan.HandleInspected(t, e)
+	case event.Planned:
+		return scan.HandlePlanned(t, e)
 	case event.RereadFeed:
 		return feed.HandleRereadFeed(t, e)
 	case event.ResolveHoldCommand:
@@ -253,10 +255,10 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 // handleWoken does the periodic work.
 func handleWoken(t *txn.Txn, e event.Woken) error {
 	if e.System != "" {
-		return scan.AdvanceChecks(t, e.System)
+		return scan.AdvanceDue(t, e.System)
 	}
 	for _, system := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if err := scan.AdvanceChecks(t, system); err != nil {
+		if err := scan.AdvanceDue(t, system); err != nil {
 			return err
 		}
 	}

@@ -156,7 +156,7 @@ func (set *Systems) watchTables(ctx context.Context, conn spec.Connection) {
 
 // Uncompared inspects the databases, and returns a skipped verification for each that has tables or columns which are
 // not synced. name is a pact, a system, or "" for all.
-func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.Verification) {
+func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.Scan) {
 	for _, conn := range set.config.Connections {
 		var bindings []*binding.Binding
 		for _, configured := range set.Configured {
@@ -164,7 +164,7 @@ func Uncompared(ctx context.Context, set *Systems, name string) (all []*adminv1.
 				bindings = append(bindings, s.Binding())
 			}
 		}
-		v := &adminv1.Verification{Site: string(set.config.Site), System: conn.Name + " (other tables and columns)", State: adminv1.Verification_STATE_SKIPPED}
+		v := &adminv1.Scan{Site: string(set.config.Site), System: conn.Name + " (other tables and columns)", Kind: adminv1.Scan_KIND_VERIFY, State: adminv1.Scan_STATE_SKIPPED}
 		drifts, err := check.TableDrift(ctx, set.config, conn, bindings)
 		if err != nil {
 			v.Uncompared = []string{"the list of tables and columns: " + err.Error()}

@@ -4,28 +4,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
-
-// maxPlans is the number of plans that are kept in memory.
-const maxPlans = 16
 
 // BindingAgent is the part of the agent that plans need in addition to Env.
 type BindingAgent interface {
-	// Go runs task in the background until the agent stops. An error stops the agent.
-	Go(task func(context.Context) error)
 	// LoadSchema reloads the fields of a system.
 	LoadSchema(ctx context.Context, system string) error
 	// OpenFile reads the binding file of a system.
@@ -45,13 +41,13 @@ type BindingService struct {
 	env   *Env
 	agent BindingAgent
 
-	mu   sync.Mutex // guards runs, and the plan of each run
-	runs []*run     // oldest first
+	mu   sync.Mutex
+	runs map[string]*planRun // by system
 }
 
 // NewBindingService returns the service.
 func NewBindingService(env *Env, agent BindingAgent) *BindingService {
-	return &BindingService{env: env, agent: agent}
+	return &BindingService{env: env, agent: agent, runs: map[string]*planRun{}}
 }
 
 // ListBindings returns the stored versions of each system's binding.
@@ -82,7 +78,7 @@ func (s *BindingService) ListBindings(_ context.Context, req *adminv1.ListBindin
 	return &adminv1.ListBindingsResponse{Versions: page, NextPageToken: next}, err
 }
 
-// StartPlan validates the candidate and starts its plan in the background.
+// StartPlan validates the candidate and starts its plan.
 func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
 	if err := CheckLimits(req); err != nil {
 		return nil, err
@@ -98,31 +94,43 @@ func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRe
 	if req.Apply && req.Sample > 0 {
 		return nil, adminrpc.Errorf(adminrpc.Invalid, adminrpc.CodeInvalid, "the plan of a sample cannot be applied").WithHint("plan all records, then apply that plan")
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r := &run{req: req, system: system, active: system.Binding(), candidate: candidate, draft: draft, sequence: 1}
-	if len(s.runs) > 0 {
-		last := s.runs[len(s.runs)-1]
-		if last.plan.State == adminv1.Plan_STATE_RUNNING {
-			return nil, adminrpc.Errorf(adminrpc.Refused, "plan.running", "another plan is running").
-				WithHint("wait for it, or run: entente binding plan cancel %s", last.plan.Id)
-		}
-		r.sequence = last.sequence + 1
+	e := event.StartScanCommand{
+		System: system.Name, Kind: model.Plan, By: Operator(ctx), Via: adminrpc.CallerFrom(ctx).Via,
+		Sample: uint64(req.Sample), Rate: uint64(req.Rate),
 	}
-	r.plan = &adminv1.Plan{
-		Id: fmt.Sprintf("%08x", rand.Uint32()), Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), State: adminv1.Plan_STATE_RUNNING,
-		ActiveRevision: Revision(r.active.Revision()), CandidateRevision: Revision(candidate.Revision()),
-		Sample: req.Sample, Changed: binding.Diff(r.active, candidate), Started: timestamppb.New(s.env.Now()),
+	if e.Report, err = s.firstReport(system, candidate); err != nil {
+		return nil, err
 	}
-	// The plan outlives the request but keeps its caller.
-	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	s.runs = append(s.runs[max(0, len(s.runs)+1-maxPlans):], r)
-	s.agent.Go(func(agentCtx context.Context) error {
-		defer r.cancel()
-		defer context.AfterFunc(agentCtx, r.cancel)()
-		return s.execute(ctx, r)
+	if e.Request, err = proto.Marshal(req); err != nil {
+		return nil, err
+	}
+	err = scanCommand(s.env, system.Name, func(now int64) event.Event {
+		e.NowMillis = now
+		return e
 	})
-	return &adminv1.StartPlanResponse{Plan: proto.CloneOf(r.plan)}, nil
+	if err != nil {
+		return nil, err
+	}
+	s.env.Audit(ctx, "plan started", req.Reason, "system", system.Name, "apply", req.Apply)
+	plan, err := Read(s.env, func(tx store.Tx) (*adminv1.Scan, error) { return describeScan(s.env, tx, system, model.PlanSlot) })
+	return &adminv1.StartPlanResponse{Plan: plan}, err
+}
+
+// firstReport returns the encoded report of a plan without records. Its hash ties it to the agent and its configuration.
+func (s *BindingService) firstReport(system *System, candidate *binding.Binding) ([]byte, error) {
+	status, err := s.agent.Status()
+	if err != nil {
+		return nil, err
+	}
+	report := &adminv1.Scan{
+		ActiveRevision: Revision(system.Binding().Revision()), CandidateRevision: Revision(candidate.Revision()),
+		Changed: binding.Diff(system.Binding(), candidate), Problems: problem.Blocking(status.Problems),
+	}
+	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.env.Site, s.env.Agent, system.Name, system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
+	if report.Paused, err = Read(s.env, system.IsPaused); err != nil {
+		return nil, err
+	}
+	return proto.Marshal(report)
 }
 
 // openDraft returns the binding file with the draft of a request in it, or nil if the request has none.
@@ -197,62 +205,4 @@ func (s *BindingService) candidateSource(req *adminv1.StartPlanRequest, draft *b
 		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
 	}
 	return v.GetFile(), v.GetSource(), err
-}
-
-// GetPlan returns the current state of a plan.
-func (s *BindingService) GetPlan(ctx context.Context, req *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r, err := s.findRun(req.Id)
-	if err != nil {
-		return nil, err
-	}
-	return &adminv1.GetPlanResponse{Plan: s.copyForCaller(ctx, r.plan)}, nil
-}
-
-// copyForCaller returns a copy of p. That of a read-only caller has no examples, because a candidate
-// can select records and fields that are not shared. Any other caller is audited.
-func (s *BindingService) copyForCaller(ctx context.Context, p *adminv1.Plan) *adminv1.Plan {
-	p = proto.CloneOf(p)
-	if adminrpc.CallerFrom(ctx).ReadOnly {
-		for _, e := range p.Outcome.GetEffects() {
-			e.Examples = nil
-		}
-	} else if p.Outcome != nil {
-		s.env.AuditRead(ctx, "binding plan "+p.Id, p.System, "all")
-	}
-	return p
-}
-
-// CancelPlan cancels a plan if it is still running.
-func (s *BindingService) CancelPlan(ctx context.Context, req *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	r, err := s.findRun(req.Id)
-	if err != nil {
-		return nil, err
-	}
-	r.cancel()
-	s.env.Audit(ctx, "plan canceled", "", "system", r.system.Name, "plan", req.Id)
-	return &adminv1.CancelPlanResponse{}, nil
-}
-
-// findRun requires s.mu.
-func (s *BindingService) findRun(id string) (*run, error) {
-	if i := slices.IndexFunc(s.runs, func(r *run) bool { return r.plan.Id == id }); i >= 0 {
-		return s.runs[i], nil
-	}
-	return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no plan %q; plans do not survive a restart or a reload", id).WithHint("entente binding plan ls")
-}
-
-// ListPlans returns the plans in memory, oldest first.
-func (s *BindingService) ListPlans(ctx context.Context, req *adminv1.ListPlansRequest) (*adminv1.ListPlansResponse, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	page, next, err := adminrpc.Paginate(req, s.runs, func(r *run) string { return fmt.Sprintf("%010d", r.sequence) })
-	resp := &adminv1.ListPlansResponse{NextPageToken: next}
-	for _, r := range page {
-		resp.Plans = append(resp.Plans, s.copyForCaller(ctx, r.plan))
-	}
-	return resp, err
 }

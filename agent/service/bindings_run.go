@@ -1,120 +1,198 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/bindingfile"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/problem"
 )
 
-// run is one running or finished plan.
-type run struct {
-	sequence          int
-	req               *adminv1.StartPlanRequest
-	system            *System
-	active, candidate *binding.Binding
-	draft             *bindingfile.File // the file with the candidate in it, if that is a draft
-	cancel            context.CancelFunc
-	plan              *adminv1.Plan // guarded by Service.mu
+// planRun is the part of a plan that is in memory. After a restart it is rebuilt from the stored scan, but without
+// the examples so far, because the store must not keep values that are not shared.
+type planRun struct {
+	id        model.ScanID
+	req       *adminv1.StartPlanRequest
+	system    *System
+	candidate *binding.Binding
+	draft     *bindingfile.File // the file with the candidate in it, if that is a draft
+	report    *adminv1.Scan     // guarded by BindingService.mu; replaced, and never changed
 }
 
-func (s *BindingService) update(r *run, change func(*adminv1.Plan)) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	change(r.plan)
-}
-
-// execute computes a plan and applies it if that was requested. A failure of the system
-// fails only the plan; the returned errors are those of the store.
-func (s *BindingService) execute(ctx context.Context, r *run) error {
-	fail := func(state adminv1.Plan_State, message string) error {
-		s.update(r, func(p *adminv1.Plan) { p.State, p.Error = state, message })
-		return nil
+// Plan performs an effect of a plan, and passes the core its result. A failure of the system fails at most the
+// plan; the returned errors are those of the store.
+func (s *BindingService) Plan(ctx context.Context, e effect.Plan) error {
+	stored, err := Read(s.env, func(tx store.Tx) (scan.Scan, error) {
+		stored, _, err := scan.Get(tx, e.System, model.PlanSlot)
+		return stored, err
+	})
+	if err != nil || stored.StartedMillis != e.Scan.StartedMillis || !stored.Open() {
+		return err
 	}
-	// The candidate may bind a field that was added since the schema was loaded.
-	if err := s.agent.LoadSchema(ctx, r.system.Name); err != nil && ctx.Err() == nil {
-		return fail(adminv1.Plan_STATE_FAILED, err.Error())
-	}
-	hash, err := s.compute(ctx, r)
+	result := event.Planned{System: e.System, Scan: e.Scan, Records: len(e.Keys) + len(e.Uncreated)}
+	report, err := s.extend(adminrpc.WithCaller(ctx, adminrpc.Caller{Name: stored.By, Via: stored.Via}), stored, &e, &result)
 	_, fromSystem := errors.AsType[*connectors.Error](err)
 	switch {
 	case ctx.Err() != nil:
-		return fail(adminv1.Plan_STATE_CANCELED, "")
-	case fromSystem, adminrpc.CodeOf(err) != "":
-		return fail(adminv1.Plan_STATE_FAILED, err.Error())
+		return nil // requested again at the next start
+	case fromSystem:
+		result.Fault = model.FaultOf(err)
+	case adminrpc.CodeOf(err) != "":
+		report = &adminv1.Scan{State: adminv1.Scan_STATE_FAILED, ErrorCode: adminrpc.CodeOf(err), ErrorMessage: err.Error()}
 	case err != nil:
 		return err
-	case !r.req.Apply:
-		s.update(r, func(p *adminv1.Plan) { p.State = adminv1.Plan_STATE_DONE })
-		return nil
-	case r.req.Hash != "" && r.req.Hash != hash, r.system.Binding() != r.active:
-		return fail(adminv1.Plan_STATE_STALE, "")
 	}
-	var version uint64
-	if r.draft != nil {
-		version, err = s.agent.Save(ctx, r.draft, r.req.Reason, hash)
-	} else {
-		version, err = s.agent.Apply(ctx, r.candidate, r.req.Reason, hash)
+	if result.Fault == nil {
+		if result.Report, err = proto.Marshal(withoutExamples(report)); err != nil {
+			return err
+		}
+		result.Ended = report.State != adminv1.Scan_STATE_UNSPECIFIED
 	}
-	if adminrpc.CodeOf(err) != "" {
-		return fail(adminv1.Plan_STATE_FAILED, err.Error())
-	}
-	if err != nil {
-		return err
-	}
-	s.env.Audit(ctx, "binding applied", r.req.Reason, "system", r.system.Name, "version", version,
-		"from", Revision(r.active.Revision()), "to", Revision(r.system.Binding().Revision()), "plan", hash)
-	s.update(r, func(p *adminv1.Plan) { p.State, p.Version = adminv1.Plan_STATE_APPLIED, uint32(version) })
-	return nil
+	_, err = s.env.Engine.StepWithEffects(func(now int64) event.Event {
+		result.NowMillis = now
+		return result
+	})
+	return err
 }
 
-// compute runs the plan and stores its outcome in r.plan.
-func (s *BindingService) compute(ctx context.Context, r *run) (hash string, err error) {
-	status, err := s.agent.Status()
+// extend returns the report of a plan after the records of e. It has a state if the plan has ended.
+func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect.Plan, result *event.Planned) (*adminv1.Scan, error) {
+	r, report, err := s.resume(ctx, stored, e)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	p, problems := r.system.Pact, problem.Blocking(status.Problems)
+	if report.ActiveRevision != Revision(r.system.Binding().Revision()) {
+		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "the active binding has changed during the plan; plan again")
+	}
 	request := PlanRequest{
-		System: r.system.Name, Candidate: s.env.DryRunConfig(r.candidate), Active: s.env.DryRunConfig(nil),
-		Source: r.system.Source, Store: s.env.Store, Now: s.env.Now, Sample: int(r.req.Sample),
-		Progress: func(done, total int) {
-			s.update(r, func(p *adminv1.Plan) { p.Done, p.Total = uint32(done), uint32(total) })
-		},
-		HashSalt: []string{
-			string(s.env.Site), string(s.env.Agent), r.system.Name, string(p.Encode()),
-			Revision(r.active.Revision()), Revision(r.candidate.Revision()),
-		},
+		System: e.System, Candidate: s.env.DryRunConfig(r.candidate), Active: s.env.DryRunConfig(nil),
+		Source: r.system.Source, Store: s.env.Store, Now: s.env.Now, Paused: report.Paused,
 	}
 	if r.req.Rate > 0 {
 		request.Interval = time.Second / time.Duration(r.req.Rate)
 	}
-	if request.Paused, err = Read(s.env, r.system.IsPaused); err != nil {
-		return "", err
+	if result.Matched, err = request.Extend(ctx, report, e.Keys, e.Uncreated); err != nil {
+		return nil, err
 	}
-	outcome, hash, err := RunPlan(ctx, request)
-	if err != nil {
-		return "", err
+	if e.Last {
+		if err := s.finish(ctx, r, report); err != nil {
+			return nil, err
+		}
 	}
-	err = s.env.Store.View(func(tx store.Tx) error {
-		for _, e := range outcome.Effects {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.report = report
+	return report, nil
+}
+
+// resume returns the run of a stored plan, and a copy of its report.
+func (s *BindingService) resume(ctx context.Context, stored scan.Scan, e *effect.Plan) (_ *planRun, report *adminv1.Scan, err error) {
+	s.mu.Lock()
+	r := s.runs[e.System]
+	if r != nil && r.id == e.Scan {
+		defer s.mu.Unlock()
+		return r, proto.CloneOf(r.report), nil
+	}
+	s.mu.Unlock()
+	r = &planRun{id: e.Scan, req: &adminv1.StartPlanRequest{}, report: &adminv1.Scan{}}
+	if err := errors.Join(proto.Unmarshal(stored.Request, r.req), proto.Unmarshal(stored.Report, r.report)); err != nil {
+		return nil, nil, err
+	}
+	if r.draft, err = s.openDraft(r.req); err != nil {
+		return nil, nil, err
+	}
+	if r.candidate, r.system, err = s.loadCandidate(r.req, r.draft); err != nil {
+		return nil, nil, err
+	}
+	// The candidate may bind a field that was added since the schema was loaded.
+	if err := s.agent.LoadSchema(ctx, e.System); err != nil {
+		return nil, nil, adminrpc.Errorf(adminrpc.Unavailable, "connection.failed", "%v", err)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.runs[e.System] = r
+	return r, proto.CloneOf(r.report), nil
+}
+
+// finish completes a report, and applies the candidate if that was requested.
+func (s *BindingService) finish(ctx context.Context, r *planRun, report *adminv1.Scan) error {
+	err := s.env.Store.View(func(tx store.Tx) error {
+		for _, e := range report.Outcome.Effects {
 			for _, example := range e.Examples {
-				if err := s.env.NameRefs(tx, p, e.Field, example.From, example.To); err != nil {
+				if err := s.env.NameRefs(tx, r.system.Pact, e.Field, example.From, example.To); err != nil {
 					return err
 				}
 			}
 		}
 		return nil
 	})
-	s.update(r, func(p *adminv1.Plan) {
-		p.Outcome, p.Hash, p.Paused, p.Problems = outcome, hash, request.Paused, problems
-	})
-	return hash, err
+	switch {
+	case err != nil:
+		return err
+	case !r.req.Apply:
+		report.State = adminv1.Scan_STATE_DONE
+		return nil
+	case r.req.Hash != "" && r.req.Hash != report.Hash:
+		report.State = adminv1.Scan_STATE_STALE
+		return nil
+	}
+	var version uint64
+	if r.draft != nil {
+		version, err = s.agent.Save(ctx, r.draft, r.req.Reason, report.Hash)
+	} else {
+		version, err = s.agent.Apply(ctx, r.candidate, r.req.Reason, report.Hash)
+	}
+	if err != nil {
+		return err
+	}
+	s.env.Audit(ctx, "binding applied", r.req.Reason, "system", r.system.Name, "version", version,
+		"from", report.ActiveRevision, "to", Revision(r.system.Binding().Revision()), "plan", report.Hash)
+	report.State, report.Version = adminv1.Scan_STATE_APPLIED, uint32(version)
+	return nil
+}
+
+func withoutExamples(report *adminv1.Scan) *adminv1.Scan {
+	report = proto.CloneOf(report)
+	for _, e := range report.Outcome.GetEffects() {
+		e.Examples = nil
+	}
+	return report
+}
+
+// describePlan adds the stored report of a plan to out.
+func describePlan(from scan.Scan, out *adminv1.Scan) error {
+	report := &adminv1.Scan{}
+	if err := proto.Unmarshal(from.Report, report); err != nil {
+		return err
+	}
+	if from.State != model.ScanDone {
+		report.Hash, report.Outcome = "", nil
+	}
+	proto.Merge(out, report)
+	out.Total, out.Listing = uint32(from.Total), from.Open() && from.CurrentPhase() <= scan.Sampling
+	out.ErrorMessage = cmp.Or(out.ErrorMessage, out.ErrorCode)
+	return nil
+}
+
+// addExamples adds the examples to a finished plan, and audits that. A read-only caller gets none, because a
+// candidate can select records and fields that are not shared.
+func (s *BindingService) addExamples(ctx context.Context, plan *adminv1.Scan) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.runs[plan.System]; r != nil && scanID(plan.System, r.id) == plan.Id && !adminrpc.CallerFrom(ctx).ReadOnly {
+		plan.Outcome = proto.CloneOf(r.report.Outcome)
+		s.env.AuditRead(ctx, "binding plan "+plan.Id, plan.System, "all")
+	}
 }

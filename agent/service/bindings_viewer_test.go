@@ -14,17 +14,14 @@ import (
 // The examples of a plan have values that only its candidate would share.
 func TestViewerGetsPlansWithoutExamples(t *testing.T) {
 	examples := []*adminv1.PlanExample{{To: &adminv1.FieldValue{Text: "unshared"}}}
-	s := &BindingService{env: &Env{AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, runs: []*run{{plan: &adminv1.Plan{Id: "a", Outcome: &adminv1.PlanOutcome{
-		Effects: []*adminv1.PlanEffect{{Count: 1, Examples: examples}},
-	}}}, {sequence: 1, plan: &adminv1.Plan{Id: "running"}}}}
+	r := &planRun{report: &adminv1.Scan{Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Count: 1, Examples: examples}}}}}
+	s := &BindingService{env: &Env{AuditLog: audit.New(t.TempDir(), slog.New(slog.DiscardHandler), time.Now)}, runs: map[string]*planRun{"desk": r}}
 	for _, viewer := range []bool{true, false} {
-		ctx := adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: viewer})
-		one, err := s.GetPlan(ctx, &adminv1.GetPlanRequest{Id: "a"})
-		if err != nil || strings.Contains(one.String(), "unshared") == viewer || one.Plan.Outcome.Effects[0].Count != 1 {
-			t.Errorf("viewer %t: GetPlan = %v, %v", viewer, one, err)
-		}
-		if all, err := s.ListPlans(ctx, &adminv1.ListPlansRequest{}); err != nil || strings.Contains(all.String(), "unshared") == viewer {
-			t.Errorf("viewer %t: ListPlans = %v, %v", viewer, all, err)
+		plan := withoutExamples(r.report) // as it is stored
+		plan.System, plan.Id = "desk", scanID("desk", r.id)
+		s.addExamples(adminrpc.WithCaller(t.Context(), adminrpc.Caller{ReadOnly: viewer}), plan)
+		if strings.Contains(plan.String(), "unshared") == viewer || plan.Outcome.Effects[0].Count != 1 {
+			t.Errorf("viewer %t gets %v", viewer, plan)
 		}
 	}
 }

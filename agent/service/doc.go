@@ -10,10 +10,9 @@
 //
 // # Planning a binding
 //
-// The package computes the effect of a candidate binding on live data. [RunPlan] reads the
-// records of a system, syncs each on an in-memory copy of the store under both the
-// candidate and the active binding, and sums the differences. It writes nothing to the
-// store, the system or the hub.
+// The package computes the effect of a candidate binding on live data. A scan of the core finds the
+// records, and [PlanRequest.Extend] reads them, syncs each on an in-memory copy of the store under both the
+// candidate and the active binding, and sums the differences. It changes no record.
 //
 // # Taking over from another tool
 //

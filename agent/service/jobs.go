@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/types/known/durationpb"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -18,120 +17,51 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// Uplink is the agent's connection to the hub of each pact. See uplink.Loop.
-type Uplink interface {
-	RunBetweenSessions(ctx context.Context, name crdt.Pact, do func() error) error
-}
-
-// JobService implements adminv1.JobServiceHandler.
-type JobService struct {
-	env    *Env
-	uplink Uplink
-}
-
-// NewJobService returns the service.
-func NewJobService(env *Env, uplink Uplink) *JobService { return &JobService{env, uplink} }
-
-var (
-	kinds = map[model.ScanKind]adminv1.Job_Kind{
-		model.Backfill: adminv1.Job_KIND_BACKFILL, model.Resync: adminv1.Job_KIND_RESYNC, model.Rebind: adminv1.Job_KIND_REBIND,
-	}
-	states = map[model.ScanState]adminv1.Job_State{
-		model.ScanRunning: adminv1.Job_STATE_RUNNING, model.ScanPaused: adminv1.Job_STATE_PAUSED,
-		model.ScanDone: adminv1.Job_STATE_DONE, model.ScanCanceled: adminv1.Job_STATE_CANCELED, model.ScanFailed: adminv1.Job_STATE_FAILED,
-	}
-)
-
-// ListJobs returns the latest job of each system.
-func (s *JobService) ListJobs(_ context.Context, req *adminv1.ListJobsRequest) (*adminv1.ListJobsResponse, error) {
-	all, err := s.jobsOf(s.env.Systems...)
-	if err != nil {
-		return nil, err
-	}
-	page, next, err := adminrpc.Paginate(req, all, (*adminv1.Job).GetSystem)
-	return &adminv1.ListJobsResponse{Jobs: page, NextPageToken: next}, err
-}
-
-func (s *JobService) jobsOf(systems ...*System) ([]*adminv1.Job, error) {
-	return Read(s.env, func(tx store.Tx) (jobs []*adminv1.Job, err error) {
-		for _, system := range systems {
-			j, ok, err := scan.Get(tx, system.Name, model.JobSlot)
-			if err != nil {
-				return nil, err
-			}
-			if !ok {
-				continue
-			}
-			job, err := s.describe(tx, system, j)
-			if err != nil {
-				return nil, err
-			}
-			jobs = append(jobs, job)
-		}
-		return jobs, nil
-	})
-}
-
-func (s *JobService) describe(tx store.Tx, system *System, j scan.Scan) (*adminv1.Job, error) {
+// describeJob adds the progress of a job to out.
+func describeJob(env *Env, tx store.Tx, system *System, j scan.Scan, out *adminv1.Scan) error {
 	feed, err := inbox.GetFeed(tx, system.Pact.Name)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	paused, err := system.IsPaused(tx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	now := s.env.Now().UnixMilli()
-	out := &adminv1.Job{
-		Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), Kind: kinds[j.Kind], State: states[j.State],
-		DryRun: j.DryRun, Since: Time(j.SinceMillis), Filter: j.Filter, Rate: uint32(j.Rate), By: j.By,
-		Started: Time(j.StartedMillis), Ended: Time(j.FinishedMillis),
-		Done: uint32(j.Count().Done()), Total: uint32(j.Total), Listing: !j.TotalFinal(), Counts: PlanCounts(j.Count()),
-		PerSecond: j.PerSecond(), RebindPending: j.RebindPending,
-	}
+	now := env.Now().UnixMilli()
+	out.Done, out.Total, out.Listing = uint32(j.Count().Done()), uint32(j.Total), !j.TotalFinal()
+	out.Counts, out.PerSecond, out.RebindPending = &adminv1.RecordCounts{}, j.PerSecond(), j.RebindPending
+	addCounts(out.Counts, j.Count())
 	if millis, ok := j.ETAMillis(now); ok && feed.Ready() && !paused {
 		out.Remaining = durationpb.New((time.Duration(millis) * time.Millisecond).Round(time.Second))
 	}
 	switch {
 	case j.State != model.ScanRunning:
-		out.WaitCode = j.ErrorCode
 	case paused:
-		out.WaitCode = "system.paused"
+		out.WaitCode, out.WaitUntil = "system.paused", nil
 	case !feed.Ready():
-		out.WaitCode = scan.WaitFeed // no record is captured until the agent has caught up with the feed
-	default:
-		code, until := j.Wait(now)
-		out.WaitCode, out.WaitUntil = code, Time(until)
+		out.WaitCode, out.WaitUntil = scan.WaitFeed, nil // no record is captured until the agent has caught up with the feed
 	}
 	if !j.DryRun {
-		return out, nil
+		return nil
 	}
 	// A dry run previews each record separately, so it never engages a brake.
-	config := s.env.Engine.Core()
+	config := env.Engine.Core()
 	allowed, err := waits.RemainingCreates(tx, config, system.Name, now)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	out.BeyondBrake = out.Counts.Shared - uint32(min(uint64(out.Counts.Shared), allowed))
 	out.Warnings, err = NotificationWarnings(tx, config, system.Name, intents.WriteCount{}, j.WriteCount())
-	return out, err
+	return err
 }
 
-// StartJob starts a job in every selected system, or in none. A resync of whole systems
-// first rewinds the feed.
-func (s *JobService) StartJob(ctx context.Context, req *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
-	if err := CheckLimits(req); err != nil {
-		return nil, err
-	}
-	resync := req.Kind == adminv1.Job_KIND_RESYNC
-	if !resync && req.Kind != adminv1.Job_KIND_BACKFILL {
-		return nil, adminrpc.Invalidf("kind must be backfill or resync")
-	}
+// startJobs starts a job in every selected system, or in none. A resync of whole systems first rewinds the feed.
+func (s *ScanService) startJobs(ctx context.Context, req *adminv1.StartScanRequest) ([]*adminv1.Scan, error) {
+	resync := req.Kind == adminv1.Scan_KIND_RESYNC
 	if resync && req.DryRun {
 		return nil, adminrpc.Invalidf("a resync has no dry run").WithHint("list the differences with: entente verify")
 	}
@@ -152,31 +82,24 @@ func (s *JobService) StartJob(ctx context.Context, req *adminv1.StartJobRequest)
 			return nil, err
 		}
 	}
-	kind, action := model.Backfill, "backfill started"
+	action := "backfill started"
 	if resync {
-		kind, action = model.Resync, "resync started"
+		action = "resync started"
 	}
 	for _, system := range systems {
-		err := s.command(system.Name, func(now int64) event.Event {
-			return event.StartScanCommand{
-				NowMillis: now, System: system.Name, Key: keys[system.Name], Kind: kind,
-				SinceMillis: Millis(req.Since), Filter: req.Filter, Rate: uint64(req.Rate), DryRun: req.DryRun, By: Operator(ctx),
-			}
-		})
-		if err != nil {
+		if err := s.start(ctx, req, event.StartScanCommand{System: system.Name, Key: keys[system.Name], Filter: req.Filter, DryRun: req.DryRun}); err != nil {
 			return nil, err
 		}
-		s.env.Audit(ctx, action, "", "system", system.Name, "dry_run", req.DryRun, "rate", req.Rate)
+		s.Env.Audit(ctx, action, "", "system", system.Name, "dry_run", req.DryRun, "rate", req.Rate)
 	}
-	jobs, err := s.jobsOf(systems...)
-	return &adminv1.StartJobResponse{Jobs: jobs}, err
+	return s.scansOf(systems, req.Kind, "")
 }
 
 // selectSystems returns the systems of a job. If the request names a record, it returns
 // only the systems that have the record, and its local key in each.
-func (s *JobService) selectSystems(ctx context.Context, req *adminv1.StartJobRequest) ([]*System, map[string]connectors.Key, error) {
-	resync := req.Kind == adminv1.Job_KIND_RESYNC
-	systems := slices.DeleteFunc(slices.Clone(s.env.Systems), func(system *System) bool {
+func (s *ScanService) selectSystems(ctx context.Context, req *adminv1.StartScanRequest) ([]*System, map[string]connectors.Key, error) {
+	resync := req.Kind == adminv1.Scan_KIND_RESYNC
+	systems := slices.DeleteFunc(slices.Clone(s.Env.Systems), func(system *System) bool {
 		return req.Name != system.Name && (!resync || req.Name != string(system.Pact.Name))
 	})
 	switch {
@@ -187,11 +110,11 @@ func (s *JobService) selectSystems(ctx context.Context, req *adminv1.StartJobReq
 	case req.Record == "":
 		return systems, nil, nil
 	}
-	record, err := s.env.FindRecord(ctx, req.Record, string(systems[0].Pact.Name))
+	record, err := s.Env.FindRecord(ctx, req.Record, string(systems[0].Pact.Name))
 	if err != nil {
 		return nil, nil, err
 	}
-	locals, err := Read(s.env, func(tx store.Tx) ([]*adminv1.LocalRecord, error) { return s.env.LocalRecords(tx, record) })
+	locals, err := Read(s.Env, func(tx store.Tx) ([]*adminv1.LocalRecord, error) { return s.Env.LocalRecords(tx, record) })
 	if err != nil {
 		return nil, nil, err
 	}
@@ -236,15 +159,15 @@ func checkFilter(ctx context.Context, source string, systems []*System) error {
 	return nil
 }
 
-func (s *JobService) checkNoOpenJob(systems []*System) error {
-	return s.env.Store.View(func(tx store.Tx) error {
+func (s *ScanService) checkNoOpenJob(systems []*System) error {
+	return s.Env.Store.View(func(tx store.Tx) error {
 		for _, system := range systems {
 			j, _, err := scan.Get(tx, system.Name, model.JobSlot)
 			if err != nil {
 				return err
 			}
 			if j.Open() {
-				return refusalError(scan.RunningRefusal(), system.Name)
+				return scanRefusal(scan.RunningRefusal(), system.Name)
 			}
 		}
 		return nil
@@ -253,13 +176,13 @@ func (s *JobService) checkNoOpenJob(systems []*System) error {
 
 // rewindFeeds makes the agent read the systems' feeds again from the start. It runs
 // between two sessions, so that a batch of the old session cannot advance the cursor.
-func (s *JobService) rewindFeeds(ctx context.Context, systems []*System) error {
-	for _, p := range s.env.Pacts {
+func (s *ScanService) rewindFeeds(ctx context.Context, systems []*System) error {
+	for _, p := range s.Env.Pacts {
 		if !slices.ContainsFunc(systems, func(system *System) bool { return system.Pact == p }) {
 			continue
 		}
-		err := s.uplink.RunBetweenSessions(ctx, p.Name, func() error {
-			_, err := s.env.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} })
+		err := s.Hubs.RunBetweenSessions(ctx, p.Name, func() error {
+			_, err := s.Env.Command(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: p.Name} })
 			return err
 		})
 		if errors.Is(err, context.DeadlineExceeded) {
@@ -269,60 +192,6 @@ func (s *JobService) rewindFeeds(ctx context.Context, systems []*System) error {
 		}
 	}
 	return nil
-}
-
-// SetJobState pauses, resumes or cancels the job of a system.
-func (s *JobService) SetJobState(ctx context.Context, req *adminv1.SetJobStateRequest) (*adminv1.SetJobStateResponse, error) {
-	if err := CheckLimits(req); err != nil {
-		return nil, err
-	}
-	var state model.ScanState
-	var action string
-	switch req.State {
-	case adminv1.Job_STATE_PAUSED:
-		state, action = model.ScanPaused, "job paused"
-	case adminv1.Job_STATE_RUNNING:
-		state, action = model.ScanRunning, "job resumed"
-	case adminv1.Job_STATE_CANCELED:
-		state, action = model.ScanCanceled, "job canceled"
-	default:
-		return nil, adminrpc.Invalidf("state must be running, paused or canceled")
-	}
-	system := s.env.System(req.System)
-	if system == nil {
-		return nil, notFound("system", req.System)
-	}
-	err := s.command(system.Name, func(now int64) event.Event {
-		return event.SetScanStateCommand{NowMillis: now, System: system.Name, Slot: model.JobSlot, State: state}
-	})
-	if err != nil {
-		return nil, err
-	}
-	s.env.Audit(ctx, action, req.Reason, "system", system.Name)
-	jobs, err := s.jobsOf(system)
-	if err != nil {
-		return nil, err
-	}
-	return &adminv1.SetJobStateResponse{Job: jobs[0]}, nil // the core refuses the command if there is no job
-}
-
-// command sends a command about the job of a system, and returns a refusal as an error.
-func (s *JobService) command(system string, build func(nowMillis int64) event.Event) error {
-	result, err := s.env.Command(build)
-	if err != nil {
-		return err
-	}
-	if result.Refusal.Code != "" {
-		return refusalError(result.Refusal, system)
-	}
-	return nil
-}
-
-func refusalError(r effect.Refusal, system string) error {
-	if r.Code == scan.RunningRefusal().Code {
-		return RefusalError(r, "wait for the job to end, or run: entente backfill cancel "+system)
-	}
-	return RefusalError(r, "entente backfill status")
 }
 
 func notFound(kind, name string) error {

@@ -3,10 +3,11 @@ package service
 import (
 	"cmp"
 	"crypto/sha256"
+	"encoding/binary"
 	"encoding/hex"
 	"fmt"
-	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/pipeline"
@@ -21,34 +22,41 @@ import (
 // maxExamples limits the examples of one effect or difference.
 const maxExamples = 3
 
-// PlanCounts converts the core's record counts.
-func PlanCounts(c pipeline.Counts) *adminv1.RecordCounts {
-	return &adminv1.RecordCounts{
-		Shared: uint32(c.Shared), Linked: uint32(c.Linked), Changed: uint32(c.Changed), Held: uint32(c.Held),
-		Unchanged: uint32(c.Unchanged), Skipped: uint32(c.Skipped), Failed: uint32(c.Failed),
-	}
+// addCounts adds the core's record counts.
+func addCounts(to *adminv1.RecordCounts, c pipeline.Counts) {
+	to.Shared += uint32(c.Shared)
+	to.Linked += uint32(c.Linked)
+	to.Changed += uint32(c.Changed)
+	to.Held += uint32(c.Held)
+	to.Unchanged += uint32(c.Unchanged)
+	to.Skipped += uint32(c.Skipped)
+	to.Failed += uint32(c.Failed)
 }
 
-// tally sums the previews of records.
+// tally adds the previews of some records to the report of a plan.
 type tally struct {
 	pact    *pact.Pact
-	outcome *adminv1.PlanOutcome
-	counts  pipeline.Counts
+	report  *adminv1.Scan
+	outcome *adminv1.PlanOutcome // of the report
 	// in counts the writes that would create records in the system, and out those that
 	// would create its records in each other system.
 	in, out intents.WriteCount
-	digests map[connectors.Key][sha256.Size]byte // of the records that the candidate affects
-	matched map[crdt.RecordID]bool               // shared records that local records would be linked to
+	matched []crdt.RecordID // shared records that local records would be linked to
 }
 
-func newTally(p *pact.Pact) *tally {
-	totals := func() *adminv1.PlanTotals {
-		return &adminv1.PlanTotals{Transitions: map[string]uint32{}, Holds: map[string]uint32{}}
+func newTally(p *pact.Pact, report *adminv1.Scan) *tally {
+	if report.Outcome == nil {
+		report.Outcome = &adminv1.PlanOutcome{Counts: &adminv1.RecordCounts{}, Incoming: &adminv1.PlanTotals{}, Outgoing: &adminv1.PlanTotals{}}
 	}
-	return &tally{
-		pact: p, outcome: &adminv1.PlanOutcome{Incoming: totals(), Outgoing: totals()},
-		digests: map[connectors.Key][sha256.Size]byte{}, matched: map[crdt.RecordID]bool{},
+	for _, totals := range []*adminv1.PlanTotals{report.Outcome.Incoming, report.Outcome.Outgoing} {
+		if totals.Transitions == nil {
+			totals.Transitions = map[string]uint32{}
+		}
+		if totals.Holds == nil {
+			totals.Holds = map[string]uint32{}
+		}
 	}
+	return &tally{pact: p, report: report, outcome: report.Outcome}
 }
 
 // add counts one record, given its previews under both bindings. Actions count only if
@@ -59,23 +67,23 @@ func (t *tally) add(key connectors.Key, number string, candidate, active *scan.P
 		return
 	}
 	if candidate.Linked > 0 {
-		t.matched[candidate.Record] = true
+		t.matched = append(t.matched, candidate.Record)
 	}
 	sum := digest(candidate.Actions)
 	if sum == digest(active.Actions) {
 		if len(candidate.Actions) == 0 || candidate.Unchanged+candidate.Skipped > 0 {
-			t.counts.Add(candidate.Counts)
+			addCounts(t.outcome.Counts, candidate.Counts)
 		} else {
-			t.counts.Unchanged++ // the actions happen under either binding
+			t.outcome.Counts.Unchanged++ // the actions happen under either binding
 		}
 		return
 	}
-	t.counts.Add(candidate.Counts)
+	addCounts(t.outcome.Counts, candidate.Counts)
 	t.in.Add(candidate.In)
 	if active.Shared == 0 {
 		t.out.Add(candidate.Out)
 	}
-	t.digests[key] = sum
+	addToHash(t.report, append(sum[:], key...))
 	for i := range candidate.Actions {
 		action := &candidate.Actions[i]
 		if action.Internal {
@@ -141,15 +149,22 @@ func digest(actions []scan.PlannedAction) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-// hash identifies the outcome. Equal hashes mean the same actions on the same records;
+// addToHash adds a part to the hash of a report, in any order. Equal hashes mean the same actions on the same records;
 // records without actions do not count.
-func (t *tally) hash(salt []string) string {
-	sum := sha256.New()
-	for _, part := range salt {
-		fmt.Fprintf(sum, "%d:%s|", len(part), part)
+func addToHash(report *adminv1.Scan, part []byte) {
+	before, _ := strconv.ParseUint(report.Hash, 16, 64) // it is empty at first
+	sum := sha256.Sum256(part)
+	report.Hash = fmt.Sprintf("%016x", before+binary.BigEndian.Uint64(sum[:]))
+}
+
+func (t *tally) addWarnings(warnings []*adminv1.NotificationWarning) {
+	for _, w := range warnings {
+		i := slices.IndexFunc(t.outcome.Warnings, func(old *adminv1.NotificationWarning) bool { return old.Site == w.Site && old.System == w.System })
+		if i < 0 {
+			t.outcome.Warnings = append(t.outcome.Warnings, w)
+			continue
+		}
+		sum := t.outcome.Warnings[i]
+		sum.Records, sum.Comments, sum.Worklogs, sum.Attachments = sum.Records+w.Records, sum.Comments+w.Comments, sum.Worklogs+w.Worklogs, sum.Attachments+w.Attachments
 	}
-	for _, key := range slices.Sorted(maps.Keys(t.digests)) {
-		fmt.Fprintf(sum, "%d:%s|%x", len(key), key, t.digests[key])
-	}
-	return hex.EncodeToString(sum.Sum(nil)[:8])
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const pactText = `apiVersion: entente/v1
@@ -157,13 +158,17 @@ func TestAppliedBindingDoesWhatWasPlanned(t *testing.T) {
 		b.step(active, event.Opened{NowMillis: b.now})
 		b.syncAll(active)
 		rows := b.dump()
-		out, _, err := service.RunPlan(context.Background(), service.PlanRequest{
-			System: "desk", Candidate: next, Active: active, Source: b.sys.Connector(), Store: b.store,
-			Now: func() time.Time { return time.UnixMilli(b.now) }, Progress: func(int, int) {},
-		})
-		if err != nil {
-			t.Fatal(err)
+		plan := func(active *model.Config) *adminv1.PlanOutcome {
+			request := service.PlanRequest{
+				System: "desk", Candidate: next, Active: active, Source: b.sys.Connector(), Store: b.store, Now: func() time.Time { return time.UnixMilli(b.now) },
+			}
+			report := &adminv1.Scan{}
+			if _, err := request.Extend(context.Background(), report, b.sys.Keys(), nil); err != nil {
+				t.Fatal(err)
+			}
+			return report.Outcome
 		}
+		out := plan(active)
 		if !reflect.DeepEqual(b.dump(), rows) {
 			t.Fatal("planning changed the store")
 		}
@@ -176,12 +181,8 @@ func TestAppliedBindingDoesWhatWasPlanned(t *testing.T) {
 		if got := b.journalCounts(since); !reflect.DeepEqual(got, want) {
 			t.Fatalf("planned %v, happened %v", want, got)
 		}
-		again, _, err := service.RunPlan(context.Background(), service.PlanRequest{
-			System: "desk", Candidate: next, Active: next, Source: b.sys.Connector(), Store: b.store,
-			Now: func() time.Time { return time.UnixMilli(b.now) }, Progress: func(int, int) {},
-		})
-		if err != nil || len(again.GetEffects()) != 0 {
-			t.Fatalf("the applied binding still has effects: %+v (%v)", again.GetEffects(), err)
+		if again := plan(next); len(again.Effects) != 0 {
+			t.Fatalf("the applied binding still has effects: %+v", again.Effects)
 		}
 	})
 }

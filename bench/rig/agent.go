@@ -308,12 +308,12 @@ func (a *Agent) checkIdle() error {
 
 func (a *Agent) verify(ctx context.Context) error {
 	api := a.Admin()
-	if _, err := api.StartVerification(ctx, &adminv1.StartVerificationRequest{}); err != nil {
+	if _, err := api.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY}); err != nil {
 		return err
 	}
-	var v *adminv1.Verification
+	var v *adminv1.Scan
 	err := Await(ctx, func() error {
-		all, err := api.Verifications(ctx, &adminv1.ListVerificationsRequest{})
+		all, err := api.Verifications(ctx, "")
 		if err != nil {
 			return err
 		}
@@ -325,7 +325,7 @@ func (a *Agent) verify(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if v.State == adminv1.Verification_STATE_DONE && v.Done > 0 && v.Equal+v.Intended == v.Done {
+	if v.State == adminv1.Scan_STATE_DONE && v.Done > 0 && v.Equal+v.Intended == v.Done {
 		return nil
 	}
 	differing, err := api.ListDifferingRecords(ctx, &adminv1.ListDifferingRecordsRequest{PageSize: 10, System: v.System, Started: v.Started})

@@ -174,7 +174,7 @@ func TestPagesSurviveRemovals(t *testing.T) {
 	items := []string{"e", "a", "c", "b", "d"}
 	key := func(s string) string { return s }
 	got, err := adminrpc.AllPages(func(token string) ([]string, string, error) {
-		page, next, err := adminrpc.Paginate(&adminv1.ListJobsRequest{PageSize: 2, PageToken: token}, items, key)
+		page, next, err := adminrpc.Paginate(&adminv1.ListScansRequest{PageSize: 2, PageToken: token}, items, key)
 		items = items[1:]
 		return page, next, err
 	})

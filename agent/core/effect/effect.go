@@ -129,6 +129,16 @@ type Inspect struct {
 	Keys   []connectors.Key
 }
 
+// Plan requests previews of some records under the candidate binding of a plan. The driver answers with event.Planned.
+type Plan struct {
+	System    string
+	Scan      model.ScanID
+	Keys      []connectors.Key
+	Uncreated []crdt.RecordID
+	Last      bool // all records are planned, and the report is to be completed
+}
+
+func (Plan) effect()               {}
 func (Publish) effect()            {}
 func (Read) effect()               {}
 func (Write) effect()              {}

@@ -62,6 +62,7 @@ const (
 // Codes of refusals of job commands.
 const (
 	RefusedUnknownSystem  = "admin.not_found"
+	RefusedPlanRunning    = "plan.running"
 	RefusedJobRunning     = "job.running"
 	RefusedNoJob          = "admin.not_found"
 	RefusedJobEnded       = "job.ended"

@@ -76,7 +76,7 @@ type ResolveHoldCommand struct {
 // Now implements Event.
 func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
 
-// StartScanCommand starts a job or a verification. It produces an effect.CommandResult. A rebind that cannot start now
+// StartScanCommand starts a scan. It produces an effect.CommandResult. A rebind that cannot start now
 // runs after the current job. The command is already done if it is for a verification, and one is running.
 type StartScanCommand struct {
 	NowMillis int64
@@ -93,10 +93,13 @@ type StartScanCommand struct {
 	DryRun bool           // change nothing; only count
 	Key    connectors.Key // the only record to read; "" means all
 
-	// Of a verification.
+	// Of a verification or a plan.
 
-	Sample uint64       // the number of records to compare; 0 means all
+	Sample uint64       // the number of records to read; 0 means all
 	Accept []crdt.Field // the fields for waits.AcceptLimitation, which By has acknowledged
+	// Request and Report are the driver's settings and first report of a plan. The core only stores them.
+	Request, Report []byte
+	Via             string // how By has signed in, for the audit log of a plan
 }
 
 // Now implements Event.

@@ -279,6 +279,21 @@ type Inspected struct {
 // Now implements Event.
 func (e Inspected) Now() int64 { return e.NowMillis }
 
+// Planned is the result of an effect.Plan.
+type Planned struct {
+	NowMillis int64
+	System    string
+	Scan      model.ScanID
+	Records   int             // the number of the effect's records
+	Report    []byte          // replaces the stored one
+	Matched   []crdt.RecordID // the shared records to which the local ones would be linked
+	Ended     bool            // the report is final
+	Fault     *model.Fault    // nil on success
+}
+
+// Now implements Event.
+func (e Planned) Now() int64 { return e.NowMillis }
+
 // SyncRequested asks to sync one local record now. The record is read, and is shared even if its
 // system is manual or it is older than System.BackfillBefore. The binding's scope, restrictions and
 // brakes still apply.

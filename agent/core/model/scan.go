@@ -11,6 +11,7 @@ const (
 	Resync       = agentv1.Scan_KIND_RESYNC
 	Rebind       = agentv1.Scan_KIND_REBIND
 	Verification = agentv1.Scan_KIND_VERIFY
+	Plan         = agentv1.Scan_KIND_PLAN
 	Sweep        = agentv1.Scan_KIND_SWEEP
 )
 
@@ -33,6 +34,7 @@ type ScanSlot string
 const (
 	JobSlot    ScanSlot = "job"
 	VerifySlot ScanSlot = "verify"
+	PlanSlot   ScanSlot = "plan"
 	SweepSlot  ScanSlot = "sweep"
 )
 

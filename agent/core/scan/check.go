@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -18,18 +17,6 @@ import (
 type check struct{ *run }
 
 func (c check) isSweep() bool { return c.slot == model.SweepSlot }
-
-// AdvanceChecks continues the sweep and the verification of a system, if they are due.
-func AdvanceChecks(t *txn.Txn, system string) error {
-	if err := advanceSweep(t, system); err != nil {
-		return err
-	}
-	r, err := load(t, system, model.VerifySlot)
-	if err != nil || !r.Open() {
-		return err
-	}
-	return check{r}.advanceVerification()
-}
 
 // Checked returns a check's records by outcome.
 func (s Scan) Checked() verified.Counts { return verified.DecodeCounts(s.Outcomes) }

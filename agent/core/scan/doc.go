@@ -18,13 +18,14 @@
 //	rebind    job     listing, linked, uncreated   through the queue
 //	sweep     check   listing, linked, uncreated   through the queue, one call a second
 //	verify    check   listing, linked, uncreated   beside the queue
+//	plan      plan    listing, linked, uncreated   beside the queue, in the driver
 //
 // A job counts what syncing has done with each record. A check compares each record with the pact, and so finds what
 // the change stream missed. The periodic sweep reads only the records that have an unknown revision or a hold, and one
 // in [rereadPeriod] of the others. A verification ("entente verify") reads all of them, and reports a difference only
 // after it has seen the same state twice, with a poll in between. [HandleRepair] then hands those records to the work queue.
 //
-// A system runs at most one job, one sweep and one verification at a time; see model.ScanSlot.
+// A system runs at most one job, one sweep, one verification and one plan at a time; see model.ScanSlot.
 //
 // The package owns the tables Scans and ScanItems, and fills those of package verified.
 //

@@ -96,41 +96,24 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 	return out, t.Err()
 }
 
-// Unlinked returns the records of a system's pact that have no link in it.
-func Unlinked(tx store.Tx, cfg *model.Config, system string) (unlinked []crdt.RecordID, err error) {
-	const pageSize = 1000
-	p := cfg.PactOf(system)
-	for after := []byte(nil); ; {
-		ids, err := inbox.RecordIDs(tx, p.Name, p.Record, after, pageSize)
-		if err != nil || len(ids) == 0 {
-			return unlinked, err
-		}
-		for _, id := range ids {
-			if linked, err := inbox.HasShadow(tx, system, id); err != nil {
-				return nil, err
-			} else if !linked {
-				unlinked = append(unlinked, id)
-			}
-		}
-		after = ids[len(ids)-1][:]
-	}
-}
-
 // CountCreates returns the number of shared records that a system would create, assuming that no local record
 // matches one.
 func CountCreates(tx store.Tx, cfg *model.Config, nowMillis int64, system string) (n int, err error) {
-	ids, err := Unlinked(tx, cfg, system)
-	if err != nil {
-		return 0, err
-	}
-	for _, id := range ids {
-		preview, err := PreviewCreate(tx, cfg, nowMillis, system, id)
-		if err != nil {
-			return 0, err
+	p := cfg.PactOf(system)
+	for after := []byte(nil); ; {
+		ids, err := inbox.RecordIDs(tx, p.Name, p.Record, after, maxRows)
+		if err != nil || len(ids) == 0 {
+			return n, err
 		}
-		n += int(preview.In.Records)
+		for _, id := range ids {
+			preview, err := PreviewCreate(tx, cfg, nowMillis, system, id)
+			if err != nil {
+				return 0, err
+			}
+			n += int(preview.In.Records)
+		}
+		after = ids[len(ids)-1][:]
 	}
-	return n, nil
 }
 
 // needsCreate reports whether a shared record is live, still shared, and was never linked in rc's system.

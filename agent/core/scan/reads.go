@@ -19,6 +19,7 @@ const (
 	stagePending = "p" // the record is yet to be read
 	stageQueued  = "q" // the work queue reads it
 	stageListed  = "l" // the phase Unlisted passes over it
+	stageMatched = "m" // the phase Uncreated of a plan passes over it
 )
 
 func (r *run) item(stage string, key connectors.Key) table.Row[*agentv1.ScanItem] {
@@ -28,9 +29,10 @@ func (r *run) item(stage string, key connectors.Key) table.Row[*agentv1.ScanItem
 // firstItems returns up to n keys of a stage.
 func (r *run) firstItems(stage string, n int) (keys []connectors.Key, err error) {
 	err = table.ScanItems.Range(r.system, string(r.slot), stage).Keys(r.t.Tx, func(key table.Key) error {
-		if keys = append(keys, connectors.Key(key.Text(3))); len(keys) >= n {
+		if len(keys) == n {
 			return store.ErrStop
 		}
+		keys = append(keys, connectors.Key(key.Text(3)))
 		return nil
 	})
 	return keys, err
@@ -57,7 +59,9 @@ func (r *run) dropPending(key connectors.Key) (bool, error) {
 }
 
 // isReadOnly reports whether the scan reads beside the work queue.
-func (r *run) isReadOnly() bool { return r.slot == model.VerifySlot || r.DryRun }
+func (r *run) isReadOnly() bool {
+	return r.slot == model.VerifySlot || r.slot == model.PlanSlot || r.DryRun
+}
 
 // startReads starts as many of the pending reads as the limits allow.
 func (r *run) startReads() error {
@@ -93,6 +97,10 @@ func (r *run) startReads() error {
 		r.Pending = 0
 		return nil
 	}
+	if r.slot == model.PlanSlot {
+		bindingPlan{r}.inspect(keys)
+		return nil
+	}
 	if r.isReadOnly() {
 		r.Calling = true
 		r.t.AddEffect(effect.Inspect{System: r.system, Scan: r.id(), Keys: keys})
@@ -106,7 +114,7 @@ func (r *run) startReads() error {
 func (r *run) room(inFlight int) int {
 	config, batch := r.t.Config, max(r.t.Config.Systems[r.system].Capabilities.ReadBatch, 1)
 	switch {
-	case r.isReadOnly() && (r.Calling || r.DryRun && r.CurrentPhase() != Reading):
+	case r.isReadOnly() && (r.Calling || r.walksAhead()):
 		return 0
 	case r.isReadOnly():
 		return min(batch*model.InspectedBatches, model.MaxBatch)
@@ -326,20 +334,21 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 	if outage != nil && (!answered || outage.Class == connectors.ClassThrottled) {
 		r.backOff(outage)
 	}
-	return r.finishCall()
+	return r.proceed()
 }
 
 // judgeInspected passes one result of an Inspect to the preset, and returns its fault. A throttled read stays pending.
 func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error) {
 	var key connectors.Key
+	judge := r.preset().(comparer)
 	switch e := result.(type) {
 	case event.Observed:
-		key, err = e.Record.Key, r.preset().compareRead(&e.Record, e.ClockAhead)
+		key, err = e.Record.Key, judge.compareRead(&e.Record, e.ClockAhead)
 	case event.ReadFailed:
 		if e.Fault.Class == connectors.ClassThrottled {
 			return &e.Fault, nil
 		}
-		key, fault, err = e.Key, &e.Fault, r.preset().compareFailed(&e)
+		key, fault, err = e.Key, &e.Fault, judge.compareFailed(&e)
 	}
 	if err != nil {
 		return nil, err

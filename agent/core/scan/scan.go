@@ -67,7 +67,10 @@ type preset interface {
 	visitListed(item connectors.Item, clockAhead time.Duration) error
 	// handleListingFailure handles a failure of the listing that a repeated call will not fix.
 	handleListingFailure(*model.Fault) error
-	// compareRead and compareFailed judge a read beside the work queue.
+}
+
+// A comparer is a preset that judges the results of an effect.Inspect.
+type comparer interface {
 	compareRead(rec *connectors.Record, clockAhead time.Duration) error
 	compareFailed(*event.ReadFailed) error
 }
@@ -95,8 +98,11 @@ func (r *run) save() error {
 }
 
 func (r *run) preset() preset {
-	if r.slot == model.JobSlot {
+	switch r.slot {
+	case model.JobSlot:
 		return job{r}
+	case model.PlanSlot:
+		return bindingPlan{r}
 	}
 	return check{r}
 }
@@ -116,7 +122,24 @@ func (r *run) end(state model.ScanState) {
 	r.State, r.FinishedMillis, r.Calling, r.WaitCode = state, r.t.Now, false, ""
 }
 
-// HandleStart starts a job or a verification.
+// AdvanceDue continues the scans of a system that are due, except for its job; see [AdvanceJob].
+func AdvanceDue(t *txn.Txn, system string) error {
+	if err := advanceSweep(t, system); err != nil {
+		return err
+	}
+	for _, slot := range []model.ScanSlot{model.VerifySlot, model.PlanSlot} {
+		r, err := load(t, system, slot)
+		if err == nil && r.State == model.ScanRunning && t.PactOf(system) != nil {
+			err = r.proceed()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HandleStart starts a job, a verification or a plan.
 func HandleStart(t *txn.Txn, e event.StartScanCommand) error {
 	if t.PactOf(e.System) == nil {
 		t.AddEffect(effect.RefuseUnknownSystem())
@@ -124,9 +147,13 @@ func HandleStart(t *txn.Txn, e event.StartScanCommand) error {
 	}
 	settings := &agentv1.Scan{
 		Kind: e.Kind, By: e.By, DryRun: e.DryRun, Key: string(e.Key), SinceMillis: e.SinceMillis, Filter: e.Filter, Sample: e.Sample, Rate: e.Rate,
+		Request: e.Request, Report: e.Report, Via: e.Via,
 	}
-	if e.Kind == model.Verification {
+	switch e.Kind {
+	case model.Verification:
 		return startVerification(t, &e, settings)
+	case model.Plan:
+		return startPlan(t, e.System, settings)
 	}
 	return startJob(t, e.System, settings)
 }
@@ -151,6 +178,8 @@ func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
 	r.State, r.RunMillis, r.WaitCode, r.DueMillis, r.ReadMillis = e.State, t.Now, "", 0, 0
 	if e.State == model.ScanCanceled {
 		r.end(e.State)
+	} else {
+		r.wakeAt(t.Now)
 	}
 	return r.save()
 }
@@ -158,7 +187,7 @@ func HandleSetState(t *txn.Txn, e event.SetScanStateCommand) error {
 // Resume makes the scans of a system repeat their calls at once, because a restart drops those in flight. A rebuilt
 // store keeps its job, but has lost the findings of its checks.
 func Resume(t *txn.Txn, system string, rebuilt bool) error {
-	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot, model.VerifySlot} {
+	for _, slot := range []model.ScanSlot{model.JobSlot, model.SweepSlot, model.VerifySlot, model.PlanSlot} {
 		r, err := load(t, system, slot)
 		if err != nil {
 			return err

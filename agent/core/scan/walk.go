@@ -24,17 +24,18 @@ import (
 // Phase is what a scan is doing. The values are stored.
 type Phase uint32
 
-// The phases, in their order. Each kind of scan has some of them.
+// The phases, in their order, except that a plan reads before Uncreated. Each kind of scan has some of them.
 const (
 	Idle        Phase = iota
 	Clearing          // removes the rows of the previous scan
 	NotingHolds       // selects the held records for a read
 	Listing           // visits the records that the system lists
 	Unlisted          // visits the linked records that were not listed
+	Sampling          // a plan selects some of the records that it has found
 	Uncreated         // visits the pact's records that have no link, or those of a sample
-	Reading           // a job has found all its records, and reads the rest of them
+	Reading           // a job or a plan has found all local records, and reads them
 	Reopening         // makes findings unsettled again, for a repair or a follow-up
-	Settling          // compares the unsettled records again, in rounds
+	Settling          // a check compares the unsettled records again, in rounds; a plan completes its report
 )
 
 const (
@@ -77,8 +78,7 @@ func (r *run) step() (more bool, err error) {
 	if err := r.startReads(); err != nil {
 		return false, err
 	}
-	// Only a job walks ahead of its reads, so that it soon knows its total.
-	if r.Calling || r.Pending+r.Reading > 0 && (r.slot != model.JobSlot || r.CurrentPhase() == Reading) {
+	if r.Calling || r.Pending+r.Reading > 0 && !r.walksAhead() {
 		return false, nil
 	}
 	if r.LastPage {
@@ -90,10 +90,15 @@ func (r *run) step() (more bool, err error) {
 	} else {
 		err = r.preset().visitPage()
 	}
-	if more = r.LastPage || r.Pending > pending && r.slot != model.JobSlot; !more && !r.Calling && r.CurrentPhase() != Reading {
+	if more = r.LastPage || r.Pending > pending && !r.walksAhead(); !more && !r.Calling && r.CurrentPhase() != Reading {
 		r.wakeAt(r.DueMillis)
 	}
 	return more, err
+}
+
+// walksAhead reports whether the scan looks for further records while reads are pending, so that it soon knows its total.
+func (r *run) walksAhead() bool {
+	return r.slot == model.JobSlot && r.CurrentPhase() != Reading || r.slot == model.PlanSlot && r.CurrentPhase() <= Sampling
 }
 
 func (r *run) isWaiting() bool {
@@ -127,9 +132,13 @@ func (r *run) backOff(f *model.Fault) {
 	}
 	r.RunMillis = r.DueMillis // unlike a wait for the quota, an outage says nothing about the rate
 	if r.Failures++; r.isReadOnly() && (r.Failures >= maxFailures || f.Class == connectors.ClassUnauthenticated) {
-		r.ErrorCode, r.ErrorMessage = r.WaitCode, f.Message
-		r.end(model.ScanFailed)
+		r.fail(f)
 	}
+}
+
+func (r *run) fail(f *model.Fault) {
+	r.ErrorCode, r.ErrorMessage = "system."+string(f.Class), f.Message
+	r.end(model.ScanFailed)
 }
 
 // isOutage reports whether f concerns the whole system, and not one call.
@@ -184,11 +193,14 @@ func loadCaller(t *txn.Txn, system string, id model.ScanID) (*run, error) {
 	return r, nil
 }
 
-// finishCall saves the scan after the result of a call. A verification goes on at once. The scheduler continues a
-// job after the live work, and its timer continues the sweep.
-func (r *run) finishCall() error {
-	if r.slot == model.VerifySlot {
+// proceed advances a scan that an operator waits for, and only saves the others. The scheduler
+// continues a job after the live work, and its timer continues the sweep.
+func (r *run) proceed() error {
+	switch r.slot {
+	case model.VerifySlot:
 		return check{r}.advanceVerification()
+	case model.PlanSlot:
+		return r.advance()
 	}
 	return r.save()
 }
@@ -209,7 +221,7 @@ func HandleListed(t *txn.Txn, e event.ScanListed) error {
 	if err != nil {
 		return err
 	}
-	return r.finishCall()
+	return r.proceed()
 }
 
 func (r *run) handlePage(e *event.ScanListed) error {

@@ -90,12 +90,11 @@ func runPlan(t *testing.T, m *rig.Company, req *adminv1.StartPlanRequest) *admin
 	must(t, err)
 	p := started.Plan
 	rig.Until(t, "the plan", func() bool {
-		resp, err := m.Admin().GetPlan(t.Context(), &adminv1.GetPlanRequest{Id: p.Id})
+		p, err = m.Admin().Scan(t.Context(), p.Id)
 		must(t, err)
-		p = resp.Plan
-		return p.State != adminv1.Plan_STATE_RUNNING
+		return p.State != adminv1.Scan_STATE_RUNNING
 	})
-	equal(t, "the plan "+p.Error, p.State, "STATE_DONE")
+	equal(t, "the plan "+p.ErrorMessage, p.State, "STATE_DONE")
 	return p.Outcome
 }
 

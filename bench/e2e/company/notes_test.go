@@ -464,12 +464,12 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 		t.Error("an unknown number gave no error")
 	}
 	acme.Retitle("Secret", "No longer secret") // the refused request has no later effect
-	if _, err := acme.Admin().StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: "tracker"}); err != nil {
+	if _, err := acme.Admin().StartScan(t.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: "tracker"}); err != nil {
 		t.Fatal(err)
 	}
 	rig.Until(t, "the backfill ends", func() bool {
 		jobs, err := acme.Admin().Jobs(t.Context())
-		return err == nil && len(jobs) == 1 && jobs[0].State == adminv1.Job_STATE_DONE
+		return err == nil && len(jobs) == 1 && jobs[0].State == adminv1.Scan_STATE_DONE
 	})
 	waitIdle(all...)
 

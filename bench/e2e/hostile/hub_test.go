@@ -130,7 +130,7 @@ func TestHostileHubHidesAnEdit(t *testing.T) {
 			globex.awaitTickets(t, before...)
 
 			hub.setEdit(nil)
-			must(globex.StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_RESYNC, Name: pactName}))
+			must(globex.StartScan(t.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_RESYNC, Name: pactName}))
 			w.awaitTickets(t, "Printer|"+c.name+"|100|red|checked", scanner)
 			for _, s := range w.honest {
 				await(t, func() error {

@@ -18,19 +18,19 @@ import (
 
 // endlessJob serves a job that never ends, and interrupts the first progress request.
 type endlessJob struct {
-	adminv1.UnimplementedJobServiceHandler
+	adminv1.UnimplementedScanServiceHandler
 	interrupt func()
 }
 
-var runningJob = []*adminv1.Job{{System: "desk", State: adminv1.Job_STATE_RUNNING}}
+var runningJob = []*adminv1.Scan{{System: "desk", State: adminv1.Scan_STATE_RUNNING}}
 
-func (endlessJob) StartJob(context.Context, *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
-	return &adminv1.StartJobResponse{Jobs: runningJob}, nil
+func (endlessJob) StartScan(context.Context, *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
+	return &adminv1.StartScanResponse{Scans: runningJob}, nil
 }
 
-func (e endlessJob) ListJobs(context.Context, *adminv1.ListJobsRequest) (*adminv1.ListJobsResponse, error) {
+func (e endlessJob) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
 	e.interrupt()
-	return &adminv1.ListJobsResponse{Jobs: runningJob}, nil
+	return &adminv1.ListScansResponse{Scans: runningJob}, nil
 }
 
 func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
@@ -48,7 +48,7 @@ func TestInterruptedWaitLeavesJobRunning(t *testing.T) {
 	defer interrupt()
 	served := make(chan error)
 	go func() {
-		served <- http.Serve(listener, admin.Handler(&admin.API{JobServiceClient: endlessJob{interrupt: interrupt}}))
+		served <- http.Serve(listener, admin.Handler(&admin.API{ScanServiceClient: endlessJob{interrupt: interrupt}}))
 	}()
 
 	var out, problems strings.Builder

@@ -64,7 +64,7 @@ func StartSync(ctx context.Context, api *admin.API, req *adminv1.StartSetupReque
 		if slices.ContainsFunc(preview.GetPreviews(), func(p *adminv1.SetupPreview) bool { return p.System == system && p.Shared == 0 && !p.More }) {
 			continue
 		}
-		_, _ = api.StartJob(ctx, &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: system}) // the records are shared in any case
+		_, _ = api.StartScan(ctx, &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: system}) // the records are shared in any case
 	}
 	return resp, nil
 }

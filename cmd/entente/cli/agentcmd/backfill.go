@@ -1,16 +1,12 @@
 package agentcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -23,19 +19,19 @@ func newBackfill() *cobra.Command {
 		"Sync the records that already exist in a system, in a background job. Live edits have priority over the job.\n"+
 			"The job creates no duplicates and continues after a restart.",
 		newBackfillStart(), newResync(), newBackfillStatus(),
-		newSetJobState("pause", "Pause a backfill or resync", adminv1.Job_STATE_PAUSED, "backfill resume"),
-		newSetJobState("resume", "Resume a paused backfill or resync", adminv1.Job_STATE_RUNNING, "backfill status"),
-		newSetJobState("cancel", "Cancel a backfill or resync", adminv1.Job_STATE_CANCELED, "backfill status"))
+		newSetJobState("pause", "Pause a backfill or resync", adminv1.Scan_STATE_PAUSED, "backfill resume"),
+		newSetJobState("resume", "Resume a paused backfill or resync", adminv1.Scan_STATE_RUNNING, "backfill status"),
+		newSetJobState("cancel", "Cancel a backfill or resync", adminv1.Scan_STATE_CANCELED, "backfill status"))
 }
 
 // jobStarter holds the flags of the commands that start a job.
 type jobStarter struct {
 	agents selector
-	req    adminv1.StartJobRequest
+	req    adminv1.StartScanRequest
 	wait   bool
 }
 
-func (j *jobStarter) addFlags(c *cobra.Command, kind adminv1.Job_Kind) {
+func (j *jobStarter) addFlags(c *cobra.Command, kind adminv1.Scan_Kind) {
 	j.req.Kind = kind
 	j.agents.addFlags(c)
 	addRateFlag(c, &j.req.Rate)
@@ -48,59 +44,29 @@ func (j *jobStarter) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	resp, err := agent.StartJob(c.Context(), &j.req)
+	resp, err := agent.StartScan(c.Context(), &j.req)
 	if err != nil {
 		return err
 	}
-	jobs, name := resp.Jobs, enumName(j.req.Kind)+" of "+j.req.Name
+	jobs, name := resp.Scans, enumName(j.req.Kind)+" of "+j.req.Name
 	if j.req.DryRun {
 		name = "dry run of the " + name
 	}
 	if !j.wait {
 		return render.Done(c, "started the "+name, agent.command("backfill status"), jobs)
 	}
+	if err := awaitScans(c, scansAt(agent, jobs...)); errors.Is(err, context.Canceled) {
+		return render.Done(c, "stopped waiting; the "+name+" continues", agent.command("backfill status"), jobs)
+	} else if err != nil {
+		return err
+	}
 	summary, exitCode := "done", render.ExitDone
-	for i := range jobs {
-		jobs[i], err = waitForJob(c.Context(), agent, jobs[i], render.NewProgress(c.ErrOrStderr()))
-		if errors.Is(err, context.Canceled) {
-			return render.Done(c, "stopped waiting; the "+name+" continues", agent.command("backfill status"), jobs)
-		}
-		if err != nil {
-			return err
-		}
-		if jobs[i].State != adminv1.Job_STATE_DONE {
-			summary, exitCode = enumName(jobs[i].State), render.ExitFailed
+	for _, job := range jobs {
+		if job.State != adminv1.Scan_STATE_DONE {
+			summary, exitCode = enumName(job.State)+prefixed(": ", job.ErrorMessage), render.ExitFailed
 		}
 	}
 	return report(c, summary, jobs, exitCode, func(w io.Writer) error { return writeJobs(w, jobs) })
-}
-
-// waitForJob shows the progress of a job until it ends, and returns its last state.
-func waitForJob(ctx context.Context, agent *client, job *adminv1.Job, bar *render.Progress) (*adminv1.Job, error) {
-	defer bar.Clear()
-	for job.State == adminv1.Job_STATE_RUNNING || job.State == adminv1.Job_STATE_PAUSED {
-		var suffix string
-		switch {
-		case job.State == adminv1.Job_STATE_PAUSED:
-			suffix = ", paused"
-		case job.WaitCode != "" && job.WaitCode != "job.rate": // the rate limit is not a stall
-			suffix = ", waiting for " + waitReason(job)
-		case job.Remaining != nil:
-			suffix = fmt.Sprintf(", %s left", job.Remaining.AsDuration())
-		}
-		bar.Update(time.Now(), int(job.Done), int(job.Total), suffix)
-		time.Sleep(render.ProgressInterval)
-		all, err := agent.Jobs(ctx)
-		if err != nil {
-			return job, cmp.Or(ctx.Err(), err)
-		}
-		i := slices.IndexFunc(all, func(j *adminv1.Job) bool { return j.System == job.System && proto.Equal(j.Started, job.Started) })
-		if i < 0 {
-			return job, errors.New("another job has replaced this one; see " + agent.command("backfill status"))
-		}
-		job = all[i]
-	}
-	return job, nil
 }
 
 func newBackfillStart() *cobra.Command {
@@ -113,7 +79,7 @@ func newBackfillStart() *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: j.run,
 	}
-	j.addFlags(c, adminv1.Job_KIND_BACKFILL)
+	j.addFlags(c, adminv1.Scan_KIND_BACKFILL)
 	c.Flags().BoolVarP(&j.req.DryRun, "dry-run", "n", false, "read and count the records without writing anything")
 	c.Flags().Var(pastTime(&j.req.Since), "since", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
 	c.Flags().StringVar(&j.req.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
@@ -130,7 +96,7 @@ func newResync() *cobra.Command {
 		Args: cobra.RangeArgs(1, 2),
 		RunE: j.run,
 	}
-	j.addFlags(c, adminv1.Job_KIND_RESYNC)
+	j.addFlags(c, adminv1.Scan_KIND_RESYNC)
 	return c
 }
 
@@ -154,7 +120,7 @@ func newBackfillStatus() *cobra.Command {
 	return c
 }
 
-func writeJobs(w io.Writer, jobs []*adminv1.Job) error {
+func writeJobs(w io.Writer, jobs []*adminv1.Scan) error {
 	t := render.NewTable(w, "SITE", "SYSTEM", "KIND", "STATE", "DONE", "PER SECOND", "ETA",
 		"SHARED", "LINKED", "CHANGED", "HELD", "UNCHANGED", "SKIPPED", "FAILED", "WAITING FOR")
 	for _, j := range jobs {
@@ -163,7 +129,7 @@ func writeJobs(w io.Writer, jobs []*adminv1.Job) error {
 		if j.Listing {
 			phase, progress = ": listing", progress+"+"
 		}
-		if j.State == adminv1.Job_STATE_RUNNING {
+		if j.State == adminv1.Scan_STATE_RUNNING {
 			state += phase
 		}
 		if j.DryRun {
@@ -188,34 +154,31 @@ func writeJobs(w io.Writer, jobs []*adminv1.Job) error {
 	return t.Flush()
 }
 
-func waitReason(j *adminv1.Job) string {
-	if j.WaitCode == "" || j.WaitUntil == nil {
-		return render.OrDash(j.WaitCode)
-	}
-	return j.WaitCode + " until " + j.WaitUntil.AsTime().Format(time.TimeOnly+" MST")
-}
-
 // newSetJobState returns a command that moves a job to a state and suggests nextCommand.
-func newSetJobState(name, short string, state adminv1.Job_State, nextCommand string) *cobra.Command {
+func newSetJobState(name, short string, state adminv1.Scan_State, nextCommand string) *cobra.Command {
 	var agents selector
-	req := &adminv1.SetJobStateRequest{State: state}
+	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, State: state}
 	c := &cobra.Command{
 		Use:   name + " SYSTEM",
 		Short: short,
 		Long:  short + ". Records that the job has already processed stay synced, and live edits are not affected.",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			req.System = args[0]
+			req.Name = args[0]
 			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
-			resp, err := agent.SetJobState(c.Context(), req)
+			resp, err := agent.SetScanState(c.Context(), req)
 			if err != nil {
 				return err
 			}
-			summary := fmt.Sprintf("the %s of %s is %s", enumName(resp.Job.Kind), req.System, enumName(resp.Job.State))
-			return render.Done(c, summary, agent.command(nextCommand, req.System), resp.Job)
+			if len(resp.Scans) == 0 {
+				return render.Usagef("%s has no running or paused job", req.Name)
+			}
+			job := resp.Scans[0]
+			summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
+			return render.Done(c, summary, agent.command(nextCommand, job.System), job)
 		},
 	}
 	agents.addFlags(c)

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -107,15 +106,15 @@ func (p *planner) run(c *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
-	plan, err := waitForPlan(c.Context(), agent, started.Plan, render.NewProgress(c.ErrOrStderr()))
+	plan, err := awaitPlan(c, agent, started.Plan)
 	if err != nil {
 		return err
 	}
 	exitCode := render.ExitFailed
 	switch plan.State {
-	case adminv1.Plan_STATE_DONE, adminv1.Plan_STATE_APPLIED:
+	case adminv1.Scan_STATE_DONE, adminv1.Scan_STATE_APPLIED:
 		exitCode = render.ExitDone
-	case adminv1.Plan_STATE_STALE:
+	case adminv1.Scan_STATE_STALE:
 		exitCode = render.ExitInvalid
 	}
 	if err := report(c, planSummary(plan), plan, exitCode, func(w io.Writer) error { return p.writePlan(w, agent, plan) }); err != nil {
@@ -147,28 +146,20 @@ func readBinding(stdin io.Reader, file, system string) (source []byte, err error
 	return source, nil
 }
 
-// waitForPlan shows the progress of a plan until it ends. If ctx ends first, it cancels the plan.
-func waitForPlan(ctx context.Context, agent *client, plan *adminv1.Plan, bar *render.Progress) (*adminv1.Plan, error) {
-	defer bar.Clear()
-	for plan.State == adminv1.Plan_STATE_RUNNING {
-		time.Sleep(render.ProgressInterval)
-		resp, err := agent.GetPlan(ctx, &adminv1.GetPlanRequest{Id: plan.Id})
-		if ctx.Err() != nil {
-			_, err := agent.CancelPlan(context.WithoutCancel(ctx), &adminv1.CancelPlanRequest{Id: plan.Id})
-			return nil, cmp.Or(err, ctx.Err())
-		}
-		if err != nil {
-			return nil, err
-		}
-		plan = resp.Plan
-		bar.Update(time.Now(), int(plan.Done), int(plan.Total), "")
+// awaitPlan is awaitScans for one plan. It cancels the plan if the user stops waiting.
+func awaitPlan(c *cobra.Command, agent *client, plan *adminv1.Scan) (*adminv1.Scan, error) {
+	all := scansAt(agent, plan)
+	err := awaitScans(c, all)
+	if ctx := c.Context(); ctx.Err() != nil {
+		_, err := agent.SetScanState(context.WithoutCancel(ctx), &adminv1.SetScanStateRequest{Id: plan.Id, State: adminv1.Scan_STATE_CANCELED})
+		return nil, cmp.Or(err, ctx.Err())
 	}
-	return plan, nil
+	return all.items[0], err
 }
 
-func planSummary(p *adminv1.Plan) string {
+func planSummary(p *adminv1.Scan) string {
 	if p.Outcome == nil {
-		return enumName(p.State) + prefixed(": ", p.Error)
+		return enumName(p.State) + prefixed(": ", p.ErrorMessage)
 	}
 	n := p.Outcome.Counts
 	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
@@ -182,7 +173,7 @@ func planSummary(p *adminv1.Plan) string {
 	return text
 }
 
-func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) error {
+func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Scan) error {
 	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
 		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
 	fmt.Fprintln(w, planSummary(plan))
@@ -199,19 +190,19 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) erro
 		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--confirm", plan.Hash)
 	}
 	switch plan.State {
-	case adminv1.Plan_STATE_APPLIED:
+	case adminv1.Scan_STATE_APPLIED:
 		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
 		fmt.Fprintln(w, "to revert:", agent.command("binding rollback", plan.System))
 		render.Next(w, agent.command("backfill status", plan.System))
 		return nil
-	case adminv1.Plan_STATE_STALE:
+	case adminv1.Scan_STATE_STALE:
 		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
 		render.Next(w, apply)
 		return nil
 	}
 	fmt.Fprintln(w, "nothing was written")
 	switch {
-	case plan.State != adminv1.Plan_STATE_DONE:
+	case plan.State != adminv1.Scan_STATE_DONE:
 	case plan.Sample > 0:
 		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
 	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
@@ -224,14 +215,14 @@ func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) erro
 	return nil
 }
 
-func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
+func writeOutcome(w io.Writer, plan *adminv1.Scan) error {
 	outcome, t := plan.Outcome, render.NewTable(w)
 	if plan.Paused {
 		fmt.Fprintf(t, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
 	}
 	if len(outcome.Effects) > 0 {
 		verb := "would"
-		if plan.State == adminv1.Plan_STATE_APPLIED {
+		if plan.State == adminv1.Scan_STATE_APPLIED {
 			verb = "will"
 		}
 		fmt.Fprintf(t, "in %s: %s %s%s\n", plan.System, verb, describeTotals(outcome.Incoming), describeHolds(outcome))
@@ -302,8 +293,8 @@ func newPlanList() *cobra.Command {
 	var agents selector
 	c := &cobra.Command{
 		Use:   "ls",
-		Short: "List recent plans and their progress",
-		Long:  "List recent plans and their progress. Plans are not kept when the agent restarts.",
+		Short: "List the latest plan of each system",
+		Long:  "List the latest plan of each system, and its progress. A plan continues after a restart.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			plans, err := query(c.Context(), &agents, (*admin.API).Plans)
@@ -336,7 +327,7 @@ func newPlanCancel() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if _, err := agent.CancelPlan(c.Context(), &adminv1.CancelPlanRequest{Id: args[0]}); err != nil {
+			if _, err := agent.SetScanState(c.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: args[0]}); err != nil {
 				return err
 			}
 			return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)

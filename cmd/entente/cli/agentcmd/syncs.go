@@ -159,13 +159,13 @@ func describeSync(ctx context.Context, api *admin.API, name string) (*syncDetail
 		return nil, err
 	}
 	d := &syncDetails{syncSummary: summarizeSync(s, status), Verified: []string{}}
-	verifications, err := api.Verifications(ctx, &adminv1.ListVerificationsRequest{})
+	verifications, err := api.Verifications(ctx, "")
 	if err != nil {
 		return nil, err
 	}
 	for _, v := range verifications {
-		if v.Pact == s.Name && v.State == adminv1.Verification_STATE_DONE {
-			summary, _ := summarizeVerifications([]*adminv1.Verification{v})
+		if v.Pact == s.Name && v.State == adminv1.Scan_STATE_DONE {
+			summary, _ := summarizeVerifications([]*adminv1.Scan{v})
 			d.Verified = append(d.Verified, fmt.Sprintf("%s: %s (%s)", v.System, summary, dateTime(v.Finished)))
 		}
 	}

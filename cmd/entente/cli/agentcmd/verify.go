@@ -8,10 +8,8 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
@@ -22,12 +20,9 @@ import (
 // verifier holds the flags of "entente verify".
 type verifier struct {
 	agents                    selector
-	req                       adminv1.StartVerificationRequest
+	req                       adminv1.StartScanRequest
 	all, last, repair, cancel bool
 }
-
-// verifications are the verifications that a command deals with, and their agents.
-type verifications = listing[*adminv1.Verification]
 
 func newVerify() *cobra.Command {
 	var v verifier
@@ -61,7 +56,7 @@ func newVerify() *cobra.Command {
 }
 
 func (v *verifier) run(c *cobra.Command, args []string) error {
-	v.req.Name = cmdutil.OptionalArg(args, 0)
+	v.req.Kind, v.req.Name = adminv1.Scan_KIND_VERIFY, cmdutil.OptionalArg(args, 0)
 	if v.cancel {
 		return v.runCancel(c)
 	}
@@ -88,20 +83,20 @@ func (v *verifier) run(c *cobra.Command, args []string) error {
 }
 
 // start starts the verifications, or with --last finds them.
-func (v *verifier) start(ctx context.Context) (verifications, error) {
-	return query(ctx, &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Verification, error) {
+func (v *verifier) start(ctx context.Context) (scans, error) {
+	return query(ctx, &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Scan, error) {
 		if v.last {
-			return api.Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.req.Name})
+			return api.Verifications(ctx, v.req.Name)
 		}
-		resp, err := api.StartVerification(ctx, &v.req)
-		return resp.GetVerifications(), err
+		resp, err := api.StartScan(ctx, &v.req)
+		return resp.GetScans(), err
 	})
 }
 
 func (v *verifier) runCancel(c *cobra.Command) error {
-	canceled, err := query(c.Context(), &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Verification, error) {
-		resp, err := api.CancelVerification(ctx, &adminv1.CancelVerificationRequest{Name: v.req.Name})
-		return resp.GetVerifications(), err
+	canceled, err := query(c.Context(), &v.agents, func(api *admin.API, ctx context.Context) ([]*adminv1.Scan, error) {
+		resp, err := api.SetScanState(ctx, &adminv1.SetScanStateRequest{Name: v.req.Name, Kind: v.req.Kind, State: adminv1.Scan_STATE_CANCELED})
+		return resp.GetScans(), err
 	})
 	if err != nil {
 		return err
@@ -109,62 +104,26 @@ func (v *verifier) runCancel(c *cobra.Command) error {
 	return render.Done(c, "canceled "+render.Count(len(canceled.items), "check"), "", canceled.items)
 }
 
-func isVerifying(v *adminv1.Verification) bool {
-	return v.State == adminv1.Verification_STATE_READING || v.State == adminv1.Verification_STATE_CONFIRMING
+func isRepairable(v *adminv1.Scan) bool {
+	return v.State == adminv1.Scan_STATE_DONE && v.Differing > 0
 }
 
-func isRepairable(v *adminv1.Verification) bool {
-	return v.State == adminv1.Verification_STATE_DONE && v.Differing > 0
-}
-
-// awaitVerifications shows the progress of verifications until all have ended, and updates them in place.
-func awaitVerifications(c *cobra.Command, all verifications) error {
-	bar, ctx := render.NewProgress(c.ErrOrStderr()), c.Context()
-	defer bar.Clear()
-	for slices.ContainsFunc(all.items, isVerifying) {
-		done, total := 0, 0
-		for _, v := range all.items {
-			done, total = done+int(v.Done), total+int(v.Total)
-		}
-		bar.Update(time.Now(), done, total, describeWait(all.items[slices.IndexFunc(all.items, isVerifying)]))
-		time.Sleep(render.ProgressInterval)
-		for i, v := range all.items {
-			if !isVerifying(v) {
-				continue
-			}
-			resume := all.agents[i].command("verify", v.System, "--last")
-			now, err := all.agents[i].Verifications(ctx, &adminv1.ListVerificationsRequest{Name: v.System})
-			if ctx.Err() != nil { // exit code 0 would claim that all is equal
-				return errors.New("stopped waiting; the check continues, and its result is shown by: " + resume)
-			}
-			if err != nil {
-				return render.EnvironmentError(fmt.Errorf("%w; the check continues when the agent runs, and its result is shown by: %s", err, resume))
-			}
-			at := slices.IndexFunc(now, func(n *adminv1.Verification) bool { return n.System == v.System && proto.Equal(n.Started, v.Started) })
-			if at < 0 {
-				return errors.New("another check has replaced this one; see " + resume)
-			}
-			all.items[i] = now[at]
-		}
+// awaitVerifications is awaitScans, with errors that say how to get the result.
+func awaitVerifications(c *cobra.Command, all scans) error {
+	err := awaitScans(c, all)
+	if err == nil || errors.Is(err, errScanReplaced) {
+		return err
 	}
-	return nil
-}
-
-// describeWait returns the end of the progress line.
-func describeWait(v *adminv1.Verification) string {
-	switch {
-	case v.WaitCode == "verify.awaiting_poll":
-		return fmt.Sprintf(", waiting for the next poll of %s, which may report %s", v.System, render.Count(int(v.Unsettled), "change"))
-	case v.WaitCode != "":
-		return fmt.Sprintf(", waiting for %s until %s", v.WaitCode, v.WaitUntil.AsTime().Local().Format(time.TimeOnly))
-	case v.State == adminv1.Verification_STATE_CONFIRMING:
-		return ", checking " + render.Count(int(v.Unsettled), "record") + " again"
+	i := slices.IndexFunc(all.items, isOpen)
+	resume := all.agents[i].command("verify", all.items[i].System, "--last")
+	if c.Context().Err() != nil { // exit code 0 would claim that all is equal
+		return errors.New("stopped waiting; the check continues, and its result is shown by: " + resume)
 	}
-	return ""
+	return render.EnvironmentError(fmt.Errorf("%w; the check continues when the agent runs, and its result is shown by: %s", err, resume))
 }
 
 // runRepair previews the repair, asks, and runs it. It updates all in place, and returns the differences from before.
-func runRepair(c *cobra.Command, all verifications) (before []differenceRow, err error) {
+func runRepair(c *cobra.Command, all scans) (before []differenceRow, err error) {
 	w := c.OutOrStdout()
 	if render.Structured(c) || render.CSV(c) {
 		w = c.ErrOrStderr()
@@ -202,7 +161,7 @@ func runRepair(c *cobra.Command, all verifications) (before []differenceRow, err
 		if err != nil {
 			return nil, err
 		}
-		all.items[i] = resp.Verification
+		all.items[i] = resp.Scan
 	}
 	if err := awaitVerifications(c, all); err != nil {
 		return nil, err
@@ -212,7 +171,7 @@ func runRepair(c *cobra.Command, all verifications) (before []differenceRow, err
 }
 
 // report prints the differences and the counts, and returns the error for the exit code.
-func (v *verifier) report(c *cobra.Command, all verifications, repaired []differenceRow) error {
+func (v *verifier) report(c *cobra.Command, all scans, repaired []differenceRow) error {
 	counts, err := mergeCopies(c.Context(), all)
 	if err != nil {
 		return err
@@ -251,23 +210,23 @@ func (v *verifier) report(c *cobra.Command, all verifications, repaired []differ
 }
 
 // describeEnd returns when a verification finished, or else how it ended, since its counts are then incomplete.
-func describeEnd(v *adminv1.Verification) string {
-	if v.State != adminv1.Verification_STATE_DONE {
+func describeEnd(v *adminv1.Scan) string {
+	if v.State != adminv1.Scan_STATE_DONE {
 		return enumName(v.State)
 	}
 	return dateTime(v.Finished)
 }
 
 // describeUnfinished returns a sentence for each cause that ended verifications early. The tables of a database share one.
-func describeUnfinished(all []*adminv1.Verification) (sentences []string) {
+func describeUnfinished(all []*adminv1.Scan) (sentences []string) {
 	var causes []string
 	systems := map[string][]string{}
 	for _, v := range all {
 		var cause string
 		switch v.State {
-		case adminv1.Verification_STATE_FAILED:
+		case adminv1.Scan_STATE_FAILED:
 			cause = fmt.Sprintf("failed (%s: %s), so run it again when the system is back", v.ErrorCode, cmp.Or(v.ErrorMessage, "no reason given"))
-		case adminv1.Verification_STATE_CANCELED:
+		case adminv1.Scan_STATE_CANCELED:
 			cause = "was canceled"
 		default:
 			continue
@@ -284,7 +243,7 @@ func describeUnfinished(all []*adminv1.Verification) (sentences []string) {
 }
 
 // summarizeVerifications returns the conclusion from verifications that have ended, and its exit code.
-func summarizeVerifications(all []*adminv1.Verification) (summary string, exitCode int) {
+func summarizeVerifications(all []*adminv1.Scan) (summary string, exitCode int) {
 	var matching, intended, differing, unreadable, underWay int
 	var uncompared, leftOut []string
 	noun := "record"

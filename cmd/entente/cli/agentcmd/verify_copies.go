@@ -10,15 +10,15 @@ import (
 
 // mergeCopies returns the verifications with one in place of those whose tables have the same rows, so that the
 // summary counts each row once.
-func mergeCopies(ctx context.Context, all verifications) (merged []*adminv1.Verification, _ error) {
-	groups := map[[2]string]verifications{}
+func mergeCopies(ctx context.Context, all scans) (merged []*adminv1.Scan, _ error) {
+	groups := map[[2]string]scans{}
 	for i, v := range all.items {
-		if v.CopyOf == "" || v.State != adminv1.Verification_STATE_DONE || v.Sample > 0 { // each table has its own sample
+		if v.CopyOf == "" || v.State != adminv1.Scan_STATE_DONE || v.Sample > 0 { // each table has its own sample
 			merged = append(merged, v)
 			continue
 		}
 		key := [2]string{v.Pact, v.CopyOf}
-		groups[key] = verifications{items: append(groups[key].items, v), agents: append(groups[key].agents, all.agents[i])}
+		groups[key] = scans{items: append(groups[key].items, v), agents: append(groups[key].agents, all.agents[i])}
 	}
 	for _, group := range groups {
 		v, err := countRows(ctx, group)
@@ -31,18 +31,18 @@ func mergeCopies(ctx context.Context, all verifications) (merged []*adminv1.Veri
 }
 
 // countRows counts each row of a group of tables under the worst outcome that it has in one of them.
-func countRows(ctx context.Context, group verifications) (*adminv1.Verification, error) {
+func countRows(ctx context.Context, group scans) (*adminv1.Scan, error) {
 	if len(group.items) == 1 {
 		return group.items[0], nil
 	}
-	sum := &adminv1.Verification{State: adminv1.Verification_STATE_DONE, Since: group.items[0].Since}
+	sum := &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Since: group.items[0].Since}
 	outcomes := []string{"intended", "under_way", "unreadable", outcomeDiffering}
 	counts := []*uint32{&sum.Intended, &sum.UnderWay, &sum.Unreadable, &sum.Differing}
 	worst := map[string]int{} // an index of outcomes, by row
 	var shared, local uint32  // the rows that are records of the pact, and those that only one table has
 	for i, v := range group.items {
 		own := map[string]bool{}
-		err := eachDifference(ctx, verifications{items: group.items[i : i+1], agents: group.agents[i : i+1]}, true, func(page []differenceRow) error {
+		err := eachDifference(ctx, scans{items: group.items[i : i+1], agents: group.agents[i : i+1]}, true, func(page []differenceRow) error {
 			for _, row := range page {
 				rank, id := slices.Index(outcomes, row.Outcome), cmp.Or(row.Record, row.Site+" "+row.System+" "+row.Key)
 				if rank < 0 {

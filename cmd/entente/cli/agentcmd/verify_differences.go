@@ -128,9 +128,9 @@ func explainDifference(row *differenceRow, d *adminv1.RecordDifference, agent *c
 }
 
 // eachDifference calls fn with successive pages of the differences that the verifications have found.
-func eachDifference(ctx context.Context, all verifications, intended bool, fn func([]differenceRow) error) error {
+func eachDifference(ctx context.Context, all scans, intended bool, fn func([]differenceRow) error) error {
 	for i, v := range all.items {
-		if v.State == adminv1.Verification_STATE_SKIPPED {
+		if v.State == adminv1.Scan_STATE_SKIPPED {
 			continue
 		}
 		req := &adminv1.ListDifferingRecordsRequest{PageSize: adminrpc.MaxPageSize, System: v.System, Started: v.Started, Intended: intended}
@@ -154,7 +154,7 @@ func eachDifference(ctx context.Context, all verifications, intended bool, fn fu
 	return nil
 }
 
-func rowsOf(agent *client, v *adminv1.Verification, record *adminv1.DifferingRecord) (rows []differenceRow) {
+func rowsOf(agent *client, v *adminv1.Scan, record *adminv1.DifferingRecord) (rows []differenceRow) {
 	base := differenceRow{Site: v.Site, System: v.System, Key: record.Key, Number: record.Number, Record: record.Record}
 	for _, d := range record.Differences {
 		row := base
@@ -182,7 +182,7 @@ func flushLong(t render.Table, buffered *int, rows int) error {
 }
 
 // writeDifferences prints a table of the differences, followed by each remedy once.
-func writeDifferences(ctx context.Context, w io.Writer, all verifications, intended bool) error {
+func writeDifferences(ctx context.Context, w io.Writer, all scans, intended bool) error {
 	var t render.Table
 	var remedies []string
 	buffered := 0
@@ -214,7 +214,7 @@ func writeDifferences(ctx context.Context, w io.Writer, all verifications, inten
 	return err
 }
 
-func writeDifferencesCSV(ctx context.Context, w io.Writer, all verifications, intended bool) error {
+func writeDifferencesCSV(ctx context.Context, w io.Writer, all scans, intended bool) error {
 	out := csv.NewWriter(w)
 	header := []string{"site", "system", "key", "number", "record", "outcome", "kind", "field", "entry", "reason", "code", "detail", "remedy", "repair"}
 	if err := out.WriteAll([][]string{header}); err != nil {

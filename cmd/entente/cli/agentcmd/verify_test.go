@@ -8,9 +8,9 @@ import (
 )
 
 func TestChecksThatFailAlikeAreReportedOnce(t *testing.T) {
-	var all []*adminv1.Verification
+	var all []*adminv1.Scan
 	for _, system := range []string{"albums", "artists"} {
-		all = append(all, &adminv1.Verification{System: system, State: adminv1.Verification_STATE_FAILED, ErrorCode: "system.denied", ErrorMessage: "no"})
+		all = append(all, &adminv1.Scan{System: system, State: adminv1.Scan_STATE_FAILED, ErrorCode: "system.denied", ErrorMessage: "no"})
 	}
 	const want = "the check of albums, artists failed (system.denied: no), so run it again when the system is back"
 	if got, exitCode := summarizeVerifications(all); got != want || exitCode != render.ExitEnvironment {
@@ -22,9 +22,9 @@ func TestChecksThatFailAlikeAreReportedOnce(t *testing.T) {
 }
 
 func TestTheSummaryCountsOnlyEqualRecordsAndNamesWhatWasLeftOut(t *testing.T) {
-	all := []*adminv1.Verification{
-		{State: adminv1.Verification_STATE_DONE, Equal: 3, Intended: 1},
-		{State: adminv1.Verification_STATE_SKIPPED, Uncompared: []string{"system chat"}},
+	all := []*adminv1.Scan{
+		{State: adminv1.Scan_STATE_DONE, Equal: 3, Intended: 1},
+		{State: adminv1.Scan_STATE_SKIPPED, Uncompared: []string{"system chat"}},
 	}
 	const counts = "3 of 4 records match, 1 differing as intended"
 	if got, exitCode := summarizeVerifications(all); got != counts+"; not compared: system chat" || exitCode != render.ExitEnvironment {

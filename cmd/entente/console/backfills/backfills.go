@@ -1,5 +1,4 @@
-// Package backfills is the console's section for the jobs that sync existing records: their progress,
-// and starting, pausing and canceling them.
+// Package backfills is the console's section for scans: their progress, pausing and canceling them, and starting a backfill.
 //
 // Within cmd/entente, it may import web.
 package backfills
@@ -44,7 +43,7 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := p.api.Jobs(r.Context())
+	all, err := p.api.Scans(r.Context(), &adminv1.ListScansRequest{})
 	if err != nil {
 		return nil, err
 	}
@@ -52,9 +51,10 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 		Jobs       []job
 		HasSystems bool
 	}{HasSystems: len(systemOptions(status)) > 0}
-	for _, j := range all {
-		if system := r.URL.Query().Get("system"); system == "" || system == j.System {
-			data.Jobs = append(data.Jobs, describe(j, status))
+	for _, scan := range all {
+		j, system := describe(scan, status), r.URL.Query().Get("system")
+		if (j.IsJob() || j.Open) && (system == "" || system == j.System) { // the result of a check is on the page that started it
+			data.Jobs = append(data.Jobs, j)
 		}
 	}
 	slices.SortStableFunc(data.Jobs, func(a, b job) int { return b.Started.AsTime().Compare(a.Started.AsTime()) })
@@ -85,7 +85,7 @@ func (p *pages) showForm(r *http.Request, form *web.Form) (web.Response, error) 
 // start starts a dry run, unless the form confirms the real job.
 func (p *pages) start(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
-	req := &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: form.Required("system"), Filter: form.Get("filter"), DryRun: form.Get("confirmed") == ""}
+	req := &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: form.Required("system"), Filter: form.Get("filter"), DryRun: form.Get("confirmed") == ""}
 	if text := form.Get("since"); text != "" {
 		since, err := time.Parse(time.DateOnly, text)
 		if err != nil {
@@ -104,7 +104,7 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 		req.Rate = uint32(rate)
 	}
 	if form.Valid() {
-		if _, err := p.api.StartJob(r.Context(), req); adminrpc.CodeOf(err) == "job.filter" {
+		if _, err := p.api.StartScan(r.Context(), req); adminrpc.CodeOf(err) == "job.filter" {
 			message, _, isSyntax := strings.Cut(web.ErrorText(err), "Syntax error") // the rest lists the parser's tokens
 			if isSyntax {
 				message += "the condition is incomplete or has a typing mistake"
@@ -127,26 +127,29 @@ func (p *pages) start(r *http.Request) (web.Response, error) {
 
 func (p *pages) setState(r *http.Request) (web.Response, error) {
 	form := web.ReadForm(r)
-	req := &adminv1.SetJobStateRequest{System: form.Get("system")}
+	req := &adminv1.SetScanStateRequest{Kind: adminv1.Scan_KIND_BACKFILL, Name: form.Get("system")}
+	if id := form.Get("id"); id != "" {
+		req.Kind, req.Id = adminv1.Scan_KIND_UNSPECIFIED, id
+	}
 	var done string
 	switch form.Get("action") {
 	case "pause":
-		req.State, done = adminv1.Job_STATE_PAUSED, "Paused"
+		req.State, done = adminv1.Scan_STATE_PAUSED, "Paused"
 	case "resume":
-		req.State, done = adminv1.Job_STATE_RUNNING, "Resumed"
+		req.State, done = adminv1.Scan_STATE_RUNNING, "Resumed"
 	case "cancel":
-		req.State, done = adminv1.Job_STATE_CANCELED, "Canceled"
+		req.State, done = adminv1.Scan_STATE_CANCELED, "Canceled"
 	default:
 		return nil, adminrpc.Invalidf("the action must be pause, resume or cancel")
 	}
-	_, err := p.api.SetJobState(r.Context(), req)
+	_, err := p.api.SetScanState(r.Context(), req)
 	switch {
 	case adminrpc.CodeOf(err) == "job.ended":
-		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+req.System+" had already ended."), nil
+		return web.RedirectWith("/backfills", web.ToneInfo, "The job of "+req.Name+" had already ended."), nil
 	case err != nil:
 		return web.RedirectError("/backfills", err), nil
 	}
-	return web.Redirect("/backfills", done+" the job of "+req.System+"."), nil
+	return web.Redirect("/backfills", done+" the job of "+req.Name+"."), nil
 }
 
 // report returns the counts and warnings of a system's latest job.
@@ -155,7 +158,7 @@ func (p *pages) report(r *http.Request) (web.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(all, func(j *adminv1.Job) bool { return j.System == r.URL.Query().Get("system") })
+	i := slices.IndexFunc(all, func(j *adminv1.Scan) bool { return j.System == r.URL.Query().Get("system") })
 	if i < 0 {
 		return nil, web.NotFoundf("this system has had no backfill")
 	}

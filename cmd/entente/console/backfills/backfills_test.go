@@ -3,6 +3,7 @@ package backfills
 import (
 	"context"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,20 +17,21 @@ import (
 )
 
 type fake struct {
+	adminv1.ScanServiceClient
 	adminv1.AgentServiceClient
 	status  *adminv1.AgentStatus
-	jobs    []*adminv1.Job
+	jobs    []*adminv1.Scan
 	err     error
-	started *adminv1.StartJobRequest
-	state   adminv1.Job_State
+	started *adminv1.StartScanRequest
+	state   adminv1.Scan_State
 }
 
-func serve(t *testing.T, jobs ...*adminv1.Job) (*fake, *webtest.Client) {
+func serve(t *testing.T, jobs ...*adminv1.Scan) (*fake, *webtest.Client) {
 	f, c := &fake{jobs: jobs, status: &adminv1.AgentStatus{
 		Hub: &adminv1.UplinkStatus{Connected: true}, Pacts: []*adminv1.PactStatus{{Pact: "tickets"}},
 		Systems: []*adminv1.SystemStatus{{System: "jira", Pact: "tickets", Connection: "cloud"}, {System: "draft", Pause: &adminv1.Pause{Reason: admin.ReasonAwaitStart}}},
 	}}, webtest.New(t)
-	Register(c.Site, &admin.API{AgentServiceClient: f, JobServiceClient: f})
+	Register(c.Site, &admin.API{AgentServiceClient: f, ScanServiceClient: f})
 	return f, c
 }
 
@@ -37,23 +39,23 @@ func (f *fake) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (
 	return &adminv1.GetAgentStatusResponse{Status: f.status}, nil
 }
 
-func (f *fake) ListJobs(context.Context, *adminv1.ListJobsRequest) (*adminv1.ListJobsResponse, error) {
-	return &adminv1.ListJobsResponse{Jobs: f.jobs}, nil
+func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+	return &adminv1.ListScansResponse{Scans: f.jobs}, nil
 }
 
-func (f *fake) StartJob(_ context.Context, req *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
+func (f *fake) StartScan(_ context.Context, req *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
 	f.started = req
-	return &adminv1.StartJobResponse{}, f.err
+	return &adminv1.StartScanResponse{}, f.err
 }
 
-func (f *fake) SetJobState(_ context.Context, req *adminv1.SetJobStateRequest) (*adminv1.SetJobStateResponse, error) {
+func (f *fake) SetScanState(_ context.Context, req *adminv1.SetScanStateRequest) (*adminv1.SetScanStateResponse, error) {
 	f.state = req.State
-	return &adminv1.SetJobStateResponse{}, f.err
+	return &adminv1.SetScanStateResponse{}, f.err
 }
 
-func runningJob() *adminv1.Job {
-	return &adminv1.Job{
-		System: "jira", Pact: "tickets", Kind: adminv1.Job_KIND_BACKFILL, State: adminv1.Job_STATE_RUNNING, Started: timestamppb.New(webtest.Now()),
+func runningJob() *adminv1.Scan {
+	return &adminv1.Scan{
+		System: "jira", Pact: "tickets", Kind: adminv1.Scan_KIND_BACKFILL, State: adminv1.Scan_STATE_RUNNING, Started: timestamppb.New(webtest.Now()),
 		Done: 1500, Total: 100000, PerSecond: 12.5, Remaining: durationpb.New(3 * time.Hour), Counts: &adminv1.RecordCounts{Shared: 1490, Held: 10}, Filter: webtest.Hostile,
 	}
 }
@@ -89,9 +91,9 @@ func TestDryRunComesFirst(t *testing.T) {
 	}
 
 	j := runningJob()
-	j.DryRun, j.State, j.Since, j.Rate, j.BeyondBrake = true, adminv1.Job_STATE_DONE, f.started.Since, 5, 490
+	j.DryRun, j.State, j.Since, j.Rate, j.BeyondBrake = true, adminv1.Scan_STATE_DONE, f.started.Since, 5, 490
 	j.Warnings = []*adminv1.NotificationWarning{{Site: "globex", System: "desk", Records: 2, Advice: webtest.Hostile}}
-	f.jobs = []*adminv1.Job{j}
+	f.jobs = []*adminv1.Scan{j}
 	c.Get("/backfills").Want("Nothing was changed", "may hold 490", "may get an e-mail", "Start backfill", `name="since" value="2020-01-31"`, `name="rate" value="5"`)
 	c.Get("/backfills/report.csv?system=jira").Want(",New,1490,", "'=cmd").WantNot(`"=cmd`, "\u202e")
 	c.Get("/backfills/report.csv?system=other").Want("Not found")
@@ -107,7 +109,7 @@ func TestDryRunComesFirst(t *testing.T) {
 
 func TestPauseResumeAndCancel(t *testing.T) {
 	f, c := serve(t, runningJob())
-	for action, want := range map[string]adminv1.Job_State{"pause": adminv1.Job_STATE_PAUSED, "resume": adminv1.Job_STATE_RUNNING, "cancel": adminv1.Job_STATE_CANCELED} {
+	for action, want := range map[string]adminv1.Scan_State{"pause": adminv1.Scan_STATE_PAUSED, "resume": adminv1.Scan_STATE_RUNNING, "cancel": adminv1.Scan_STATE_CANCELED} {
 		f.jobs[0].State = want
 		if c.Post("/backfills/state", "system", "jira", "action", action).Follow().Want("the job of jira."); f.state != want {
 			t.Errorf("%s set the state %s", action, f.state)
@@ -116,4 +118,13 @@ func TestPauseResumeAndCancel(t *testing.T) {
 	c.Post("/backfills/state", "system", "jira", "action", "finish").Want("Invalid request")
 	f.err = adminrpc.Errorf(adminrpc.Refused, "job.ended", "ended")
 	c.Post("/backfills/state", "system", "jira", "action", "pause").Follow().Want("had already ended")
+}
+
+func TestChecksAreListedWhileTheyRun(t *testing.T) {
+	running, done := runningJob(), runningJob()
+	running.Kind, done.Kind, done.State = adminv1.Scan_KIND_VERIFY, adminv1.Scan_KIND_PLAN, adminv1.Scan_STATE_DONE
+	_, c := serve(t, running, done)
+	if page := c.Get("/backfills").Text; !strings.Contains(page, "jira: Verification") || strings.Contains(page, "mapping change") {
+		t.Error(page)
+	}
 }

@@ -12,9 +12,9 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// job is a job as the page shows it.
+// job is a scan as the page shows it.
 type job struct {
-	*adminv1.Job
+	*adminv1.Scan
 	Title, Status string
 	Tone          web.Tone
 	// Open means that the job is running or paused. Ready means that it is a finished dry run of a backfill.
@@ -27,35 +27,51 @@ type job struct {
 	Cautions []string
 }
 
+// IsJob reports whether the scan syncs records, or is the dry run of one that does.
+func (j job) IsJob() bool {
+	return j.Kind != adminv1.Scan_KIND_VERIFY && j.Kind != adminv1.Scan_KIND_PLAN
+}
+
+// Anchor returns the ID of the scan's section.
+func (j job) Anchor() string {
+	if j.IsJob() {
+		return "job-" + j.System
+	}
+	return "scan-" + j.Id
+}
+
 type outcome struct {
 	Label, Help string
 	Count       uint32
 }
 
-var kindTitles = map[adminv1.Job_Kind]string{
-	adminv1.Job_KIND_BACKFILL: "Backfill", adminv1.Job_KIND_RESYNC: "Resync", adminv1.Job_KIND_REBIND: "Mapping update",
+var kindTitles = map[adminv1.Scan_Kind]string{
+	adminv1.Scan_KIND_BACKFILL: "Backfill", adminv1.Scan_KIND_RESYNC: "Resync", adminv1.Scan_KIND_REBIND: "Mapping update",
+	adminv1.Scan_KIND_VERIFY: "Verification", adminv1.Scan_KIND_PLAN: "Check of a mapping change",
 }
 
 // describe returns the view of a job. status may be nil.
-func describe(from *adminv1.Job, status *adminv1.AgentStatus) job {
-	j := job{Job: from, Title: kindTitles[from.Kind], Outcomes: outcomes(from.Counts)}
+func describe(from *adminv1.Scan, status *adminv1.AgentStatus) job {
+	j := job{Scan: from, Title: kindTitles[from.Kind], Outcomes: outcomes(from.Counts)}
 	if j.DryRun {
 		j.Title += " (dry run)"
 	}
 	switch j.State {
-	case adminv1.Job_STATE_RUNNING:
+	case adminv1.Scan_STATE_RUNNING:
 		j.Open, j.Status, j.Tone = true, "Running", web.ToneInfo
 		if wait := jobWait(from, status); wait.Text != "" {
 			j.Status, j.Tone, j.Waits = "Waiting", web.ToneWait, []web.Banner{wait}
 		}
-	case adminv1.Job_STATE_PAUSED:
+	case adminv1.Scan_STATE_PAUSED:
 		j.Open, j.Paused, j.Status, j.Tone = true, true, "Paused", web.TonePause
-	case adminv1.Job_STATE_DONE:
-		j.Status, j.Tone, j.Ready = "Finished", web.ToneOK, j.DryRun && j.Kind == adminv1.Job_KIND_BACKFILL
+	case adminv1.Scan_STATE_DONE:
+		j.Status, j.Tone, j.Ready = "Finished", web.ToneOK, j.DryRun && j.Kind == adminv1.Scan_KIND_BACKFILL
+	case adminv1.Scan_STATE_FAILED:
+		j.Status, j.Tone, j.Waits = "Failed", web.ToneBad, []web.Banner{{Tone: web.ToneBad, Text: web.Sentence(j.ErrorMessage)}}
 	default:
 		j.Status, j.Tone = "Canceled", web.TonePause
 	}
-	if !j.DryRun {
+	if j.IsJob() && !j.DryRun {
 		j.Waits = append(j.Waits, recordWaits(&j, status)...)
 	}
 	if j.Since != nil {
@@ -86,7 +102,7 @@ func outcomes(n *adminv1.RecordCounts) []outcome {
 }
 
 // jobWait returns why a running job makes no progress, or the zero Banner.
-func jobWait(j *adminv1.Job, status *adminv1.AgentStatus) web.Banner {
+func jobWait(j *adminv1.Scan, status *adminv1.AgentStatus) web.Banner {
 	connection := "/connections"
 	for _, s := range status.GetSystems() {
 		if s.System == j.System {
@@ -94,7 +110,7 @@ func jobWait(j *adminv1.Job, status *adminv1.AgentStatus) web.Banner {
 		}
 	}
 	switch j.WaitCode {
-	case "", "job.rate": // the speed limit is not a stall
+	case "", "job.rate", "verify.awaiting_poll": // these are no stalls
 		return web.Banner{}
 	case "system.throttled":
 		return web.Banner{Tone: web.ToneWait, Text: "Waiting for the API quota of " + j.System + "."}

@@ -138,7 +138,7 @@ func (p *pages) load(r *http.Request, system string, form *web.Form) (*editor, e
 
 func (p *pages) edit(r *http.Request) (web.Response, error) {
 	if id := r.PostForm.Get("plan"); id != "" { // the user is back from a review
-		_, _ = p.api.CancelPlan(r.Context(), &adminv1.CancelPlanRequest{Id: id}) // a plan that is gone needs no canceling
+		_, _ = p.api.SetScanState(r.Context(), &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: id}) // a plan that is gone needs no canceling
 	}
 	e, err := p.load(r, r.PathValue("system"), web.ReadForm(r))
 	if err != nil {

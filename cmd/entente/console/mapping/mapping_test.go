@@ -20,9 +20,10 @@ type fake struct {
 	webtest.Systems
 	adminv1.PactServiceClient
 	adminv1.BindingServiceClient
+	adminv1.ScanServiceClient
 	mappings []*adminv1.Mapping
 	errors   []*adminv1.ConfigFinding
-	plan     *adminv1.Plan
+	plan     *adminv1.Scan
 	planErr  error
 
 	edits   []*adminv1.DraftEdit
@@ -31,9 +32,9 @@ type fake struct {
 }
 
 func serve(t *testing.T) (*webtest.Client, *fake) {
-	c, f := webtest.New(t), &fake{plan: &adminv1.Plan{Id: "p", State: adminv1.Plan_STATE_RUNNING, Done: 1, Total: 2}}
+	c, f := webtest.New(t), &fake{plan: &adminv1.Scan{Id: "p", State: adminv1.Scan_STATE_RUNNING, Done: 1, Total: 2}}
 	f.mappings = []*adminv1.Mapping{{System: "desk", Connection: "desk", Connector: "jira", Pact: "tickets", RecordType: "ticket", Scope: map[string]string{"project": hostile}, Version: 2, NeedsPlan: true, TotalFields: 3}}
-	Register(c.Site, &admin.API{MappingServiceClient: f, BindingServiceClient: f, PactServiceClient: f, SetupServiceClient: f})
+	Register(c.Site, &admin.API{MappingServiceClient: f, BindingServiceClient: f, ScanServiceClient: f, PactServiceClient: f, SetupServiceClient: f})
 	return c, f
 }
 
@@ -117,12 +118,12 @@ func (f *fake) StartPlan(_ context.Context, req *adminv1.StartPlanRequest) (*adm
 	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
 }
 
-func (f *fake) GetPlan(context.Context, *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
-	return &adminv1.GetPlanResponse{Plan: f.plan}, nil
+func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+	return &adminv1.ListScansResponse{Scans: []*adminv1.Scan{f.plan}}, nil
 }
 
-func (*fake) CancelPlan(context.Context, *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
-	return &adminv1.CancelPlanResponse{}, nil
+func (*fake) SetScanState(context.Context, *adminv1.SetScanStateRequest) (*adminv1.SetScanStateResponse, error) {
+	return &adminv1.SetScanStateResponse{}, nil
 }
 
 func (*fake) ListBindings(context.Context, *adminv1.ListBindingsRequest) (*adminv1.ListBindingsResponse, error) {
@@ -198,7 +199,7 @@ func TestReview(t *testing.T) {
 		t.Fatalf("started %v without a current file, a review or an administrator", f.started)
 	}
 	post().Want("Added: + my draft", "1 of 2 records", "as Not set Very high", "All records Tags include “", "” or ")
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_STALE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_STALE, Hash: "impact", Paused: true, Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{
 		Action: &adminv1.PlanAction{Kind: "edited"}, Count: 1200,
 		Examples: []*adminv1.PlanExample{{Key: hostile, From: &adminv1.FieldValue{}, To: &adminv1.FieldValue{Text: hostile}}},
 	}}}}
@@ -207,10 +208,10 @@ func TestReview(t *testing.T) {
 	if !proto.Equal(f.started[1], want) {
 		t.Errorf("got %v, want %v", f.started[1], want)
 	}
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_FAILED, Error: hostile}
-	post("step", "status").Want("Nothing was changed", "my draft")
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED, Version: 3}
-	post("step", "status").Follow().Want("Version 3 is active")
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_FAILED, ErrorMessage: hostile}
+	post("step", "status", "plan", "p1").Want("Nothing was changed", "my draft")
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED, Version: 3}
+	post("step", "status", "plan", "p1").Follow().Want("Version 3 is active")
 	f.planErr = adminrpc.Errorf(adminrpc.Refused, "plan.running", "busy")
 	c.Post("/mappings/desk/review", "version", "1").Want("Added: + first", "Stop the other check")
 }
@@ -235,9 +236,9 @@ func TestReviewOfSeveralSystems(t *testing.T) {
 	c, f := serve(t)
 	f.mappings = append(f.mappings, &adminv1.Mapping{System: "jira", Connection: "jira", Pact: "tickets", NeedsPlan: true})
 	poll := func(pairs ...string) *webtest.Result {
-		return c.Post("/mappings/desk/review", append(pairs, "step", "status", "source", "my draft\n", "hash", "h", "done", "/syncs/tickets")...)
+		return c.Post("/mappings/desk/review", append(pairs, "step", "status", "plan", "p1", "source", "my draft\n", "hash", "h", "done", "/syncs/tickets")...)
 	}
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_DONE, Hash: "impact", Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Action: &adminv1.PlanAction{Kind: "edited"}}}}}
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Hash: "impact", Outcome: &adminv1.PlanOutcome{Effects: []*adminv1.PlanEffect{{Action: &adminv1.PlanAction{Kind: "edited"}}}}}
 	if poll().Want("Apply changes"); len(f.started) > 0 {
 		t.Fatalf("applied a change that alters records: %v", f.started)
 	}
@@ -245,7 +246,7 @@ func TestReviewOfSeveralSystems(t *testing.T) {
 	if poll(); len(f.started) != 1 || !f.started[0].Apply || f.started[0].Hash != "impact" {
 		t.Fatalf("started %v, want the change without an effect to be applied", f.started)
 	}
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED}
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED}
 	poll("then.system", "jira", "then.source", "other\n", "then.hash", "h").Want("Effect on the records of jira", "/mappings/jira/review")
 	if next := f.started[1]; next.System != "jira" || next.Source != "other\n" || next.Apply {
 		t.Errorf("the next plan is %v", next)
@@ -267,12 +268,12 @@ func TestReviewNamesUnchangedSystems(t *testing.T) {
 	first().Want("not yet in effect in desk and jira")
 	first("step", "leave").Follow().Want("The change was not made in desk and jira.")
 	first("hash", "older").Follow().Want("The change was not made in desk and jira:", "changed while you were editing it")
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_APPLIED}
-	first("step", "status").Want("is saved in desk, but is not yet in effect in jira", `name="saved" value="desk"`)
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_APPLIED}
+	first("step", "status", "plan", "p1").Want("is saved in desk, but is not yet in effect in jira", `name="saved" value="desk"`)
 
 	// A record that is being written, as after the first system's change, makes the second wait for the user.
-	f.plan = &adminv1.Plan{State: adminv1.Plan_STATE_DONE, Outcome: &adminv1.PlanOutcome{Busy: 1}}
-	post("jira", "step", "status", "saved", "desk").Want("is saved in desk, but is not yet in effect in jira", "Apply changes").WantNot("notice ok")
+	f.plan = &adminv1.Scan{State: adminv1.Scan_STATE_DONE, Outcome: &adminv1.PlanOutcome{Busy: 1}}
+	post("jira", "step", "status", "plan", "p1", "saved", "desk").Want("is saved in desk, but is not yet in effect in jira", "Apply changes").WantNot("notice ok")
 	post("jira", "step", "leave", "saved", "desk").Follow().Want("The change is saved in desk, but was not made in jira.", "notice warn")
 }
 

@@ -32,7 +32,7 @@ type review struct {
 	Reason        string
 	Applying      bool
 
-	Plan *adminv1.Plan
+	Plan *adminv1.Scan
 	// State is the plan's, such as "running". It is "" if there is no plan.
 	State   string
 	Problem string
@@ -48,15 +48,15 @@ func (p *pages) review(r *http.Request, system string, form *web.Form) (web.Resp
 		v.Done = form.Get("done")
 	}
 	if step == "leave" {
-		_, _ = p.api.CancelPlan(ctx, &adminv1.CancelPlanRequest{Id: form.Get("plan")}) // a plan that is gone needs no canceling
+		_, _ = p.api.SetScanState(ctx, &adminv1.SetScanStateRequest{State: adminv1.Scan_STATE_CANCELED, Id: form.Get("plan")}) // a plan that is gone needs no canceling
 		return web.RedirectWith(v.Done, web.ToneWarn, p.progress(ctx, v, "was not made")+"."), nil
 	}
 	if step == "status" { // before the draft is loaded, because applying it changes the file
-		resp, err := p.api.GetPlan(ctx, &adminv1.GetPlanRequest{Id: form.Get("plan")})
-		if v.Plan = resp.GetPlan(); err != nil {
-			v.Problem = "The agent was reloaded or is unreachable, so the result is unknown. Look at the history, or check again."
+		var err error
+		if v.Plan, err = p.api.Scan(ctx, form.Get("plan")); err != nil {
+			v.Problem = "The agent is unreachable or has checked another change since, so the result is unknown. Look at the history, or check again."
 		}
-		switch applied := v.Plan.GetState() == adminv1.Plan_STATE_APPLIED; {
+		switch applied := v.Plan.GetState() == adminv1.Scan_STATE_APPLIED; {
 		case applied && len(v.Then) > 0:
 			return p.reviewDrafts(r, v.Then, append(v.Saved, p.locate(ctx, system).Title), v.Done, v.Reason)
 		case applied && v.Done != "":
@@ -90,9 +90,9 @@ func (p *pages) review(r *http.Request, system string, form *web.Form) (web.Resp
 }
 
 // changesNothing reports whether a finished plan has seen every record, and leaves all as they are.
-func changesNothing(plan *adminv1.Plan) bool {
+func changesNothing(plan *adminv1.Scan) bool {
 	outcome := plan.GetOutcome()
-	return plan.GetState() == adminv1.Plan_STATE_DONE && len(plan.Problems)+len(outcome.GetEffects())+len(outcome.GetWarnings()) == 0 &&
+	return plan.GetState() == adminv1.Scan_STATE_DONE && len(plan.Problems)+len(outcome.GetEffects())+len(outcome.GetWarnings()) == 0 &&
 		outcome.GetBusy() == 0 && outcome.GetCounts().GetFailed() == 0
 }
 
@@ -121,14 +121,14 @@ func (p *pages) refuse(r *http.Request, v *review, problem error) web.Response {
 func (p *pages) startPlan(r *http.Request, v *review, req *adminv1.StartPlanRequest, cancel bool) {
 	var err error
 	if cancel {
-		err = p.cancelPlans(r)
+		_, err = p.api.SetScanState(r.Context(), &adminv1.SetScanStateRequest{Name: v.System, Kind: adminv1.Scan_KIND_PLAN, State: adminv1.Scan_STATE_CANCELED})
 	} else {
 		var resp *adminv1.StartPlanResponse
 		resp, err = p.api.StartPlan(r.Context(), req)
 		v.Plan = resp.GetPlan()
 	}
 	if v.Busy = adminrpc.CodeOf(err) == "plan.running"; v.Busy {
-		v.Problem = "Another change is being checked, and the agent checks one at a time."
+		v.Problem = "Another change of this system is being checked, and the agent checks one at a time."
 	} else if err != nil {
 		v.Problem = web.ErrorText(err)
 	}
@@ -140,7 +140,7 @@ func (p *pages) showReview(r *http.Request, v *review) (web.Response, error) {
 		v.State = strings.ToLower(strings.TrimPrefix(v.Plan.State.String(), "STATE_"))
 	}
 	if v.State == "failed" {
-		v.Problem = "Nothing was changed. " + v.Plan.Error
+		v.Problem = "Nothing was changed. " + v.Plan.ErrorMessage
 	}
 	if len(v.Saved)+len(v.Then) > 0 {
 		v.Unfinished = p.progress(ctx, v, "is not yet in effect") + ". Each system is checked and applied separately, so you may have to confirm each. " +
@@ -190,15 +190,6 @@ func (p *pages) candidate(r *http.Request, v *review, form *web.Form) (_ *adminv
 	}
 	v.Version, v.after = h.Selected.GetNumber(), h.Selected.GetSource()
 	return &adminv1.StartPlanRequest{System: v.System, Version: v.Version}, nil
-}
-
-func (p *pages) cancelPlans(r *http.Request) error {
-	plans, err := p.api.Plans(r.Context())
-	if err != nil || len(plans) == 0 {
-		return err
-	}
-	_, err = p.api.CancelPlan(r.Context(), &adminv1.CancelPlanRequest{Id: plans[len(plans)-1].Id})
-	return err
 }
 
 // history is the page with the versions of a binding.

@@ -19,7 +19,7 @@ const hostile = webtest.Hostile
 type fake struct {
 	adminv1.SetupServiceClient
 	adminv1.BindingServiceClient
-	adminv1.JobServiceClient
+	adminv1.ScanServiceClient
 	adminv1.MappingServiceClient
 	adminv1.PactServiceClient
 
@@ -27,7 +27,7 @@ type fake struct {
 	list     *adminv1.ListConnectionsResponse
 	mappings []*adminv1.Mapping
 	previews []*adminv1.SetupPreview
-	plan     *adminv1.Plan
+	plan     *adminv1.Scan
 	// The answers to the next requests.
 	saveResponse   *adminv1.SaveConnectionResponse
 	createResponse *adminv1.CreateSetupResponse
@@ -52,7 +52,7 @@ func newClient(t *testing.T) (*webtest.Client, *fake) {
 		previews: []*adminv1.SetupPreview{{System: "desk", Read: 3, Shared: 2, Sends: []string{"title"}}, {System: "jira", Read: 1}},
 	}
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{SetupServiceClient: f, BindingServiceClient: f, JobServiceClient: f, MappingServiceClient: f, PactServiceClient: f})
+	Register(c.Site, &admin.API{SetupServiceClient: f, BindingServiceClient: f, ScanServiceClient: f, MappingServiceClient: f, PactServiceClient: f})
 	return c, f
 }
 
@@ -154,8 +154,8 @@ func (f *fake) StartPlan(context.Context, *adminv1.StartPlanRequest) (*adminv1.S
 	return &adminv1.StartPlanResponse{Plan: f.plan}, nil
 }
 
-func (f *fake) GetPlan(context.Context, *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
-	return &adminv1.GetPlanResponse{Plan: f.plan}, nil
+func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+	return &adminv1.ListScansResponse{Scans: []*adminv1.Scan{f.plan}}, nil
 }
 
 func wantLocation(t *testing.T, r *webtest.Result, want string) {
@@ -246,13 +246,13 @@ func TestCheck(t *testing.T) {
 	f.previews[1].Errors = []string{hostile}
 	c.Get(path).Want("must be corrected").WantNot("/setup/start")
 
-	f.plan = &adminv1.Plan{Id: "1", System: "jira", State: adminv1.Plan_STATE_RUNNING}
+	f.plan = &adminv1.Scan{Id: "1", System: "jira", State: adminv1.Scan_STATE_RUNNING}
 	c.Post("/setup/dry-run?sync=ops", "system", "jira").Follow().Want("Reading the records", "data-live", path)
-	f.plan.State, f.plan.Outcome = adminv1.Plan_STATE_DONE, &adminv1.PlanOutcome{
+	f.plan.State, f.plan.Outcome = adminv1.Scan_STATE_DONE, &adminv1.PlanOutcome{
 		Incoming: &adminv1.PlanTotals{Creates: 1200}, Warnings: []*adminv1.NotificationWarning{{Site: "globex", Advice: hostile}},
 	}
 	c.Get("/setup/dry-run?plan=1").Want("Created in jira", "1,200")
-	f.plan.State, f.plan.Error = adminv1.Plan_STATE_FAILED, hostile
+	f.plan.State, f.plan.ErrorMessage = adminv1.Scan_STATE_FAILED, hostile
 	c.Get("/setup/dry-run?plan=1").Want("did not finish")
 }
 

@@ -195,12 +195,12 @@ func (p *pages) startDryRun(r *http.Request) (web.Response, error) {
 }
 
 func (p *pages) dryRun(r *http.Request) (web.Response, error) {
-	resp, err := p.api.GetPlan(r.Context(), &adminv1.GetPlanRequest{Id: r.URL.Query().Get("plan")})
+	plan, err := p.api.Scan(r.Context(), r.URL.Query().Get("plan"))
 	if err != nil {
 		return nil, err
 	}
-	page := p.views.Page("dry_run.html", "Dry run of "+resp.Plan.System, resp.Plan)
-	if resp.Plan.State == adminv1.Plan_STATE_RUNNING {
+	page := p.views.Page("dry_run.html", "Dry run of "+plan.System, plan)
+	if plan.State == adminv1.Scan_STATE_RUNNING {
 		page.Live()
 	}
 	return page, nil

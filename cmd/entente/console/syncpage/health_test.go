@@ -20,7 +20,7 @@ import (
 type fake struct {
 	adminv1.AgentServiceClient
 	adminv1.PactServiceClient
-	adminv1.VerifyServiceClient
+	adminv1.ScanServiceClient
 	webtest.Systems
 	*adminv1.AgentStatus
 	pact    *adminv1.PactInfo
@@ -28,7 +28,7 @@ type fake struct {
 	paused  *adminv1.PauseSystemsRequest
 	resumed string
 
-	verifications []*adminv1.Verification
+	verifications []*adminv1.Scan
 	removed       string
 	connection    *adminv1.SaveConnectionRequest
 }
@@ -57,7 +57,7 @@ func newFake() *fake {
 
 func (f *fake) serve(t *testing.T) *webtest.Client {
 	c := webtest.New(t)
-	Register(c.Site, &admin.API{AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, VerifyServiceClient: f})
+	Register(c.Site, &admin.API{AgentServiceClient: f, PactServiceClient: f, ActivityServiceClient: f, MappingServiceClient: f, SetupServiceClient: f, ScanServiceClient: f})
 	return c
 }
 

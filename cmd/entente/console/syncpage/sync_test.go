@@ -36,13 +36,13 @@ func (f *fake) GetPact(context.Context, *adminv1.GetPactRequest) (*adminv1.GetPa
 	return &adminv1.GetPactResponse{Pact: f.pact, Self: &adminv1.PactAgent{Site: "acme"}}, nil
 }
 
-func (f *fake) ListVerifications(context.Context, *adminv1.ListVerificationsRequest) (*adminv1.ListVerificationsResponse, error) {
-	return &adminv1.ListVerificationsResponse{Verifications: f.verifications}, nil
+func (f *fake) ListScans(context.Context, *adminv1.ListScansRequest) (*adminv1.ListScansResponse, error) {
+	return &adminv1.ListScansResponse{Scans: f.verifications}, nil
 }
 
-func (f *fake) StartVerification(_ context.Context, req *adminv1.StartVerificationRequest) (*adminv1.StartVerificationResponse, error) {
-	f.verifications = []*adminv1.Verification{{System: "jira", Pact: req.Name, State: adminv1.Verification_STATE_READING, Done: 10, Total: 1200}}
-	return &adminv1.StartVerificationResponse{}, nil
+func (f *fake) StartScan(_ context.Context, req *adminv1.StartScanRequest) (*adminv1.StartScanResponse, error) {
+	f.verifications = []*adminv1.Scan{{System: "jira", Pact: req.Name, State: adminv1.Scan_STATE_RUNNING, Done: 10, Total: 1200}}
+	return &adminv1.StartScanResponse{}, nil
 }
 
 func (*fake) ListDifferingRecords(context.Context, *adminv1.ListDifferingRecordsRequest) (*adminv1.ListDifferingRecordsResponse, error) {
@@ -102,11 +102,11 @@ func TestVerification(t *testing.T) {
 	c.Get("/syncs/tickets").Want("Not verified yet", "Verify now")
 	c.Post("/syncs/tickets/verify").Follow().Want("Verifying: 10 of 1,200 records").WantNot("Verify now")
 	v := f.verifications[0]
-	v.State, v.Finished, v.Equal = adminv1.Verification_STATE_DONE, at(-3*time.Hour), 1198
+	v.State, v.Finished, v.Equal = adminv1.Scan_STATE_DONE, at(-3*time.Hour), 1198
 	c.Get("/syncs/tickets").Want("Verified 3 hours ago. No differences in the 1,198 records")
 	v.Differing = 2
 	c.Get("/syncs/tickets").Want("Differences in 2 of 1,200 records", "OPS-7 in jira")
-	v.State, v.ErrorMessage = adminv1.Verification_STATE_FAILED, webtest.Hostile
+	v.State, v.ErrorMessage = adminv1.Scan_STATE_FAILED, webtest.Hostile
 	c.Get("/syncs/tickets").Want("The last verification of jira failed").WantNot("Verified")
 }
 

@@ -32,13 +32,13 @@ type differingRecord struct {
 }
 
 func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verification {
-	all, err := p.api.Verifications(ctx, &adminv1.ListVerificationsRequest{Name: s.Name})
+	all, err := p.api.Verifications(ctx, s.Name)
 	if err != nil {
 		return verification{Tone: web.ToneWait, Text: "The last verification is unavailable. " + web.ErrorText(err)}
 	}
 	v := summarizeVerifications(all)
 	for _, one := range all {
-		if one.State != adminv1.Verification_STATE_DONE || one.Differing == 0 || len(v.Records) >= shownDifferences {
+		if one.State != adminv1.Scan_STATE_DONE || one.Differing == 0 || len(v.Records) >= shownDifferences {
 			continue
 		}
 		// The counts are complete without the examples.
@@ -50,7 +50,7 @@ func (p *pages) loadVerification(ctx context.Context, s *mapping.Sync) verificat
 	return v
 }
 
-func summarizeVerifications(all []*adminv1.Verification) (v verification) {
+func summarizeVerifications(all []*adminv1.Scan) (v verification) {
 	var done, total, checked, intended, differing, unreadable, underWay uint32
 	var uncompared []string
 	var failure string
@@ -58,16 +58,16 @@ func summarizeVerifications(all []*adminv1.Verification) (v verification) {
 		done, total = done+one.Done, total+max(one.Done, one.Total)
 		intended, uncompared = intended+one.Intended, append(uncompared, one.Uncompared...)
 		switch one.State {
-		case adminv1.Verification_STATE_SKIPPED:
-		case adminv1.Verification_STATE_READING, adminv1.Verification_STATE_CONFIRMING:
+		case adminv1.Scan_STATE_SKIPPED:
+		case adminv1.Scan_STATE_RUNNING, adminv1.Scan_STATE_PAUSED:
 			v.Running = true
-		case adminv1.Verification_STATE_DONE:
+		case adminv1.Scan_STATE_DONE:
 			checked += one.Equal + one.Intended + one.UnderWay + one.Unreadable + one.Differing
 			differing, unreadable, underWay = differing+one.Differing, unreadable+one.Unreadable, underWay+one.UnderWay
 			if v.At == nil || one.Finished.AsTime().Before(v.At.AsTime()) {
 				v.At = one.Finished
 			}
-		case adminv1.Verification_STATE_FAILED:
+		case adminv1.Scan_STATE_FAILED:
 			failure = "The last verification of " + one.System + " failed. " + web.Sentence(one.ErrorMessage)
 		default:
 			failure = "The last verification of " + one.System + " was canceled."
@@ -98,7 +98,7 @@ func summarizeVerifications(all []*adminv1.Verification) (v verification) {
 }
 
 func (p *pages) verify(r *http.Request, s *mapping.Sync) (web.Response, error) {
-	if _, err := p.api.StartVerification(r.Context(), &adminv1.StartVerificationRequest{Name: s.Name}); err != nil {
+	if _, err := p.api.StartScan(r.Context(), &adminv1.StartScanRequest{Kind: adminv1.Scan_KIND_VERIFY, Name: s.Name}); err != nil {
 		return web.RedirectError(s.Path(), err), nil
 	}
 	return web.Redirect(s.Path(), ""), nil

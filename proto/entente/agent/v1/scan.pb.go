@@ -31,7 +31,8 @@ const (
 	Scan_KIND_RESYNC      Scan_Kind = 2
 	Scan_KIND_REBIND      Scan_Kind = 3
 	Scan_KIND_VERIFY      Scan_Kind = 4
-	Scan_KIND_SWEEP       Scan_Kind = 5
+	Scan_KIND_PLAN        Scan_Kind = 5
+	Scan_KIND_SWEEP       Scan_Kind = 6
 )
 
 // Enum value maps for Scan_Kind.
@@ -42,7 +43,8 @@ var (
 		2: "KIND_RESYNC",
 		3: "KIND_REBIND",
 		4: "KIND_VERIFY",
-		5: "KIND_SWEEP",
+		5: "KIND_PLAN",
+		6: "KIND_SWEEP",
 	}
 	Scan_Kind_value = map[string]int32{
 		"KIND_UNSPECIFIED": 0,
@@ -50,7 +52,8 @@ var (
 		"KIND_RESYNC":      2,
 		"KIND_REBIND":      3,
 		"KIND_VERIFY":      4,
-		"KIND_SWEEP":       5,
+		"KIND_PLAN":        5,
+		"KIND_SWEEP":       6,
 	}
 )
 
@@ -335,6 +338,9 @@ type Scan struct {
 	LinkedOnly        bool                   `protobuf:"varint,45,opt,name=linked_only,json=linkedOnly" json:"linked_only,omitempty"`          // it reads no unlinked record
 	Uncounted         bool                   `protobuf:"varint,46,opt,name=uncounted" json:"uncounted,omitempty"`                              // not all records were compared, so the sweep has no result
 	NextMillis        int64                  `protobuf:"varint,47,opt,name=next_millis,json=nextMillis" json:"next_millis,omitempty"`          // when the next sweep is due, during a follow-up
+	Request           []byte                 `protobuf:"bytes,48,opt,name=request" json:"request,omitempty"`                                   // an entente.admin.v1.StartPlanRequest
+	Report            []byte                 `protobuf:"bytes,49,opt,name=report" json:"report,omitempty"`                                     // an entente.admin.v1.Scan with the outcome so far, without examples
+	Via               string                 `protobuf:"bytes,50,opt,name=via" json:"via,omitempty"`                                           // how the operator has signed in, for the audit log
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -696,6 +702,27 @@ func (x *Scan) GetNextMillis() int64 {
 		return x.NextMillis
 	}
 	return 0
+}
+
+func (x *Scan) GetRequest() []byte {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *Scan) GetReport() []byte {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+func (x *Scan) GetVia() string {
+	if x != nil {
+		return x.Via
+	}
+	return ""
 }
 
 // ScanItem is a record that a scan has yet to read, is reading, or has listed.
@@ -1108,7 +1135,7 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"\bintended\x18\x04 \x01(\x04R\bintended\x12\x1e\n" +
 	"\n" +
 	"unreadable\x18\x05 \x01(\x04R\n" +
-	"unreadable\"\xe7\r\n" +
+	"unreadable\"\xbb\x0e\n" +
 	"\x04Scan\x12/\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1b.entente.agent.v1.Scan.KindR\x04kind\x122\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1c.entente.agent.v1.Scan.StateR\x05state\x12%\n" +
@@ -1164,15 +1191,19 @@ const file_entente_agent_v1_scan_proto_rawDesc = "" +
 	"linkedOnly\x12\x1c\n" +
 	"\tuncounted\x18. \x01(\bR\tuncounted\x12\x1f\n" +
 	"\vnext_millis\x18/ \x01(\x03R\n" +
-	"nextMillis\"r\n" +
+	"nextMillis\x12\x18\n" +
+	"\arequest\x180 \x01(\fR\arequest\x12\x16\n" +
+	"\x06report\x181 \x01(\fR\x06report\x12\x10\n" +
+	"\x03via\x182 \x01(\tR\x03via\"\x81\x01\n" +
 	"\x04Kind\x12\x14\n" +
 	"\x10KIND_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rKIND_BACKFILL\x10\x01\x12\x0f\n" +
 	"\vKIND_RESYNC\x10\x02\x12\x0f\n" +
 	"\vKIND_REBIND\x10\x03\x12\x0f\n" +
-	"\vKIND_VERIFY\x10\x04\x12\x0e\n" +
+	"\vKIND_VERIFY\x10\x04\x12\r\n" +
+	"\tKIND_PLAN\x10\x05\x12\x0e\n" +
 	"\n" +
-	"KIND_SWEEP\x10\x05\"y\n" +
+	"KIND_SWEEP\x10\x06\"y\n" +
 	"\x05State\x12\x15\n" +
 	"\x11STATE_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSTATE_RUNNING\x10\x01\x12\x10\n" +

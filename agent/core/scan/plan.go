@@ -1,0 +1,159 @@
+package scan
+
+import (
+	"bytes"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// bindingPlan is the preset that previews a candidate binding. The core cannot compile one, so the driver previews the
+// records of each effect.Plan, and the scan stores its report.
+type bindingPlan struct{ *run }
+
+// startPlan starts a plan, unless the system has an open one. It also runs in a paused system, and without the feed.
+func startPlan(t *txn.Txn, system string, settings *agentv1.Scan) error {
+	r, err := load(t, system, model.PlanSlot)
+	if err != nil {
+		return err
+	}
+	if r.Open() {
+		t.AddEffect(effect.Refuse(effect.RefusedPlanRunning, "another plan of the system is running"))
+		return nil
+	}
+	t.AddEffect(effect.CommandResult{})
+	r.begin(settings)
+	return r.advance()
+}
+
+func (p bindingPlan) leavePhase() error {
+	switch phase := p.CurrentPhase(); {
+	case phase == Clearing:
+		p.enter(Listing)
+	case phase == Listing:
+		p.enter(Unlisted)
+	case phase == Unlisted && p.Sample > 0 && p.Sample < p.Total:
+		p.enter(Sampling)
+	case phase == Unlisted, phase == Sampling:
+		p.Total = p.Pending
+		p.enter(Reading)
+	case phase == Reading && p.Sample == 0: // a sample cannot determine which shared records exist locally
+		p.enter(Uncreated)
+	case phase != Settling:
+		p.enter(Settling)
+	default:
+		p.end(model.ScanDone)
+	}
+	return nil
+}
+
+func (p bindingPlan) visitPage() error {
+	switch p.CurrentPhase() {
+	case Listing:
+		p.requestPage(false, false)
+	case Unlisted:
+		return p.visitUnlisted(func(sh *shadow.Record) error { return p.want(sh.Key) })
+	case Sampling:
+		return p.thinOut()
+	case Reading:
+		p.LastPage = true
+	case Uncreated:
+		return p.visitShared(p.wantUncreated)
+	default:
+		p.inspect(nil)
+	}
+	return nil
+}
+
+func (p bindingPlan) visitListed(item connectors.Item, _ time.Duration) error {
+	return p.want(item.Key)
+}
+
+func (p bindingPlan) handleListingFailure(f *model.Fault) error {
+	p.fail(f)
+	return nil
+}
+
+// thinOut drops those of the next pending records that are not in an evenly spaced sample.
+func (p bindingPlan) thinOut() error {
+	visited := 0
+	p.LastPage = true
+	return table.ScanItems.Range(p.system, string(p.slot), stagePending).After(p.Position).Keys(p.t.Tx, func(key table.Key) error {
+		if visited++; visited > maxRows {
+			p.LastPage = false
+			return store.ErrStop
+		}
+		p.Position, p.Sampled = bytes.Clone(key), p.Sampled+1
+		if p.Sampled*p.Sample/p.Total > (p.Sampled-1)*p.Sample/p.Total {
+			return nil
+		}
+		p.Pending--
+		return p.t.Tx.Delete(key)
+	})
+}
+
+// wantUncreated selects a shared record that has no link, and would not get one. Its ID takes the place of a local key.
+func (p bindingPlan) wantUncreated(id crdt.RecordID) error {
+	if linked, err := inbox.HasShadow(p.t.Tx, p.system, id); err != nil || linked {
+		return err
+	}
+	if matched, err := p.item(stageMatched, connectors.Key(id[:])).Remove(p.t.Tx); err != nil || matched {
+		return err
+	}
+	p.Pending++
+	return p.item(stagePending, connectors.Key(id[:])).Put(p.t.Tx, nil)
+}
+
+func (p bindingPlan) inspect(keys []connectors.Key) {
+	e := effect.Plan{System: p.system, Scan: p.id(), Last: p.CurrentPhase() == Settling}
+	if p.CurrentPhase() == Reading {
+		e.Keys = keys
+	} else {
+		for _, id := range keys {
+			e.Uncreated = append(e.Uncreated, crdt.RecordID([]byte(id)))
+		}
+	}
+	p.Calling = true
+	p.t.AddEffect(e)
+}
+
+// HandlePlanned stores the report of a plan that covers some more records.
+func HandlePlanned(t *txn.Txn, e event.Planned) error {
+	r, err := loadCaller(t, e.System, e.Scan)
+	if err != nil || r == nil {
+		return err
+	}
+	if r.Calling = false; e.Fault != nil {
+		r.backOff(e.Fault)
+		return r.advance()
+	}
+	r.Failures, r.Report = 0, e.Report
+	done, err := r.firstItems(stagePending, e.Records)
+	if err != nil {
+		return err
+	}
+	for _, key := range done {
+		if _, err := r.dropPending(key); err != nil {
+			return err
+		}
+	}
+	for _, id := range e.Matched {
+		if err := r.item(stageMatched, connectors.Key(id[:])).Put(t.Tx, nil); err != nil {
+			return err
+		}
+	}
+	if e.Ended {
+		r.end(model.ScanDone)
+	}
+	return r.advance()
+}
