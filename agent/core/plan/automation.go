@@ -267,7 +267,9 @@ func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed mo
 	// An old comment does not start an old ticket either: the copy would differ from its source for good.
 	chosen := isChosenStatus(p, f, before, want) || facts.Historical && isStatus(p, f)
 	if !inUpdate && !harmless && sh.Reverts < c.entries && chosen {
-		facts.Outdated = c.entryMillis <= statusDeadline(p, f, a.before, before)
+		// The order of the agent's own writes is known even if the sites' clocks differ.
+		copiedFirst := sh.Observed.Equal(before) && !p.Agent.isAuthor(sh.Version.ID.Author) && c.copiedMillis <= sh.WroteMillis
+		facts.Outdated = copiedFirst || c.entryMillis <= statusDeadline(p, f, a.before, before)
 	}
 	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
 	caused := time.UnixMilli(c.millis + p.Agent.AheadMillis).Add(p.ClockAhead - sameAction)
@@ -313,10 +315,11 @@ func statusDeadline(p *planner, f crdt.Field, rec *connectors.Record, local mode
 // cause describes the agent's writes to which an automation may have reacted. Its times are when users
 // made the newest of the written changes, on the hub's clock. They are 0 for notes.
 type cause struct {
-	found       bool
-	millis      int64
-	entries     uint64 // how many of the writes added a comment, a file or a note
-	entryMillis int64
+	found        bool
+	millis       int64
+	entries      uint64 // how many of the writes added a comment, a file or a note
+	entryMillis  int64
+	copiedMillis int64 // when the agent added the last of these entries, on the system's clock
 }
 
 // findCause returns the agent's writes between two times on the system's clock. It finds none if a
@@ -342,6 +345,7 @@ func findCause(p *planner, from, to time.Time) (c cause) {
 				return cause{}
 			}
 			c.entries, c.entryMillis = c.entries+1, max(c.entryMillis, stamp.Millis())
+			c.copiedMillis = max(c.copiedMillis, e.At.UnixMilli())
 		}
 	}
 	c.found, c.millis = c.entries > 0, c.entryMillis

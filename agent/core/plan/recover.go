@@ -159,11 +159,11 @@ func ReplayForgottenWrites(s *State, open *Intent) Plan {
 	return p.finish()
 }
 
-// IsOwnWrite reports whether the history shows that the agent set locals, and they were not
-// edited since.
+// IsOwnWrite reports whether the history shows that the agent set locals, and that they have at most been
+// normalized since.
 func IsOwnWrite(s *State, locals []string) bool {
 	h := historySince(newPlanner(s), locals, "")
-	return h.wrote && !h.edited
+	return h.wrote && !h.edited && !h.replaced
 }
 
 // fieldHistory summarizes the history of one field.
@@ -175,6 +175,8 @@ type fieldHistory struct {
 	later []connectors.Change
 	// edited is set if one of them is more than a normalization, or an automation's change that is not shared.
 	edited bool
+	// replaced is set if one of them is more than a normalization.
+	replaced bool
 }
 
 // historySince summarizes the changes of locals after the history entry mark. If mark is
@@ -196,7 +198,7 @@ func historySince(p *planner, locals []string, mark string) fieldHistory {
 		default:
 			normalized := c.At.Sub(h.wroteAt) <= model.EchoWindow && model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New))
 			unshared := h.wrote && c.Actor.Automation && (normalized || !sharesAutomations(p))
-			h.later, h.edited = append(h.later, c), h.edited || !unshared
+			h.later, h.edited, h.replaced = append(h.later, c), h.edited || !unshared, h.replaced || !normalized
 		}
 	}
 	return h
