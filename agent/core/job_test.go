@@ -419,3 +419,29 @@ func TestCanceledJobInPausedSystemDoesNotBlockNext(t *testing.T) {
 		t.Errorf("%+v", j)
 	}
 }
+
+func TestDryRunRetriesAfterABriefFailure(t *testing.T) {
+	t.Parallel()
+	w, acme, _ := newBackfillWorld(t, 3)
+	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}})
+	acme.startJob(model.Backfill, func(e *event.StartScanCommand) { e.DryRun = true })
+	for acme.work() {
+	}
+	acme.sys.SetFaults()
+	w.runUntilIdle()
+	acme.wantJobCounts(pipeline.Counts{Shared: 3, Unchanged: 1})
+}
+
+// A queued read of an unlinked record delays creates.
+func TestCanceledJobStopsRetrying(t *testing.T) {
+	t.Parallel()
+	_, acme, _ := newBackfillWorld(t, 3)
+	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1]})
+	acme.startJob(model.Backfill, nil)
+	acme.runWithoutPolling(5 * time.Second)
+	acme.runCommand(event.SetScanStateCommand{NowMillis: acme.clock(), System: "desk", Slot: model.JobSlot, State: model.ScanCanceled})
+	acme.runWithoutPolling(10 * time.Second)
+	if n := acme.status().Reads; n != 0 {
+		t.Errorf("%d reads are still queued", n)
+	}
+}

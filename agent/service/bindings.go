@@ -116,7 +116,7 @@ func (s *BindingService) StartPlan(ctx context.Context, req *adminv1.StartPlanRe
 	return &adminv1.StartPlanResponse{Plan: plan}, err
 }
 
-// firstReport returns the encoded report of a plan without records. Its hash ties it to the agent and its configuration.
+// firstReport returns the encoded report of a plan without records.
 func (s *BindingService) firstReport(system *System, candidate *binding.Binding) ([]byte, error) {
 	status, err := s.agent.Status()
 	if err != nil {
@@ -126,7 +126,6 @@ func (s *BindingService) firstReport(system *System, candidate *binding.Binding)
 		ActiveRevision: Revision(system.Binding().Revision()), CandidateRevision: Revision(candidate.Revision()),
 		Changed: binding.Diff(system.Binding(), candidate), Problems: problem.Blocking(status.Problems),
 	}
-	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.env.Site, s.env.Agent, system.Name, system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
 	if report.Paused, err = Read(s.env, system.IsPaused); err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -15,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -34,32 +36,24 @@ type planRun struct {
 // Plan performs an effect of a plan, and passes the core its result. A failure of the system fails at most the
 // plan; the returned errors are those of the store.
 func (s *BindingService) Plan(ctx context.Context, e effect.Plan) error {
-	stored, err := Read(s.env, func(tx store.Tx) (scan.Scan, error) {
-		stored, _, err := scan.Get(tx, e.System, model.PlanSlot)
-		return stored, err
-	})
-	if err != nil || stored.StartedMillis != e.Scan.StartedMillis || !stored.Open() {
+	stored, open, err := s.storedPlan(e.System, e.Scan)
+	if err != nil || !open {
 		return err
 	}
-	result := event.Planned{System: e.System, Scan: e.Scan, Records: len(e.Keys) + len(e.Uncreated)}
+	result := event.Planned{System: e.System, Scan: e.Scan}
 	report, err := s.extend(adminrpc.WithCaller(ctx, adminrpc.Caller{Name: stored.By, Via: stored.Via}), stored, &e, &result)
-	_, fromSystem := errors.AsType[*connectors.Error](err)
 	switch {
 	case ctx.Err() != nil:
 		return nil // requested again at the next start
-	case fromSystem:
-		result.Fault = model.FaultOf(err)
 	case adminrpc.CodeOf(err) != "":
 		report = &adminv1.Scan{State: adminv1.Scan_STATE_FAILED, ErrorCode: adminrpc.CodeOf(err), ErrorMessage: err.Error()}
 	case err != nil:
 		return err
 	}
-	if result.Fault == nil {
-		if result.Report, err = proto.Marshal(withoutExamples(report)); err != nil {
-			return err
-		}
-		result.Ended = report.State != adminv1.Scan_STATE_UNSPECIFIED
+	if result.Report, err = proto.Marshal(withoutExamples(report)); err != nil {
+		return err
 	}
+	result.Ended = report.State != adminv1.Scan_STATE_UNSPECIFIED
 	_, err = s.env.Engine.StepWithEffects(func(now int64) event.Event {
 		result.NowMillis = now
 		return result
@@ -67,14 +61,26 @@ func (s *BindingService) Plan(ctx context.Context, e effect.Plan) error {
 	return err
 }
 
+// storedPlan returns the plan of a system, and whether it is the given one and is open.
+func (s *BindingService) storedPlan(system string, id model.ScanID) (stored scan.Scan, open bool, err error) {
+	err = s.env.Store.View(func(tx store.Tx) (err error) {
+		stored, _, err = scan.Get(tx, system, model.PlanSlot)
+		return err
+	})
+	return stored, err == nil && stored.StartedMillis == id.StartedMillis && stored.Open(), err
+}
+
 // extend returns the report of a plan after the records of e. It has a state if the plan has ended.
 func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect.Plan, result *event.Planned) (*adminv1.Scan, error) {
+	if report, err := s.appliedBefore(stored, e); err != nil || report != nil {
+		return report, err
+	}
 	r, report, err := s.resume(ctx, stored, e)
 	if err != nil {
 		return nil, err
 	}
-	if report.ActiveRevision != Revision(r.system.Binding().Revision()) {
-		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "the active binding has changed during the plan; plan again")
+	if report.ActiveRevision != Revision(r.system.Binding().Revision()) || report.CandidateRevision != Revision(r.candidate.Revision()) {
+		return nil, adminrpc.Errorf(adminrpc.Refused, adminrpc.CodeInvalid, "one of the two bindings has changed during the plan; plan again")
 	}
 	request := PlanRequest{
 		System: e.System, Candidate: s.env.DryRunConfig(r.candidate), Active: s.env.DryRunConfig(nil),
@@ -83,10 +89,12 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 	if r.req.Rate > 0 {
 		request.Interval = time.Second / time.Duration(r.req.Rate)
 	}
-	if result.Matched, err = request.Extend(ctx, report, e.Keys, e.Uncreated); err != nil {
+	result.Records, result.Matched, err = request.Extend(ctx, report, e.Keys, e.Uncreated)
+	if _, fromSystem := errors.AsType[*connectors.Error](err); fromSystem {
+		result.Fault = model.FaultOf(err)
+	} else if err != nil {
 		return nil, err
-	}
-	if e.Last {
+	} else if e.Last {
 		if err := s.finish(ctx, r, report); err != nil {
 			return nil, err
 		}
@@ -95,6 +103,27 @@ func (s *BindingService) extend(ctx context.Context, stored scan.Scan, e *effect
 	defer s.mu.Unlock()
 	r.report = report
 	return report, nil
+}
+
+// appliedBefore returns the final report of a plan if the agent stopped between applying it and storing that, and otherwise nil.
+func (s *BindingService) appliedBefore(stored scan.Scan, e *effect.Plan) (*adminv1.Scan, error) {
+	if !e.Last {
+		return nil, nil
+	}
+	return Read(s.env, func(tx store.Tx) (*adminv1.Scan, error) {
+		state, err := journal.BindingStateOf(tx, e.System)
+		if err != nil {
+			return nil, err
+		}
+		active, err := journal.GetBinding(tx, e.System, state.Number)
+		if err != nil || active.AtMillis <= stored.StartedMillis || active.Plan == "" { // no other plan of the system has run since
+			return nil, err
+		}
+		report := &adminv1.Scan{}
+		err = proto.Unmarshal(stored.Report, report)
+		report.State, report.Version, report.Hash = adminv1.Scan_STATE_APPLIED, uint32(active.Number), active.Plan
+		return report, err
+	})
 }
 
 // resume returns the run of a stored plan, and a copy of its report.
@@ -138,8 +167,13 @@ func (s *BindingService) finish(ctx context.Context, r *planRun, report *adminv1
 		}
 		return nil
 	})
-	switch {
-	case err != nil:
+	if err != nil {
+		return err
+	}
+	// This comes last, so that a hash from before a change of the pact approves nothing after it.
+	addToHash(report, fmt.Appendf(nil, "%q %q %q %q %s %s", s.env.Site, s.env.Agent, r.system.Name, r.system.Pact.Encode(), report.ActiveRevision, report.CandidateRevision))
+	switch _, open, err := s.storedPlan(r.system.Name, r.id); {
+	case err != nil || !open: // it has just been canceled
 		return err
 	case !r.req.Apply:
 		report.State = adminv1.Scan_STATE_DONE

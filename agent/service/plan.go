@@ -1,6 +1,7 @@
 package service
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -35,30 +36,36 @@ type PlanRequest struct {
 }
 
 // Extend plans some local records, and some shared records that the system lacks, and adds them to the outcome and the
-// hash of a report. It returns the shared records to which the local ones would be linked. The agent keeps syncing
-// meanwhile, so each record is planned as it is when it is read. Errors are those of the connector and the store.
-func (r *PlanRequest) Extend(ctx context.Context, report *adminv1.Scan, keys []connectors.Key, uncreated []crdt.RecordID) (matched []crdt.RecordID, err error) {
+// hash of a report. It returns how many it has planned, also with an error, and the shared records to which the local ones would be
+// linked. The agent keeps syncing meanwhile, so each record is planned as it is when it is read. Errors are those of the
+// connector and the store.
+func (r *PlanRequest) Extend(ctx context.Context, report *adminv1.Scan, keys []connectors.Key, uncreated []crdt.RecordID) (done int, matched []crdt.RecordID, err error) {
 	t := newTally(r.pact(), report)
-	if len(keys) > 0 {
-		ctx := connectors.WithPriority(ctx, connectors.PriorityBackfill)
-		for _, read := range systemio.ReadAll(ctx, r.Source, keys, connectors.Selection{}) {
-			if err := r.planRecord(ctx, t, &read); err != nil {
-				return nil, err
-			}
-			report.Done++
-		}
-	}
-	for _, id := range uncreated {
-		if err := r.planCreate(ctx, t, id); err != nil {
-			return nil, err
-		}
-	}
+	done, failure := r.planAll(connectors.WithPriority(ctx, connectors.PriorityBackfill), t, keys, uncreated)
 	err = r.Store.View(func(tx store.Tx) error {
 		warnings, err := NotificationWarnings(tx, r.Candidate, r.System, t.in, t.out)
 		t.addWarnings(warnings)
 		return err
 	})
-	return t.matched, err
+	return done, t.matched, cmp.Or(err, failure)
+}
+
+func (r *PlanRequest) planAll(ctx context.Context, t *tally, keys []connectors.Key, uncreated []crdt.RecordID) (done int, err error) {
+	if len(keys) > 0 {
+		for _, read := range systemio.ReadAll(ctx, r.Source, keys, connectors.Selection{}) {
+			if err := r.planRecord(ctx, t, &read); err != nil {
+				return done, err
+			}
+			done, t.report.Done = done+1, t.report.Done+1
+		}
+	}
+	for _, id := range uncreated {
+		if err := r.planCreate(ctx, t, id); err != nil {
+			return done, err
+		}
+		done++
+	}
+	return done, nil
 }
 
 func (r *PlanRequest) pact() *pact.Pact {

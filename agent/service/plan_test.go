@@ -163,7 +163,7 @@ func TestAppliedBindingDoesWhatWasPlanned(t *testing.T) {
 				System: "desk", Candidate: next, Active: active, Source: b.sys.Connector(), Store: b.store, Now: func() time.Time { return time.UnixMilli(b.now) },
 			}
 			report := &adminv1.Scan{}
-			if _, err := request.Extend(context.Background(), report, b.sys.Keys(), nil); err != nil {
+			if _, _, err := request.Extend(context.Background(), report, b.sys.Keys(), nil); err != nil {
 				t.Fatal(err)
 			}
 			return report.Outcome

@@ -119,6 +119,8 @@ type List struct {
 	Cursor connectors.Cursor
 	// Records asks for Item.Record, and Times for Summary.Updated, if the connector can provide them.
 	Records, Times bool
+	// Attended means that an operator waits, so rejected credentials fail the call instead of delaying it.
+	Attended bool
 }
 
 // Inspect requests Connector.Read for a scan that changes nothing. The driver

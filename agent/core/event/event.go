@@ -284,11 +284,11 @@ type Planned struct {
 	NowMillis int64
 	System    string
 	Scan      model.ScanID
-	Records   int             // the number of the effect's records
+	Records   int             // how many of the effect's records, from the first on, are done
 	Report    []byte          // replaces the stored one
 	Matched   []crdt.RecordID // the shared records to which the local ones would be linked
 	Ended     bool            // the report is final
-	Fault     *model.Fault    // nil on success
+	Fault     *model.Fault    // why the others are not
 }
 
 // Now implements Event.

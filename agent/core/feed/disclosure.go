@@ -28,8 +28,6 @@ const (
 	maxScannedPerStep = 1024
 	// maxOutboxLen is the length of the outbox at which disclosures wait, so that they do not delay live edits.
 	maxOutboxLen = 1024
-	// retryMillis is how long disclosures wait for a read before they check again.
-	retryMillis = 250
 	// pageBytes limits the value of one register.
 	pageBytes = 1024 * keyring.DisclosureBytes
 )

@@ -110,7 +110,8 @@ func IsBackfilling(t *txn.Txn, system string) (bool, error) {
 
 func (j job) leavePhase() error {
 	phases := jobPhases[j.Kind]
-	switch p := j.CurrentPhase(); {
+	p := j.CurrentPhase()
+	switch {
 	case p == Reading:
 		j.end(model.ScanDone)
 	case j.Key != "":
@@ -119,7 +120,7 @@ func (j job) leavePhase() error {
 	default:
 		j.enter(phases[slices.Index(phases, p)+1])
 	}
-	if j.CurrentPhase() == Listing && !j.DryRun {
+	if p == Listing {
 		return j.advanceBackfillTime()
 	}
 	return nil
@@ -129,7 +130,7 @@ func (j job) visitPage() error {
 	switch j.CurrentPhase() {
 	case Listing:
 		j.requestPage(false, false)
-		return nil
+		return j.advanceBackfillTime()
 	case Unlisted:
 		return j.visitUnlisted(j.visitLinked)
 	case Uncreated:
@@ -191,6 +192,9 @@ func (j job) offer(id crdt.RecordID) error {
 // advanceBackfillTime makes the records that a job shares count as a backfill, except those
 // that changed since the last poll.
 func (j job) advanceBackfillTime() error {
+	if j.DryRun {
+		return nil
+	}
 	st, err := waits.LoadSystemState(j.t.Tx, j.system)
 	if err != nil {
 		return err

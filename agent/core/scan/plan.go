@@ -133,11 +133,9 @@ func HandlePlanned(t *txn.Txn, e event.Planned) error {
 	if err != nil || r == nil {
 		return err
 	}
-	if r.Calling = false; e.Fault != nil {
-		r.backOff(e.Fault)
-		return r.advance()
+	if r.Calling, r.Report = false, e.Report; e.Fault == nil || e.Records > 0 {
+		r.Failures = 0
 	}
-	r.Failures, r.Report = 0, e.Report
 	done, err := r.firstItems(stagePending, e.Records)
 	if err != nil {
 		return err
@@ -154,6 +152,8 @@ func HandlePlanned(t *txn.Txn, e event.Planned) error {
 	}
 	if e.Ended {
 		r.end(model.ScanDone)
+	} else if e.Fault != nil {
+		r.backOff(e.Fault)
 	}
 	return r.advance()
 }

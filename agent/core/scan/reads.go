@@ -78,7 +78,7 @@ func (r *run) startReads() error {
 	if n <= 0 {
 		return nil
 	}
-	if r.Rate > 0 {
+	if r.Rate > 0 && (r.slot != model.PlanSlot || r.CurrentPhase() == Reading) { // its uncreated records take no read
 		if r.awaitsRate(r.t.Now) {
 			r.wakeAt(r.ReadMillis)
 			return nil
@@ -161,8 +161,8 @@ func (r *run) enqueueRead(key connectors.Key) (backsOff bool, err error) {
 	if r.slot == model.SweepSlot {
 		cause = waits.CauseSweep
 	}
-	state, queued, err := waits.LoadWork(r.t, r.system, it)
-	if err == nil && (!queued || state.Revision != "" || state.Cause == waits.CauseFeed) {
+	state, _, err := waits.LoadWork(r.t, r.system, it)
+	if err == nil && (!state.Issued || state.Revision != "" || state.Cause == waits.CauseJob && cause != waits.CauseJob) {
 		err = waits.EnqueueItem(r.t, r.system, it, r.t.Now, false, cause)
 	}
 	return state.Attempts > 0, err
@@ -254,6 +254,8 @@ func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
 		r, item, err := awaiting(t, e.System, slot, e.Key)
 		if r != nil {
 			err = r.failRead(e, item)
+		} else if err == nil && slot == model.JobSlot {
+			err = dropUnawaited(t, e)
 		}
 		if err != nil {
 			return err
@@ -263,6 +265,19 @@ func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
 		return nil
 	}
 	return compareSynced(t, e.System, e.Key, func() (Verdict, error) { return VerifyFailed(t, e.System, e.Key, &e.Fault) })
+}
+
+// dropUnawaited ends the retries of an unlinked record that was read only for a job that no longer waits for it.
+func dropUnawaited(t *txn.Txn, e *event.ReadFailed) error {
+	it := waits.KeyItem(e.Key)
+	state, _, err := waits.LoadWork(t, e.System, it)
+	if err != nil || state.Cause != waits.CauseJob || state.Issued {
+		return err
+	}
+	if _, linked, err := t.RecordByKey(e.System, e.Key); err != nil || linked {
+		return err
+	}
+	return waits.RemoveWork(t, e.System, it, state)
 }
 
 // failRead handles a failed read of a queued record. The scan goes on with others, so that one record cannot stop it.
@@ -338,6 +353,7 @@ func HandleInspected(t *txn.Txn, e event.Inspected) error {
 }
 
 // judgeInspected passes one result of an Inspect to the preset, and returns its fault. A throttled read stays pending.
+// In an outage, so do those of a dry run at first, because it has no later round.
 func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error) {
 	var key connectors.Key
 	judge := r.preset().(comparer)
@@ -345,7 +361,7 @@ func (r *run) judgeInspected(result event.Event) (fault *model.Fault, err error)
 	case event.Observed:
 		key, err = e.Record.Key, judge.compareRead(&e.Record, e.ClockAhead)
 	case event.ReadFailed:
-		if e.Fault.Class == connectors.ClassThrottled {
+		if e.Fault.Class == connectors.ClassThrottled || r.DryRun && isOutage(&e.Fault) && r.Failures < maxFailures/2 {
 			return &e.Fault, nil
 		}
 		key, fault, err = e.Key, &e.Fault, judge.compareFailed(&e)

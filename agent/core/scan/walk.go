@@ -177,7 +177,7 @@ func (r *run) shadowOf(key connectors.Key) (*shadow.Record, error) {
 // requestPage requests the next page of the listing. See effect.List for records and times.
 func (r *run) requestPage(records, times bool) {
 	r.Calling = true
-	r.t.AddEffect(effect.List{System: r.system, Scan: r.id(), Cursor: r.Position, Records: records, Times: times})
+	r.t.AddEffect(effect.List{System: r.system, Scan: r.id(), Cursor: r.Position, Records: records, Times: times, Attended: r.isReadOnly()})
 }
 
 // loadCaller returns the scan that has made a call, or nil if that scan is over.

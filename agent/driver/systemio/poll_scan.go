@@ -23,7 +23,7 @@ func (l *Poller) List(ctx context.Context, e effect.List) error {
 		q.Summarize = []string{}
 	}
 	var page connectors.Page
-	err := l.passGate(ctx, e.Scan.Slot == model.VerifySlot)
+	err := l.passGate(ctx, e.Attended)
 	if err == nil {
 		page, err = l.fetchPage(connectors.WithPriority(ctx, priorityOf(e.Scan)), recording.Source(l.config.Connector).Scan, q, &l.bulkLimit)
 	}
