@@ -104,6 +104,7 @@ func TestSenderSeesWhatThePartnerHasNotApplied(t *testing.T) {
 				p := acme.Status().Pacts[0]
 				return p.PartnerHeads[0].Digest == p.Digest && p.PartnerSummaries[0].Reported != nil
 			})
+			awaitUnapplied(t, acme) // on a slow machine, that report can still list the first ticket as queued
 			c.cause(t, globex)
 			makeThreeChanges(t, acme)
 			awaitUnapplied(t, acme, threeChanges(c.reason)...)
