@@ -93,7 +93,7 @@ func (s *ScanService) scansOf(systems []*System, kind adminv1.Scan_Kind, id stri
 		return all, nil
 	})
 	if err == nil && id != "" && len(all) == 0 {
-		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no scan %q; it keeps only the last of each kind in a system", id).
+		err = adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the agent has no plan or other scan %q; it keeps only the last of each kind in a system", id).
 			WithHint("entente binding plan ls")
 	}
 	return all, err
@@ -182,7 +182,7 @@ func scanRefusal(r effect.Refusal, system string) error {
 	return RefusalError(r, "entente backfill status")
 }
 
-// SetScanState pauses, resumes or cancels the selected scans. For the job of one system, it is an error if that has ended.
+// SetScanState pauses, resumes or cancels the selected scans. A job is selected by its system, and must not have ended.
 func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStateRequest) (*adminv1.SetScanStateResponse, error) {
 	if err := CheckLimits(req); err != nil {
 		return nil, err
@@ -196,6 +196,10 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	if req.Id == "" && req.Kind == adminv1.Scan_KIND_UNSPECIFIED {
 		return nil, adminrpc.Invalidf("name a kind or an ID")
 	}
+	oneJob := req.Id == "" && slotsOf(req.Kind)[0] == model.JobSlot
+	if oneJob && s.Env.System(req.Name) == nil {
+		return nil, notFound("system", req.Name)
+	}
 	systems, err := s.systemsNamed(req.Name)
 	if err != nil {
 		return nil, err
@@ -204,7 +208,7 @@ func (s *ScanService) SetScanState(ctx context.Context, req *adminv1.SetScanStat
 	if err != nil {
 		return nil, err
 	}
-	if slot := slotsOf(req.Kind)[0]; req.Id != "" || slot != model.JobSlot || len(systems) > 1 {
+	if !oneJob {
 		selected = slices.DeleteFunc(selected, func(one *adminv1.Scan) bool { return !isOpen(one) })
 	} else if len(selected) == 0 {
 		return nil, adminrpc.Errorf(adminrpc.NotFound, adminrpc.CodeNotFound, "the system has no job").WithHint("entente backfill status")

@@ -173,9 +173,6 @@ func newSetJobState(name, short string, state adminv1.Scan_State, nextCommand st
 			if err != nil {
 				return err
 			}
-			if len(resp.Scans) == 0 {
-				return render.Usagef("%s has no running or paused job", req.Name)
-			}
 			job := resp.Scans[0]
 			summary := fmt.Sprintf("the %s of %s is %s", enumName(job.Kind), req.Name, enumName(job.State))
 			return render.Done(c, summary, agent.command(nextCommand, job.System), job)
