@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
@@ -145,7 +146,7 @@ func TestHostileOpsInTheFeed(t *testing.T) {
 				t.Errorf("op %d was stored; error %v", i, err)
 			}
 		}
-		return waits.EachHold(tx, "", nil, func(h waits.Hold) error { reports[h.Code]++; return nil })
+		return waits.EachHold(tx, "", nil, func(h model.Hold) error { reports[h.Code]++; return nil })
 	})
 	if want := map[string]int{"op.forged": 3, "op.foreign_entry": 1}; !maps.Equal(reports, want) { // for acme, globex and strangers
 		t.Errorf("holds %v, want %v", reports, want)

@@ -109,7 +109,7 @@ func TestManyHolds(t *testing.T) {
 		err := a.agent.store.Update(func(tx store.Tx) (err error) {
 			step := txn.New(tx, &model.Config{}, 1000)
 			for i := from; i < from+200 && err == nil; i++ {
-				err = waits.OpenHold(step, waits.Hold{
+				err = waits.OpenHold(step, model.Hold{
 					System: "desk", Record: crdt.RecordID{1, byte(i >> 8), byte(i)}, Field: "title", Code: "system.invalid", Outgoing: i%4 == 0,
 				})
 			}

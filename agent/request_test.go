@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/pacts"
@@ -115,7 +116,7 @@ func TestFieldFiltersIncludeSetElements(t *testing.T) {
 			if _, err := inbox.Put(tx, new(crdt.NewRegister(conflict.Op(), crdt.Position{}))); err != nil {
 				return err
 			}
-			hold := waits.Hold{System: "desk", Record: crdt.RecordID{1}, Field: loser.Op.Key.Field, Code: "value.unmapped"}
+			hold := model.Hold{System: "desk", Record: crdt.RecordID{1}, Field: loser.Op.Key.Field, Code: "value.unmapped"}
 			if err := waits.OpenHold(txn.New(tx, a.agent.engine.Core(), 1), hold); err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -31,7 +32,7 @@ func TestHostileHubPassesOnAFlood(t *testing.T) {
 				}
 				stored += map[bool]string{false: "0", true: "1"}[r.Digest == ops[i].Digest()]
 			}
-			return waits.EachHold(tx, "", nil, func(waits.Hold) error { open++; return nil })
+			return waits.EachHold(tx, "", nil, func(model.Hold) error { open++; return nil })
 		})
 		return stored, open
 	}
@@ -49,7 +50,7 @@ func TestHostileHubPassesOnAFlood(t *testing.T) {
 	}
 	a.wantMetrics(`entente_agent_member_dropping{pact="tickets",site="globex"} 1`, `entente_agent_member_dropping{pact="tickets",site="initech"} 0`)
 	a.stop()
-	if log := s.log.String(); !strings.Contains(log, waits.CodeOpOverLimit) || !strings.Contains(log, "globex") {
+	if log := s.log.String(); !strings.Contains(log, model.CodeOpOverLimit) || !strings.Contains(log, "globex") {
 		t.Errorf("the log does not name globex:\n%s", log)
 	}
 

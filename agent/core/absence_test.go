@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -19,7 +20,7 @@ import (
 const absentAtAcme = "~absent/acme/desk"
 
 // wantHeldKeys fails unless the site has exactly these holds, each given as "key code".
-func (s *site) wantHeldKeys(want ...string) (held []waits.Hold) {
+func (s *site) wantHeldKeys(want ...string) (held []model.Hold) {
 	s.w.t.Helper()
 	s.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, ""); return err })
 	var got []string
@@ -193,7 +194,7 @@ func TestAbsenceHoldEndsWithTheAgentsDelete(t *testing.T) {
 	acme.related["customer"] = missingClient{client}
 	w.must(acme.tables["customer"].Delete(key))
 	w.runSeconds(5)
-	if got := globex.allHolds(); len(got) != 1 || got[0].Code != waits.CodeMissingElsewhere {
+	if got := globex.allHolds(); len(got) != 1 || got[0].Code != model.CodeMissingElsewhere {
 		t.Fatalf("holds = %+v, want one for the missing record", got)
 	}
 	acme.related["customer"] = client
@@ -231,7 +232,7 @@ func TestHeldDeleteEndsWhenAUserDeletesTheRecord(t *testing.T) {
 	w.must(acme.tables["order"].Delete(key))
 	globex.set("order", key, "name", "edited")
 	w.runUntilIdle()
-	if got := globex.allHolds(); len(got) != 1 || got[0].Code != waits.CodeDeletedElsewhere {
+	if got := globex.allHolds(); len(got) != 1 || got[0].Code != model.CodeDeletedElsewhere {
 		t.Fatalf("holds = %+v, want one for the delete", got)
 	}
 	w.must(globex.tables["order"].Delete(key))

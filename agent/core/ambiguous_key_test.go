@@ -6,14 +6,13 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
 func (s *shop) countHolds(code string) int {
-	return len(slices.DeleteFunc(s.allHolds(), func(h waits.Hold) bool { return h.Code != code || h.Quiet }))
+	return len(slices.DeleteFunc(s.allHolds(), func(h model.Hold) bool { return h.Code != code || h.Quiet }))
 }
 
 func TestAmbiguousKeyResolvesNoReference(t *testing.T) {
@@ -30,7 +29,7 @@ func TestAmbiguousKeyResolvesNoReference(t *testing.T) {
 		acme.addOrder("1", acme.addCustomer("ana"), bolt)
 		w.runShuffled()
 		globex.want("order")
-		if at.countHolds(waits.CodeRefWaiting) != 1 {
+		if at.countHolds(model.CodeRefWaiting) != 1 {
 			w.fatalf("seed %d: %s has the holds %+v, want one for the order", seed, at.name, at.allHolds())
 		}
 
@@ -46,7 +45,7 @@ func TestAmbiguousKeyResolvesNoReference(t *testing.T) {
 // heldDuplicate returns the one of keys that is held as a duplicate.
 func (s *shop) heldDuplicate(keys []connectors.Key) connectors.Key {
 	for _, h := range s.allHolds() {
-		if h.Code == waits.CodeDuplicateKey && slices.Contains(keys, h.Key) {
+		if h.Code == model.CodeDuplicateKey && slices.Contains(keys, h.Key) {
 			return h.Key
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
@@ -87,7 +88,7 @@ func TestHostileOpsOfRemovedMember(t *testing.T) {
 			acme.view(func(tx store.Tx) error {
 				stored, err := inbox.Register(tx, r.Op.Key)
 				w.must(err)
-				reports, err := waits.CountAlerting(tx, "desk", waits.CodeOpRetiredKey)
+				reports, err := waits.CountAlerting(tx, "desk", model.CodeOpRetiredKey)
 				if stored.IsZero() != tc.dropped || (reports == 1) != tc.dropped {
 					t.Errorf("stored: %v, reports: %d; want dropped: %v", !stored.IsZero(), reports, tc.dropped)
 				}

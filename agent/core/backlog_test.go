@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -103,10 +104,10 @@ func TestUnreadUnlinkedScansNoSharedRecords(t *testing.T) {
 			counted := &scanCountingTx{Tx: tx}
 			step := txn.New(counted, acme.cfg, acme.clock())
 			for i := range byte(200) {
-				acme.w.must(waits.EnqueueNow(step, "desk", waits.RecordItem(crdt.RecordID{i, 1})))
+				acme.w.must(waits.EnqueueNow(step, "desk", model.RecordItem(crdt.RecordID{i, 1})))
 			}
 			if key != "" {
-				acme.w.must(waits.EnqueueNow(step, "desk", waits.KeyItem(key)))
+				acme.w.must(waits.EnqueueNow(step, "desk", model.KeyItem(key)))
 			}
 			counted.rows = 0
 			found, err := waits.HasUnreadUnlinked(step, "desk")

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -79,7 +80,7 @@ func (solo *soloSite) wantSmallTxRead(ops, wantHolds int) {
 	solo.readUntilDone()
 	solo.store = unlimited
 	solo.view(func(tx store.Tx) error {
-		return waits.EachHold(tx, "desk", nil, func(waits.Hold) error { held++; return nil })
+		return waits.EachHold(tx, "desk", nil, func(model.Hold) error { held++; return nil })
 	})
 	if emitted := solo.unsent() - before; emitted != ops || held != wantHolds {
 		solo.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)

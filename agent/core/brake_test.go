@@ -316,7 +316,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 
 // ackAll acknowledges every hold.
 func (s *site) ackAll() {
-	var all []waits.Hold
+	var all []model.Hold
 	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, ""); return err })
 	for _, h := range all {
 		s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})

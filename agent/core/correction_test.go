@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -158,7 +158,7 @@ func TestCorrectedWorklogNeverCountsTwice(t *testing.T) {
 		globex.wantEntries(b, worklogs, "new fan")
 		rec, _ := globex.sys.Get(b)
 		h := globex.holds()[wholeRecord]
-		if updated, alerts := rec.Children[worklogs][0].Seconds == 7200, h.Code == waits.CodeEntryUpdateUnsupported && !h.Quiet; updated != remove || alerts == remove {
+		if updated, alerts := rec.Children[worklogs][0].Seconds == 7200, h.Code == model.CodeEntryUpdateUnsupported && !h.Quiet; updated != remove || alerts == remove {
 			t.Errorf("with delete %t: worklogs %+v, and the hold %+v", remove, rec.Children[worklogs], h)
 		}
 	}

@@ -187,7 +187,7 @@ func TestAmbiguousDeltaIsRepeated(t *testing.T) {
 			globex.restart()
 			w.runUntilIdle()
 			if class == connectors.ClassInvalid {
-				if h := globex.holds()["stock"]; h.Code != waits.CodeCounterAmbiguous {
+				if h := globex.holds()["stock"]; h.Code != model.CodeCounterAmbiguous {
 					t.Errorf("happened %v: holds %+v", happened, globex.holds())
 				}
 				continue
@@ -297,7 +297,7 @@ func TestNegativeCounterAlertsAndKeepsSyncing(t *testing.T) {
 	w.runUntilIdle()
 	for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 		s.wantStock(key, -1)
-		if h := s.holds()["stock/negative"]; h.Code != waits.CodeCounterNegative || h.Quiet {
+		if h := s.holds()["stock/negative"]; h.Code != model.CodeCounterNegative || h.Quiet {
 			t.Errorf("%s has holds %+v", s.name, s.holds())
 		}
 	}

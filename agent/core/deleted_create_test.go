@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -141,7 +141,7 @@ func TestDeleteWhileTheCreateIsInDoubtKeepsALaterEdit(t *testing.T) {
 	acme.set("part", key, "name", "b")
 	w.runUntilIdle()
 	acme.want("part", "b")
-	acme.wantAlerts(1, waits.CodeDeletedElsewhere, "later edit")
+	acme.wantAlerts(1, model.CodeDeletedElsewhere, "later edit")
 }
 
 // The outbox is not trimmed while the feed is behind, so it still has ops that later edits have replaced.
@@ -248,5 +248,5 @@ func TestDeleteListedDuringAnUpdateIsSentAtOnce(t *testing.T) {
 	globex.listIn("part")
 	w.runSeconds(10)
 	globex.wantNoHolds()
-	acme.wantAlerts(1, waits.CodeDeletedElsewhere, "later edit")
+	acme.wantAlerts(1, model.CodeDeletedElsewhere, "later edit")
 }

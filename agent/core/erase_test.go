@@ -12,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -124,7 +123,7 @@ func TestErasureLeavesOnlyTasks(t *testing.T) {
 	w.runWithPurges()
 	w.wantErased(key, erasure.Task, erasure.Task)
 	for _, s := range w.sites {
-		s.wantHoldCodes(waits.CodeErased)
+		s.wantHoldCodes(model.CodeErased)
 		for _, text := range secrets {
 			if rows := s.rowsWith(text); len(rows) > 0 || len(s.openConflicts()) > 0 {
 				t.Errorf("%s has conflicts, or %q in the rows %q", s.name, text, rows)
@@ -203,7 +202,7 @@ func TestTombstoneOfReadOnlySiteIsDropped(t *testing.T) {
 	}
 	globex.erase(b, false)
 	w.runUntilIdle()
-	acme.wantHoldCodes(waits.CodeOpWithdrawnRight)
+	acme.wantHoldCodes(model.CodeOpWithdrawnRight)
 	if _, linked := acme.linked(a); !linked {
 		t.Error("acme has erased the record")
 	}
@@ -240,7 +239,7 @@ func TestNaturalKeyReachesNoKeptCopy(t *testing.T) {
 	acme.createRecord("ann", "new")
 	w.runWithPurges()
 	globex.wantTitles("old")
-	globex.wantHoldCodes(waits.CodeKeyOutOfScope)
+	globex.wantHoldCodes(model.CodeKeyOutOfScope)
 	globex.step(event.SyncRequested{NowMillis: globex.clock(), System: "desk", Key: b, ShareErased: true})
 	w.runWithPurges()
 	globex.wantTitles("new")
@@ -301,7 +300,7 @@ func TestErasureAtRandom(t *testing.T) {
 					rec, _ := s.sys.Get(local)
 					isCopy := rec.Fields["title"].AsText() == "erased" ||
 						slices.ContainsFunc(rec.History, func(c connectors.Change) bool { return c.Old.AsText() == "erased" })
-					if _, linked := s.linked(local); isCopy && linked || !linked && s.holdOn(local) != waits.CodeErased {
+					if _, linked := s.linked(local); isCopy && linked || !linked && s.holdOn(local) != model.CodeErased {
 						w.fatalf("%s at %s: copy %t, linked %t, hold %q", local, s.name, isCopy, linked, s.holdOn(local))
 					}
 				}

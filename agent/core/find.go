@@ -28,7 +28,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 	if err := intents.Save(t, system, in); err != nil {
 		return err
 	}
-	it := waits.RecordItem(in.Record)
+	it := model.RecordItem(in.Record)
 	if e.Fault != nil && in.IsLookupBeforeCreate() && t.PactOf(system) != nil {
 		return failLookupBeforeCreate(t, e, in)
 	}
@@ -61,7 +61,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		if err := intents.Save(t, system, in); err != nil {
 			return err
 		}
-		return waits.EnqueueNow(t, system, waits.KeyItem(key))
+		return waits.EnqueueNow(t, system, model.KeyItem(key))
 	}
 	if in.CalledMillis > t.Now {
 		return waits.EnqueueSoon(t, system, it) // the clock went back
@@ -91,10 +91,10 @@ func isKeyTaken(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if err != nil || !linked {
 		return false, err
 	}
-	if h, _, err := waits.LoadHold(t, system, id, ""); err != nil || h.Code == waits.CodeReplaced {
+	if h, _, err := waits.LoadHold(t, system, id, ""); err != nil || h.Code == model.CodeReplaced {
 		return false, err
 	}
-	return true, waits.EnqueueNow(t, system, waits.KeyItem(key))
+	return true, waits.EnqueueNow(t, system, model.KeyItem(key))
 }
 
 // failLookupBeforeCreate handles a failed lookup that only checked whether a lost or restored store
@@ -105,7 +105,7 @@ func failLookupBeforeCreate(t *txn.Txn, e event.Found, in *plan.Intent) error {
 	if err := intents.Delete(t, e.System, in); err != nil {
 		return err
 	}
-	it := waits.RecordItem(in.Record)
+	it := model.RecordItem(in.Record)
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return handleWriteRejected(t, event.Written{System: e.System, Fault: e.Fault}, in)
 	}

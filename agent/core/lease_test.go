@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -88,7 +89,7 @@ func TestLostRecoveryKeyDuplicatesNothing(t *testing.T) {
 	if len(globex.sys.Keys()) != 1 || acme.holdOn(a) != "link.unreadable" {
 		t.Fatalf("globex has %d records, hold %q", len(globex.sys.Keys()), acme.holdOn(a))
 	}
-	var held []waits.Hold
+	var held []model.Hold
 	acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 	for _, h := range held {
 		if h.Key == a {

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -78,8 +79,8 @@ func (s *site) wantWrites(kind connectors.WriteKind, want int) {
 const wholeRecord = ""
 
 // holds returns the site's holds by field name, which suffices for tests with one record.
-func (s *site) holds() map[string]waits.Hold {
-	out := map[string]waits.Hold{}
+func (s *site) holds() map[string]model.Hold {
+	out := map[string]model.Hold{}
 	s.view(func(tx store.Tx) error {
 		all, err := waits.ListHolds(tx, "")
 		for _, h := range all {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -113,9 +114,9 @@ func enqueueOffer(t *txn.Txn, o txn.Offer) error {
 	return waits.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
 }
 
-func itemOf(o txn.Offer) waits.Item {
+func itemOf(o txn.Offer) model.Item {
 	if o.Key == "" {
-		return waits.RecordItem(o.Record)
+		return model.RecordItem(o.Record)
 	}
-	return waits.KeyItem(o.Key)
+	return model.KeyItem(o.Key)
 }

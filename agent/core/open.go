@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/table"
 )
 
 // handleOpened adopts the configuration and recovers the work that was in flight.
@@ -126,7 +127,7 @@ func startProcess(t *txn.Txn, e event.Opened) error {
 // recoverCalls requeues the reads and transfers that a system had in flight when the process
 // ended, and marks its writes in flight as ambiguous.
 func recoverCalls(t *txn.Txn, system string) error {
-	for _, name := range []string{system, waits.TransferQueue(system)} {
+	for _, name := range []string{system, table.TransferQueue(system)} {
 		if err := waits.RequeueIssued(t, name); err != nil {
 			return err
 		}

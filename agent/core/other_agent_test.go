@@ -51,9 +51,9 @@ func (w *world) listAgents(current ...*site) {
 // wantOnlyHolds fails unless the agent has n holds, all with the given code and a message that contains text.
 func (s *site) wantOnlyHolds(n int, code, text string) {
 	s.w.t.Helper()
-	var held []waits.Hold
+	var held []model.Hold
 	s.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
-	if len(held) != n || slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code != code || !strings.Contains(h.Message, text) }) {
+	if len(held) != n || slices.ContainsFunc(held, func(h model.Hold) bool { return h.Code != code || !strings.Contains(h.Message, text) }) {
 		s.w.fatalf("agent %s has the holds %+v, want %d with %s", s.cfg.Agent, held, n, code)
 	}
 }

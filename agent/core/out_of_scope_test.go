@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -99,7 +99,7 @@ func TestDuplicateOfHeldKeyIsExplained(t *testing.T) {
 	w.runUntilIdle()
 	globex.addCustomer("anna")
 	w.runUntilIdle()
-	if all := globex.allHolds(); !slices.ContainsFunc(all, func(h waits.Hold) bool {
+	if all := globex.allHolds(); !slices.ContainsFunc(all, func(h model.Hold) bool {
 		return h.Code == "key.duplicate" && strings.Contains(h.Message, "shows another here, because its field name is held")
 	}) {
 		t.Errorf("got the holds %+v", all)

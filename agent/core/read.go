@@ -198,7 +198,7 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
-	it := waits.KeyItem(e.Record.Key)
+	it := model.KeyItem(e.Record.Key)
 	state, err := waits.FinishRead(t, e.System, it)
 	if err != nil || state.Stale {
 		return err
@@ -233,7 +233,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 			return handleObserved(t, event.Observed{NowMillis: e.NowMillis, System: e.System, Record: *rec, ClockAhead: e.ClockAhead})
 		}
 	}
-	it := waits.KeyItem(e.Key)
+	it := model.KeyItem(e.Key)
 	before, err := waits.FinishRead(t, e.System, it)
 	if err != nil || before.Stale {
 		return err
@@ -251,7 +251,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		if err := pipeline.ForgetUnlinked(t, e.System, e.Key); err != nil {
 			return err
 		}
-		for _, code := range []string{waits.CodeRecordInvalid, waits.CodeMatchFailed} {
+		for _, code := range []string{model.CodeRecordInvalid, model.CodeMatchFailed} {
 			if err := waits.CloseHoldWithCode(t, e.System, t.RecordID(e.System, e.Key), code); err != nil {
 				return err
 			}
@@ -261,11 +261,11 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 		}
 	}
 	if e.Oversize {
-		return holdUnread(t, &e, id, linked, waits.CodeRecordOversize,
+		return holdUnread(t, &e, id, linked, model.CodeRecordOversize,
 			"the record's changes are too large to store at once, so it is not synced; shorten its longest texts")
 	}
 	if e.Fault.IsInvalidRecord() {
-		if err := holdUnread(t, &e, id, linked, waits.CodeRecordInvalid, e.Fault.Message); err != nil {
+		if err := holdUnread(t, &e, id, linked, model.CodeRecordInvalid, e.Fault.Message); err != nil {
 			return err
 		}
 		if !linked {
@@ -291,7 +291,7 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 // access is denied. id is zero if the record is not linked. before is the work state of the read.
 func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, before waits.WorkState) error {
 	retry := func(wait time.Duration) error {
-		return waits.BackOffMissing(t, e.System, waits.KeyItem(e.Key), before, wait)
+		return waits.BackOffMissing(t, e.System, model.KeyItem(e.Key), before, wait)
 	}
 	sh, err := t.LoadShadow(e.System, id)
 	if err != nil {
@@ -331,7 +331,7 @@ func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, befo
 		return err
 	}
 	if replaced && e.Fault.Class == connectors.ClassNotFound {
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(key))
+		return waits.EnqueueNow(t, e.System, model.KeyItem(key))
 	}
 	return retry(0)
 }
@@ -344,5 +344,5 @@ func holdUnread(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool, 
 	if h, _, err := waits.LoadHold(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
 		return err // keep that hold and its resolution
 	}
-	return waits.OpenHold(t, waits.Hold{System: e.System, Record: id, Key: e.Key, Code: code, Outgoing: true, Message: message})
+	return waits.OpenHold(t, model.Hold{System: e.System, Record: id, Key: e.Key, Code: code, Outgoing: true, Message: message})
 }

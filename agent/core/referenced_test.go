@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/scan"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
@@ -21,7 +20,7 @@ func newBlockedDelete(t *testing.T) (w *world, acme, globex *shop, customer conn
 	w.runUntilIdle()
 	w.must(acme.tables["customer"].Delete(customer))
 	w.runFor(3 * time.Minute)
-	globex.wantAlerts(1, waits.CodeReferenced, "the order with key ")
+	globex.wantAlerts(1, model.CodeReferenced, "the order with key ")
 	return w, acme, globex, customer
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -46,8 +47,8 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	case in.Kind == connectors.WriteUpdate && in.AppliesDelete() && t.Config.Systems[e.System].OnDelete.Delete: // it was to unblock the delete
 		return lifecycle.RetryDelete(t, e.System, in, e.Fault.Message)
 	case in.AppliesDelete():
-		return waits.OpenHold(t, waits.Hold{
-			System: e.System, Record: in.Record, Key: in.Key, Code: waits.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
+		return waits.OpenHold(t, model.Hold{
+			System: e.System, Record: in.Record, Key: in.Key, Code: model.CodeDeletedElsewhere, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID,
 			Message: "the record was deleted at another site, and this system rejected the binding's on_delete action: " + e.Fault.Message,
 		})
 	case in.IsEntryWrite():
@@ -78,9 +79,9 @@ func holdRefusedField(t *txn.Txn, e event.Written, in *plan.Intent, code string)
 		if _, named := w.Writes[e.Fault.Field]; !alone && (!named || retry && !e.Fault.IsBlocked()) {
 			continue
 		}
-		h := waits.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
+		h := model.Hold{System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message, Version: w.Version.ID}
 		blocked := e.Fault.IsBlocked() && plan.KindOf(p, f).Versioned()
-		return waits.Refuse(t, h, waits.RefusalCause{
+		return waits.Refuse(t, h, model.RefusalCause{
 			Parent: in.Record, Subject: string(h.PactField()), Denied: e.Fault.Class == connectors.ClassDenied, Blocked: blocked, Unverified: !alone && !blocked,
 		})
 	}
@@ -112,7 +113,7 @@ func holdIfUpdateKeepsFailing(t *txn.Txn, e event.Written, in *plan.Intent) erro
 	if retry, err := isRetry(t, e.System, in); err != nil || !retry && in.Attempts < maxFailedUpdates {
 		return err
 	}
-	return holdRefusedField(t, e, in, waits.CodeFailed)
+	return holdRefusedField(t, e, in, model.CodeFailed)
 }
 
 // hintAfterWrite probes the refused writes that resemble the successful write in.
@@ -123,7 +124,7 @@ func hintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
 	var subjects []string
 	if in.Kind == connectors.WriteUpdate {
 		for f := range in.Fields.All() {
-			subjects = append(subjects, string((&waits.Hold{Field: f}).PactField()))
+			subjects = append(subjects, string((&model.Hold{Field: f}).PactField()))
 		}
 	} else if in.Kind != connectors.WriteDelete {
 		subjects = append(subjects, string(in.Collection)) // "" for a create
@@ -149,7 +150,7 @@ func retryAfterChanges(t *txn.Txn) error {
 		if n.Kind != effect.NoticeEdit {
 			continue
 		}
-		if err := waits.HintRefusals(t, n.System, false, string((&waits.Hold{Field: n.Field}).PactField())); err != nil {
+		if err := waits.HintRefusals(t, n.System, false, string((&model.Hold{Field: n.Field}).PactField())); err != nil {
 			return err
 		}
 	}
@@ -169,7 +170,7 @@ func retryAfterListing(t *txn.Txn, e *event.Listed) error {
 
 // retryEverything ends the backoffs of a system and probes its refused writes, after a start or an outage.
 func retryEverything(t *txn.Txn, system string) error {
-	for _, name := range []string{system, waits.TransferQueue(system)} {
+	for _, name := range []string{system, table.TransferQueue(system)} {
 		if err := waits.EndBackoffs(t, name, math.MaxInt); err != nil {
 			return err
 		}

@@ -35,7 +35,7 @@ func (s *site) refuseAll(err connectors.Error) {
 
 func (s *site) acceptAll() { s.refuse(func(*connectors.Write) *connectors.Error { return nil }) }
 
-func (s *site) heldChanges() (all []waits.Hold) {
+func (s *site) heldChanges() (all []model.Hold) {
 	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, "desk"); return err })
 	return all
 }
@@ -151,7 +151,7 @@ func TestRefusedWriteIsRetriedWhenItsCauseMayBeGone(t *testing.T) {
 			w.skip(20 * time.Minute)
 			globex.acceptAll()
 			w.runFor(10 * time.Second)
-			globex.wantHoldCodes(waits.CodeInvalid)
+			globex.wantHoldCodes(model.CodeInvalid)
 			trigger(acme, globex, a, b, other)
 			w.runFor(10 * time.Second)
 			globex.wantField(b, "status", "done")
@@ -201,7 +201,7 @@ func TestRefusedFieldHoldsOnlyItself(t *testing.T) {
 					globex.wantField(b, field, strings.Replace(text, "second", "first", 1))
 				}
 				all := globex.heldChanges()
-				if len(all) != 2 || slices.ContainsFunc(all, func(h waits.Hold) bool { return string(h.Field) != culprit }) {
+				if len(all) != 2 || slices.ContainsFunc(all, func(h model.Hold) bool { return string(h.Field) != culprit }) {
 					t.Errorf("holds %+v", all)
 				}
 			})
@@ -336,7 +336,7 @@ func TestFailingCommentBlocksTheNextOnlyUntilItAlerts(t *testing.T) {
 			t.Errorf("attempt %d came after %d ms", i, gap)
 		}
 	}
-	if h := globex.holds()[""]; h.Code != waits.CodeFailed || !h.IsSkippable() || len(attempts) < 3 || len(attempts) > 10 {
+	if h := globex.holds()[""]; h.Code != model.CodeFailed || !h.IsSkippable() || len(attempts) < 3 || len(attempts) > 10 {
 		t.Errorf("%d attempts, and the hold %+v", len(attempts), h)
 	}
 	globex.wantAlerts(1)
@@ -377,7 +377,7 @@ func TestFailingFieldDoesNotBlockTheOthers(t *testing.T) {
 	w.runFor(time.Minute)
 	globex.wantField(b, "title", "scanner")
 	globex.wantEntries(b, comments, "hello")
-	globex.wantHoldCodes(waits.CodeFailed)
+	globex.wantHoldCodes(model.CodeFailed)
 	globex.acceptAll()
 	w.skip(3 * time.Minute)
 	w.wantEverywhere(a, b, "description", "emoji")
@@ -391,7 +391,7 @@ func TestRefusedWithdrawalIsRetried(t *testing.T) {
 	globex.refuseAll(errDenied)
 	w.must(acme.sys.DeleteEntry(a, comments, secret))
 	w.runFor(30 * time.Second)
-	globex.wantHoldCodes(waits.CodeEntryNotRemoved)
+	globex.wantHoldCodes(model.CodeEntryNotRemoved)
 	globex.acceptAll()
 	w.runFor(30 * time.Second)
 	globex.wantEntries(b, comments, "stays")
@@ -423,7 +423,7 @@ func TestFailingCreateIsHeldAndRetriedSlowly(t *testing.T) {
 		globex.refuse(func(*connectors.Write) *connectors.Error { attempts = append(attempts, w.now); return &errCrashed })
 		second := acme.sys.Create("jane", textFields("title", "emoji", "description", "long", "status", "done"), time.Time{})
 		w.skip(10 * time.Minute)
-		if h := globex.holds()[""]; h.Code != waits.CodeFailed || h.Quiet {
+		if h := globex.holds()[""]; h.Code != model.CodeFailed || h.Quiet {
 			t.Fatalf("%d attempts, and the hold %+v", len(attempts), h)
 		}
 		w.skip(time.Hour)
@@ -459,7 +459,7 @@ func TestFailingFieldDoesNotStopTheCreate(t *testing.T) {
 	w.skip(15 * time.Minute)
 	globex.wantTitles("printer", "second")
 	globex.wantField(globex.counterpart(acme, second), "status", "done")
-	if all := globex.heldChanges(); len(all) != 1 || all[0].Field != "description" || all[0].Code != waits.CodeFailed {
+	if all := globex.heldChanges(); len(all) != 1 || all[0].Field != "description" || all[0].Code != model.CodeFailed {
 		t.Errorf("holds %+v", all)
 	}
 }
@@ -472,7 +472,7 @@ func TestHeldCreateThatArrivesLateIsNotRepeated(t *testing.T) {
 	globex.refuse(func(write *connectors.Write) *connectors.Error { late = *write; return &errCrashed })
 	acme.createTicket("second")
 	w.skip(time.Hour)
-	globex.wantHoldCodes(waits.CodeFailed)
+	globex.wantHoldCodes(model.CodeFailed)
 	globex.acceptAll()
 	_, err := globex.conn.WriteOne(t.Context(), late)
 	w.must(err)

@@ -13,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -265,8 +264,8 @@ func (w *trade) checkHolds() map[string]bool {
 		for _, h := range s.allHolds() {
 			name := s.nameOf(h.System, value.Text(string(h.Key)))
 			switch {
-			case h.Code == waits.CodeConflictMerge && w.owner[name] == nil:
-			case h.Code == waits.CodeCounterAmbiguous && w.lostStore && s == w.shops[0]:
+			case h.Code == model.CodeConflictMerge && w.owner[name] == nil:
+			case h.Code == model.CodeCounterAmbiguous && w.lostStore && s == w.shops[0]:
 			default:
 				w.fatalf("%s holds %s: %+v", s.name, name, h)
 			}

@@ -255,7 +255,7 @@ func (s *shop) want(table string, want ...string) {
 	}
 }
 
-func (s *shop) allHolds() (all []waits.Hold) {
+func (s *shop) allHolds() (all []model.Hold) {
 	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, ""); return err })
 	return all
 }
@@ -264,7 +264,7 @@ func (s *shop) allHolds() (all []waits.Hold) {
 func (s *shop) wantAlerts(n int, code, phrase string) {
 	s.w.t.Helper()
 	all := s.allHolds()
-	if len(all) != n || slices.ContainsFunc(all, func(h waits.Hold) bool { return h.Quiet || h.Code != code || !strings.Contains(h.Message, phrase) }) {
+	if len(all) != n || slices.ContainsFunc(all, func(h model.Hold) bool { return h.Quiet || h.Code != code || !strings.Contains(h.Message, phrase) }) {
 		s.w.fatalf("%s has the holds %+v, want %d of %s with %q", s.name, all, n, code, phrase)
 	}
 }
@@ -348,11 +348,11 @@ func TestCreateWaitsForLinkOnlyTarget(t *testing.T) {
 	w.runUntilIdle()
 	globex.want("order")
 	globex.want("product")
-	globex.wantAlerts(2, waits.CodeRefWaiting, "has no record with the same natural key in system product")
+	globex.wantAlerts(2, model.CodeRefWaiting, "has no record with the same natural key in system product")
 
 	w.must(acme.tables["order"].Delete(withdrawn))
 	w.runUntilIdle()
-	globex.wantAlerts(1, waits.CodeRefWaiting, "field lines")
+	globex.wantAlerts(1, model.CodeRefWaiting, "field lines")
 
 	globex.restart()
 	globex.add("product", "bolt")
@@ -369,7 +369,7 @@ func TestTargetThatIsNotShared(t *testing.T) {
 	incomplete := acme.addOrder("2", lead, "missing")
 	w.runUntilIdle()
 	globex.want("order", "1") // an optional reference follows later
-	if !slices.ContainsFunc(acme.allHolds(), func(h waits.Hold) bool { return h.Key == incomplete && h.Code == waits.CodeRefWaiting && !h.Quiet }) {
+	if !slices.ContainsFunc(acme.allHolds(), func(h model.Hold) bool { return h.Key == incomplete && h.Code == model.CodeRefWaiting && !h.Quiet }) {
 		w.fatalf("holds = %+v, want an alert about the order with a missing product", acme.allHolds())
 	}
 	w.must(acme.tables["order"].Delete(incomplete))
@@ -386,7 +386,7 @@ func TestCycleOfRequiredReferencesIsHeld(t *testing.T) {
 	acme.set("part", a, "parent", string(acme.add("part", "b", "parent", string(a))))
 	w.runUntilIdle()
 	globex.want("part")
-	globex.wantAlerts(2, waits.CodeRefWaiting, "cycle")
+	globex.wantAlerts(2, model.CodeRefWaiting, "cycle")
 	acme.wantNoHolds()
 }
 
@@ -398,7 +398,7 @@ func TestRequiredReferenceWithoutValueAlerts(t *testing.T) {
 	w.now += time.Minute.Milliseconds()
 	w.runUntilIdle()
 	globex.want("part")
-	globex.wantAlerts(1, waits.CodeRefWaiting, "parent has no value")
+	globex.wantAlerts(1, model.CodeRefWaiting, "parent has no value")
 }
 
 func TestDeleteWaitsForReferringRecords(t *testing.T) {
@@ -412,7 +412,7 @@ func TestDeleteWaitsForReferringRecords(t *testing.T) {
 	w.must(acme.tables["customer"].Delete(ana)) // the worst order: the parent's delete arrives first
 	w.runFor(3 * time.Minute)
 	globex.want("order", "1 ana", "2 ana")
-	globex.wantAlerts(1, waits.CodeReferenced, "the order with key ")
+	globex.wantAlerts(1, model.CodeReferenced, "the order with key ")
 
 	w.must(acme.tables["order"].Delete(deleted))
 	acme.set("order", moved, "customer", string(acme.addCustomer("ben")))
@@ -454,7 +454,7 @@ func TestRejectedDeleteIsRetried(t *testing.T) {
 
 	w.must(acme.tables["customer"].Delete(ana))
 	w.runFor(3 * time.Minute)
-	globex.wantAlerts(1, waits.CodeReferenced, "foreign key violation")
+	globex.wantAlerts(1, model.CodeReferenced, "foreign key violation")
 	w.must(globex.tables["product"].Delete(unshared))
 	w.runUntilIdle()
 	globex.want("customer")
@@ -469,7 +469,7 @@ func TestMissingRecordIsNotHeldOnceItIsDeletedElsewhere(t *testing.T) {
 	globex.tables["order"].SetFaults(memory.Fault{Kind: memory.Hidden}) // like a delete that the system does not report
 	globex.step(event.Hinted{NowMillis: w.now, System: "order", Keys: []connectors.Key{globex.records("order")[0].Key}})
 	w.runFor(10 * time.Second)
-	globex.wantAlerts(1, waits.CodeNotFound, "")
+	globex.wantAlerts(1, model.CodeNotFound, "")
 
 	w.must(acme.tables["order"].Delete(order))
 	w.runFor(10 * time.Second)
@@ -479,7 +479,7 @@ func TestMissingRecordIsNotHeldOnceItIsDeletedElsewhere(t *testing.T) {
 	globex.tables["order"].SetFaults() // it was only hidden
 	globex.set("order", globex.records("order")[0].Key, "name", "one")
 	w.runUntilIdle()
-	globex.wantAlerts(1, waits.CodeDeletedElsewhere, "restored")
+	globex.wantAlerts(1, model.CodeDeletedElsewhere, "restored")
 }
 
 // A partner can fill items with references to records that do not exist, or that have another type.
@@ -495,10 +495,10 @@ func TestUnknownTargetsOfItemsAreNotAllStored(t *testing.T) {
 	w.runUntilIdle()
 	w.must(acme.tables["order"].Edit("jane", order, map[string]value.Value{"lines": connectors.Items(lines)}, time.Time{}))
 	w.runUntilIdle()
-	globex.wantAlerts(1, waits.CodeRefUnresolved, "the product ")
+	globex.wantAlerts(1, model.CodeRefUnresolved, "the product ")
 	rows := 0
 	globex.view(func(tx store.Tx) error {
-		return table.PendingRefs.Range("product").Keys(tx, func(table.Key) error { rows++; return nil })
+		return table.Waits.Range("product").Keys(tx, func(table.Key) error { rows++; return nil })
 	})
 	if rows > 2 {
 		t.Errorf("%d rows are stored for one field", rows)
@@ -598,7 +598,7 @@ func TestEditedItemsWaitForTheirTarget(t *testing.T) {
 		w.fatalf("acme alerted about targets that only had to be read: %+v", acme.notices)
 	}
 	globex.want("order", "1 ben")
-	globex.wantAlerts(1, waits.CodeRefUnresolved, "the product ")
+	globex.wantAlerts(1, model.CodeRefUnresolved, "the product ")
 
 	globex.add("product", "bolt")
 	w.runUntilIdle()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -31,8 +32,8 @@ func (s *site) resolveHold(field string, skip bool) effect.CommandResult {
 	return effect.CommandResult{}
 }
 
-func (s *site) holdGroups() (out []waits.RefusalGroup) {
-	s.view(func(tx store.Tx) (err error) { out, err = waits.RefusalGroups(tx); return err })
+func (s *site) holdGroups() (out []waits.HoldGroup) {
+	s.view(func(tx store.Tx) (err error) { out, err = waits.HoldGroups(tx); return err })
 	return out
 }
 
@@ -64,8 +65,9 @@ func TestAckedHoldStays(t *testing.T) {
 	}
 	h := acme.holds()["status"]
 	acme.view(func(tx store.Tx) error {
-		res, ok, err := waits.ResolutionOf(tx, &h)
-		if !ok || res.Skip || res.By != "ana" || res.Reason != "why" || res.AtMillis == 0 {
+		res, err := waits.DecisionOn(tx, &h)
+		ok := res.Resolves(&h)
+		if !ok || res.Kind == model.Skipped || res.By != "ana" || res.Reason != "why" || res.AtMillis == 0 {
 			t.Errorf("%+v %v", res, ok)
 		}
 		return err

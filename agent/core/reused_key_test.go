@@ -3,6 +3,7 @@ package core_test
 import (
 	"testing"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -64,7 +65,7 @@ func TestCreateReceivesLinkedKey(t *testing.T) {
 				if rec, _ := globex.sys.Get(first); rec.Fields["description"].AsText() == "of the second" {
 					t.Error("the lost record was read from the other record's copy")
 				}
-				acme.wantHoldCodes(waits.CodeReplaced)
+				acme.wantHoldCodes(model.CodeReplaced)
 				acme.view(func(tx store.Tx) error {
 					if h, ok, err := waits.GetHold(tx, "desk", lost, ""); err != nil || !ok || h.Quiet {
 						t.Errorf("hold of the lost record = %+v, %v", h, err)

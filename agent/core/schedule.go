@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -170,13 +171,13 @@ func startDueItems(t *txn.Txn, system string) (idle bool, err error) {
 // pickNextItem returns the item to start now, or else the one that is due first, with its due time.
 // If both lanes have a due item, the live one goes first, but only waits.MaxBacklogSkips times in a
 // row.
-func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (waits.Item, int64, bool, error) {
+func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (model.Item, int64, bool, error) {
 	live, liveDue, hasLive, err := waits.NextItem(t, waits.Live, system)
 	if err != nil {
-		return waits.Item{}, 0, false, err
+		return model.Item{}, 0, false, err
 	}
 	backlog, backlogDue, hasBacklog, err := waits.NextItem(t, waits.Backlog, system)
-	if err == nil && hasBacklog && backlog.Kind == waits.ItemRecord {
+	if err == nil && hasBacklog && backlog.Kind == model.ItemRecord {
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
 	liveReady := hasLive && !waits.IsNotYetDue(t, liveDue)
@@ -193,7 +194,7 @@ func pickNextItem(t *txn.Txn, system string, st *waits.SystemState) (waits.Item,
 }
 
 // startWorkItem starts the read or the update of a local record, or the create of a shared one.
-func startWorkItem(t *txn.Txn, system string, it waits.Item) error {
+func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 	state, _, err := waits.LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -201,7 +202,7 @@ func startWorkItem(t *txn.Txn, system string, it waits.Item) error {
 	if state.Cause == waits.CauseParked {
 		return waits.Unpark(t, system, it, state)
 	}
-	if it.Kind == waits.ItemRecord {
+	if it.Kind == model.ItemRecord {
 		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
 		}
@@ -248,7 +249,7 @@ func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key
 	if started, err := pipeline.WriteFromShadow(t, system, id, key); err != nil || started {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.KeyItem(key))
+	return waits.EnqueueNow(t, system, model.KeyItem(key))
 }
 
 // startRemoteRecord syncs a shared record that has no local key yet and is not queued. attempts counts
@@ -258,7 +259,7 @@ func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uin
 	if err := lifecycle.SyncRemoteRecord(t, system, id, attempts, nil); err != nil {
 		return err
 	}
-	if err := refs.WakeIfStalled(t, system, waits.RecordItem(id)); err != nil {
+	if err := refs.WakeIfStalled(t, system, model.RecordItem(id)); err != nil {
 		return err
 	}
 	added := t.Effects()[before:]

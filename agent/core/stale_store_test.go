@@ -47,7 +47,7 @@ func TestStaleStoreCountsNothingTwice(t *testing.T) {
 			}
 			w.runUntilIdle()
 			acme.wantStock(a, 9)
-			var held []waits.Hold
+			var held []model.Hold
 			acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 			for _, h := range held { // an ambiguous number needs an operator
 				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})

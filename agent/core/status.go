@@ -88,7 +88,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	files, err := waits.LoadSystemState(tx, waits.TransferQueue(system))
+	files, err := waits.LoadSystemState(tx, table.TransferQueue(system))
 	if err != nil {
 		return st, err
 	}
@@ -118,7 +118,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 // UnfinishedWork names the work of a system that has begun and not ended: reads and transfers in flight, and records that
 // wait for another attempt. It leaves out what a hold explains, and looks at no more than limit items of each queue.
 func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err error) {
-	files, err := waits.Unfinished(t.Tx, waits.TransferQueue(system), limit)
+	files, err := waits.Unfinished(t.Tx, table.TransferQueue(system), limit)
 	if err != nil {
 		return nil, err
 	}
@@ -149,8 +149,8 @@ func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err e
 }
 
 // recordOfItem returns the name of a queued record, and the ID that its holds have.
-func recordOfItem(t *txn.Txn, system string, it waits.Item) (name string, id crdt.RecordID, err error) {
-	if it.Kind == waits.ItemRecord {
+func recordOfItem(t *txn.Txn, system string, it model.Item) (name string, id crdt.RecordID, err error) {
+	if it.Kind == model.ItemRecord {
 		id = crdt.RecordID([]byte(it.Name))
 		return id.String(), id, nil
 	}
@@ -179,7 +179,7 @@ func WaitingRecords(tx store.Tx, system string, ids []crdt.RecordID, nowMillis i
 	}
 	var queued []crdt.RecordID
 	for _, it := range items {
-		if it.Kind == waits.ItemRecord {
+		if it.Kind == model.ItemRecord {
 			queued = append(queued, crdt.RecordID([]byte(it.Name)))
 		} else if id, linked, err := shadow.ByKey(tx, system, connectors.Key(it.Name)); err != nil {
 			return nil, err
@@ -217,14 +217,14 @@ func hasPendingWork(tx store.Tx, system string, id crdt.RecordID, nowMillis int6
 	if st, err := waits.LoadSystemState(tx, system); err != nil || st.Items == 0 {
 		return false, err
 	}
-	if queued, err := waits.IsWaiting(tx, system, waits.RecordItem(id), nowMillis); err != nil || queued {
+	if queued, err := waits.IsWaiting(tx, system, model.RecordItem(id), nowMillis); err != nil || queued {
 		return queued, err
 	}
 	sh, linked, err := inbox.Shadow(tx, system, id)
 	if err != nil || !linked {
 		return false, err
 	}
-	return waits.IsWaiting(tx, system, waits.KeyItem(sh.Key), nowMillis)
+	return waits.IsWaiting(tx, system, model.KeyItem(sh.Key), nowMillis)
 }
 
 // Query calls fn for a system outside of a step. What fn writes is discarded.

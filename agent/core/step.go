@@ -141,7 +141,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		if err := handleObserved(t, e); err != nil {
 			return err
 		}
-		return refs.WakeIfStalled(t, e.System, waits.KeyItem(e.Record.Key))
+		return refs.WakeIfStalled(t, e.System, model.KeyItem(e.Record.Key))
 	case event.ReadFailed:
 		if err := handleReadFailed(t, e); err != nil {
 			return err
@@ -149,7 +149,7 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 		if err := scan.HandleReadFailed(t, &e); err != nil {
 			return err
 		}
-		return refs.WakeIfStalled(t, e.System, waits.KeyItem(e.Key))
+		return refs.WakeIfStalled(t, e.System, model.KeyItem(e.Key))
 	case event.Written:
 		return handleWritten(t, e)
 	case event.Results:
@@ -237,7 +237,7 @@ func refuseBeforeHandshake(t *txn.Txn, ev event.Event) (refused bool, err error)
 	case event.EraseCommand:
 		p = t.Config.Pacts[e.Record.Pact]
 	case event.ResolveHoldCommand:
-		if h, _, err := waits.LoadHold(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !waits.IsConflict(&h) {
+		if h, _, err := waits.LoadHold(t, e.System, e.Record, e.Field); err != nil || !e.Skip || !h.IsConflict() {
 			return false, err
 		}
 		p = t.PactOf(e.System)
@@ -261,6 +261,9 @@ func handleWoken(t *txn.Txn, e event.Woken) error {
 		if err := scan.AdvanceDue(t, system); err != nil {
 			return err
 		}
+		if err := waits.ForgetRetries(t, system); err != nil {
+			return err
+		}
 	}
 	if err := feed.ProcessArrivedKeys(t); err != nil {
 		return err
@@ -271,9 +274,7 @@ func handleWoken(t *txn.Txn, e event.Woken) error {
 	if err := links.AdvanceRefRewrite(t); err != nil {
 		return err
 	}
-	if err := waits.PruneRetried(t); err != nil {
-		return err
-	}
+
 	more, err := journal.Prune(t.Tx, t.Now-t.Config.JournalRetentionOrDefault().Milliseconds(), t.Config.JournalBytesOrDefault(), maxJournalPrune)
 	if more {
 		t.AddEffect(effect.Wake{AtMillis: t.Now})

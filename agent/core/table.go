@@ -131,8 +131,8 @@ func isBusy(tx store.Tx, system string, sh *shadow.Record, found bool) (bool, er
 		return false, err
 	}
 	held, err := waits.HoldsOfRecord(tx, system, sh.ID)
-	if !found && slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code == waits.CodeNotFound || h.Code == waits.CodeKeyReused }) {
+	if !found && slices.ContainsFunc(held, func(h model.Hold) bool { return h.Code == model.CodeNotFound || h.Code == model.CodeKeyReused }) {
 		return writing, err
 	}
-	return writing || queued || slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Outgoing }), err
+	return writing || queued || slices.ContainsFunc(held, func(h model.Hold) bool { return h.Outgoing }), err
 }

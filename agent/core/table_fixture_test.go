@@ -298,7 +298,7 @@ func (db *database) wantRows(want ...string) {
 	}
 }
 
-func (s *site) allHolds() (all []waits.Hold) {
+func (s *site) allHolds() (all []model.Hold) {
 	s.view(func(tx store.Tx) (err error) { all, err = waits.ListHolds(tx, ""); return err })
 	return all
 }
@@ -328,7 +328,7 @@ func wantSynced(acme, globex *database, rows ...string) {
 func (s *site) choose(choice model.Choice, linkBy ...crdt.Field) {
 	s.w.t.Helper()
 	for _, h := range s.allHolds() {
-		if h.Code != waits.CodeFor(choice) {
+		if h.Code != model.CodeFor(choice) {
 			continue
 		}
 		if r := s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Choice: choice, LinkBy: linkBy}); r.Refusal.Code != "" {

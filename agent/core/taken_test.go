@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -77,7 +77,7 @@ func TestCreateWithValueThatStaysTakenIsHeld(t *testing.T) {
 		before := globex.writes
 		acme.edit(second, "title", fmt.Sprint("title ", i))
 		w.runFor(10 * time.Second)
-		if h := globex.holds()[""]; h.Code != waits.CodeCreateRefused || h.Quiet || globex.writes != before+1 {
+		if h := globex.holds()[""]; h.Code != model.CodeCreateRefused || h.Quiet || globex.writes != before+1 {
 			t.Errorf("%d writes, and the hold %+v", globex.writes-before, h)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -67,7 +68,7 @@ func TestReturningCopySendsNothingTwice(t *testing.T) {
 
 			acme.loseStore()
 			w.runUntilIdle()
-			var held []waits.Hold
+			var held []model.Hold
 			acme.view(func(tx store.Tx) (err error) { held, err = waits.ListHolds(tx, "desk"); return err })
 			for _, h := range held { // an ambiguous number needs an operator
 				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -93,5 +93,5 @@ func TestHostileOpOfFormerWriter(t *testing.T) {
 	for acme.work() {
 	}
 	acme.wantField(a, "title", "printer")
-	acme.wantHoldCodes(waits.CodeOpWithdrawnRight)
+	acme.wantHoldCodes(model.CodeOpWithdrawnRight)
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -38,7 +38,7 @@ func TestTruncatedChildTableIsHeld(t *testing.T) {
 				acme.setAnn("guests", guests(loaded...))
 				w.runUntilIdle()
 				globex.wantGuests("name=a", "name=b")
-				acme.wantHoldCodes(waits.CodeKeyReused)
+				acme.wantHoldCodes(model.CodeKeyReused)
 			}
 
 			want := []string{"name=a"}

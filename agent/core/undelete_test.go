@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -52,7 +51,7 @@ func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantTitles()
 	globex.wantTitles("back again")
-	globex.wantOnlyHolds(1, waits.CodeDeletedElsewhere, "restored")
+	globex.wantOnlyHolds(1, model.CodeDeletedElsewhere, "restored")
 }
 
 // An edit that lost to a delete stays the current version. Once the record is restored, the other site

@@ -7,7 +7,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -108,7 +107,7 @@ func TestAFailedDownloadKeepsItsCause(t *testing.T) {
 	_, err := acme.sys.AddAttachment("jane", a, "log.txt", []byte("log"), false, time.Time{})
 	w.must(err)
 	w.runFor(time.Minute)
-	if h := acme.holds()["uploads"]; h.Code != waits.CodeFileUnavailable || h.IsIntended() || strings.HasSuffix(h.Message, ": ") {
+	if h := acme.holds()["uploads"]; h.Code != model.CodeFileUnavailable || h.IsIntended() || strings.HasSuffix(h.Message, ": ") {
 		t.Errorf("got the hold %+v", h)
 	}
 	acme.sys.SetFaults()

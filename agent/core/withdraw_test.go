@@ -7,7 +7,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -29,7 +28,7 @@ func entryWrites(update, remove bool) func(*connectors.Capabilities) {
 // wantKept fails unless both sites, or else neither, have an alerting hold for content that remains.
 func wantKept(author, receiver *site, want bool) {
 	author.w.t.Helper()
-	for s, code := range map[*site]string{author: waits.CodeEntryKeptElsewhere, receiver: waits.CodeEntryNotRemoved} {
+	for s, code := range map[*site]string{author: model.CodeEntryKeptElsewhere, receiver: model.CodeEntryNotRemoved} {
 		got := false
 		for _, h := range s.holds() {
 			got = got || h.Code == code && !h.Quiet && h.Key != ""
@@ -131,7 +130,7 @@ func TestCopyInRestrictedRecordIsHeldUntilItResumes(t *testing.T) {
 	w.must(globex.sys.SetRestricted(b, true))
 	acme.deleteEntry(a, comments, key)
 	globex.wantEntries(b, comments, "smokes")
-	if h := acme.holds()["~held/globex/desk"]; h.Code != waits.CodeEntryKeptElsewhere {
+	if h := acme.holds()["~held/globex/desk"]; h.Code != model.CodeEntryKeptElsewhere {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	w.must(globex.sys.SetRestricted(b, false))
@@ -269,7 +268,7 @@ func TestRedactionInRestrictedRecordIsReported(t *testing.T) {
 	acme.edit(a, "description", "▇▇▇▇")
 	w.runUntilIdle()
 	globex.wantField(b, "description", "smokes")
-	if h := acme.holds()["~held/acme/desk"]; h.Code != waits.CodeEntryKeptElsewhere {
+	if h := acme.holds()["~held/acme/desk"]; h.Code != model.CodeEntryKeptElsewhere {
 		t.Errorf("holds %+v", acme.holds())
 	}
 }

@@ -584,11 +584,11 @@ func (w *world) runUntilIdle() {
 func (s *site) hasPendingWork() bool {
 	return slices.ContainsFunc(s.systems(), func(system string) bool {
 		var st core.SystemStatus
-		var open []waits.Hold
+		var open []model.Hold
 		s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, system); return err })
 		s.view(func(tx store.Tx) (err error) { open, err = waits.ListHolds(tx, system); return err })
 		// A failed write waits for its first retry in a quiet hold.
-		return st.Intents > 0 || st.Reads > 0 || slices.ContainsFunc(open, func(h waits.Hold) bool { return h.Code == waits.CodeFailed && h.Quiet })
+		return st.Intents > 0 || st.Reads > 0 || slices.ContainsFunc(open, func(h model.Hold) bool { return h.Code == model.CodeFailed && h.Quiet })
 	})
 }
 

@@ -147,7 +147,7 @@ func readBackWithBackoff(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
 		return readBackWrite(t, e, in, 0) // creates and new entries wait before their retry
 	}
-	it := waits.KeyItem(in.Key)
+	it := model.KeyItem(in.Key)
 	state, _, err := waits.LoadWork(t, e.System, it)
 	if err != nil {
 		return err

@@ -11,7 +11,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
@@ -56,7 +55,7 @@ func (l *list) addHolds() {
 			p.Remedy = "Fix the cause, or acknowledge the holds to go without these changes. Everything else keeps syncing."
 			l.add(p)
 			continue
-		case h.Pending > 0 && h.Code == waits.CodeRefWaiting:
+		case h.Pending > 0 && h.Code == model.CodeRefWaiting:
 			p.Severity, p.Count, p.Message = problem.Info, uint32(h.Pending), count(h.Pending, "record")+" waiting for a related record"
 			p.Remedy, p.Command = "Each syncs after the record that it refers to.", nil
 		default:
@@ -65,7 +64,7 @@ func (l *list) addHolds() {
 		if p.Message = "system " + h.System + ": " + p.Message; h.Field != "" && !crdt.Field(h.Field).Reserved() {
 			p.Message += " of field " + h.Field
 		}
-		if h.Code == waits.CodeDenied || h.Code == "system."+string(connectors.ClassDenied) { // a missing permission is not about a value
+		if h.Code == model.CodeDenied || h.Code == "system."+string(connectors.ClassDenied) { // a missing permission is not about a value
 			p.Message, p.Detail = p.Message+": "+p.Detail, ""
 		}
 		l.add(p)
@@ -76,9 +75,9 @@ func (l *list) addHolds() {
 func (l *list) waitOf(h *Holds, s *adminv1.SystemStatus) wait {
 	w := wait{since: h.PendingSince, system: s}
 	switch h.Code {
-	case waits.CodeExisting: // the load is another site's
+	case model.CodeExisting: // the load is another site's
 		w.behind = l.Systems[s.System].Linked
-	case waits.CodeRefWaiting, waits.CodeReferenced, waits.CodeMaybeMoved, waits.CodeDeferred, waits.CodeConflictMerge, waits.CodeInvalid, waits.CodeCreateRefused:
+	case model.CodeRefWaiting, model.CodeReferenced, model.CodeMaybeMoved, model.CodeDeferred, model.CodeConflictMerge, model.CodeInvalid, model.CodeCreateRefused:
 		w.behind = l.loadOf(s.Pact)
 	}
 	return w

@@ -51,7 +51,7 @@ func (s *HistoryService) summarize(ctx context.Context, tx store.Tx, keys []crdt
 	if len(all) == 0 {
 		return nil, nil
 	}
-	return all, waits.EachHold(tx, "", nil, func(h waits.Hold) error {
+	return all, waits.EachHold(tx, "", nil, func(h model.Hold) error {
 		r := cmp.Or(owners[owner{system: h.System, record: h.Record}], owners[owner{system: h.System, key: string(h.Key)}])
 		if r == nil {
 			return nil

@@ -31,7 +31,7 @@ type HoldService struct{ env *Env }
 func NewHoldService(env *Env) *HoldService { return &HoldService{env} }
 
 // describeHold returns the API message for a hold.
-func describeHold(env *Env, tx store.Tx, h *waits.Hold) (*adminv1.Hold, error) {
+func describeHold(env *Env, tx store.Tx, h *model.Hold) (*adminv1.Hold, error) {
 	number, err := waits.LocalNumber(tx, h)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func describeHold(env *Env, tx store.Tx, h *waits.Hold) (*adminv1.Hold, error) {
 		out.Field, out.Element, out.Value = string(h.Subject), h.Value, ""
 	}
 	if h.Rival != "" {
-		if out.RivalNumber, err = waits.LocalNumber(tx, &waits.Hold{System: h.System, Key: h.Rival}); err != nil {
+		if out.RivalNumber, err = waits.LocalNumber(tx, &model.Hold{System: h.System, Key: h.Rival}); err != nil {
 			return nil, err
 		}
 	}
@@ -55,13 +55,14 @@ func describeHold(env *Env, tx store.Tx, h *waits.Hold) (*adminv1.Hold, error) {
 			return nil, err
 		}
 	}
-	r, resolved, err := waits.ResolutionOf(tx, h)
+	r, err := waits.DecisionOn(tx, h)
+	resolved := r.Resolves(h)
 	if err != nil {
 		return nil, err
 	}
 	if resolved {
 		out.Resolution = &adminv1.HoldResolution{Action: adminv1.HoldAction_HOLD_ACTION_ACK, At: Time(r.AtMillis), By: r.By, Reason: r.Reason}
-		if r.Skip {
+		if r.Kind == model.Skipped {
 			out.Resolution.Action = adminv1.HoldAction_HOLD_ACTION_SKIP
 		}
 	}
@@ -69,7 +70,7 @@ func describeHold(env *Env, tx store.Tx, h *waits.Hold) (*adminv1.Hold, error) {
 }
 
 // isOverdue reports whether the quiet hold h has become a problem.
-func isOverdue(env *Env, h *waits.Hold) bool {
+func isOverdue(env *Env, h *model.Hold) bool {
 	return !h.IsIntended() && health.ListsAsOverdue(env.Problems(), h.Cause(), env.Now().Sub(time.UnixMilli(h.SinceMillis)))
 }
 
@@ -101,7 +102,7 @@ func GuardUnshared(ctx context.Context, env *Env, tx store.Tx, holds ...*adminv1
 const maxValueBytes = 200
 
 // addValue sets the element or the received value of a field's hold.
-func addValue(env *Env, tx store.Tx, system *System, h *waits.Hold, out *adminv1.Hold) error {
+func addValue(env *Env, tx store.Tx, system *System, h *model.Hold, out *adminv1.Hold) error {
 	_, isElement := h.Field.ElementOf()
 	field, isField := system.Pact.Field(h.Field)
 	if !isElement && (!isField || h.Outgoing || len(field.Refs()) > 0) {
@@ -121,28 +122,28 @@ func addValue(env *Env, tx store.Tx, system *System, h *waits.Hold, out *adminv1
 	return nil
 }
 
-func holdID(h *waits.Hold) string { return h.Record.String() + "/" + string(h.Field) }
+func holdID(h *model.Hold) string { return h.Record.String() + "/" + string(h.Field) }
 
 // actionsFor returns the actions that have an effect on a hold.
-func actionsFor(h *waits.Hold) (actions []adminv1.HoldAction) {
-	if h.Code != waits.CodeCounterNegative && h.Code != waits.CodeEntryKeptElsewhere && !links.IsAbsence(h.Field) { // these only report a state
-		if !h.IsDropReport() && !waits.IsConflict(h) {
+func actionsFor(h *model.Hold) (actions []adminv1.HoldAction) {
+	if h.Code != model.CodeCounterNegative && h.Code != model.CodeEntryKeptElsewhere && !links.IsAbsence(h.Field) { // these only report a state
+		if !h.IsDropReport() && !h.IsConflict() {
 			actions = append(actions, adminv1.HoldAction_HOLD_ACTION_RETRY)
 		}
 		if h.IsSkippable() {
 			actions = append(actions, adminv1.HoldAction_HOLD_ACTION_SKIP)
 		}
 	}
-	if h.Code == waits.CodeKeyCollision || h.Code == waits.CodeExisting {
+	if h.Code == model.CodeKeyCollision || h.Code == model.CodeExisting {
 		actions = append(actions, adminv1.HoldAction_HOLD_ACTION_CHOOSE)
 	}
 	return append(actions, adminv1.HoldAction_HOLD_ACTION_ACK)
 }
 
 // mayDuplicate reports whether a retry of h may create a second copy of its record.
-func mayDuplicate(h waits.Hold) bool { return h.Code == waits.CodeLinkUnreadable && h.Outgoing }
+func mayDuplicate(h model.Hold) bool { return h.Code == model.CodeLinkUnreadable && h.Outgoing }
 
-func (s *HoldService) fieldType(h *waits.Hold) string {
+func (s *HoldService) fieldType(h *model.Hold) string {
 	if system := s.env.System(h.System); system != nil {
 		if field, ok := system.Pact.Field(h.PactField()); ok {
 			return string(field.Type)
@@ -151,7 +152,7 @@ func (s *HoldService) fieldType(h *waits.Hold) string {
 	return ""
 }
 
-func (s *HoldService) describeAll(tx store.Tx, holds []waits.Hold) (out []*adminv1.Hold, err error) {
+func (s *HoldService) describeAll(tx store.Tx, holds []model.Hold) (out []*adminv1.Hold, err error) {
 	out = make([]*adminv1.Hold, len(holds))
 	for i := range holds {
 		if out[i], err = describeHold(s.env, tx, &holds[i]); err != nil {
@@ -165,7 +166,7 @@ func (s *HoldService) describeAll(tx store.Tx, holds []waits.Hold) (out []*admin
 func (s *HoldService) ListHoldGroups(ctx context.Context, req *adminv1.ListHoldGroupsRequest) (*adminv1.ListHoldGroupsResponse, error) {
 	var all []*adminv1.HoldGroup
 	err := s.env.Store.View(func(tx store.Tx) error {
-		groups, err := waits.RefusalGroups(tx)
+		groups, err := waits.HoldGroups(tx)
 		if err != nil {
 			return err
 		}
@@ -256,7 +257,7 @@ func (s *HoldService) checkRecordExists(ctx context.Context, tx store.Tx, name s
 }
 
 // page returns one page of the holds that match a filter, and the next page's token.
-func (s *HoldService) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.HoldFilter) (holds []waits.Hold, next string, err error) {
+func (s *HoldService) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.HoldFilter) (holds []model.Hold, next string, err error) {
 	size, position, err := adminrpc.ParsePage(req)
 	if err != nil {
 		return nil, "", err
@@ -268,13 +269,13 @@ func (s *HoldService) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv
 	if position != "" {
 		after = []byte(position)
 	}
-	err = waits.EachHold(tx, filter.GetSystem(), after, func(h waits.Hold) error {
+	err = waits.EachHold(tx, filter.GetSystem(), after, func(h model.Hold) error {
 		match, err := s.matches(tx, filter, &h)
 		switch {
 		case err != nil:
 			return err
 		case match && len(holds) == size:
-			next = adminrpc.PageToken(req, string(holds[size-1].Cursor()))
+			next = adminrpc.PageToken(req, string(waits.Cursor(&holds[size-1])))
 			return store.ErrStop
 		case match:
 			holds = append(holds, h)
@@ -286,7 +287,7 @@ func (s *HoldService) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv
 
 // matches compares the record's name with the hold itself, because a held record may
 // not be linked yet.
-func (s *HoldService) matches(tx store.Tx, f *adminv1.HoldFilter, h *waits.Hold) (bool, error) {
+func (s *HoldService) matches(tx store.Tx, f *adminv1.HoldFilter, h *model.Hold) (bool, error) {
 	system, name := s.env.SplitName(f.GetRecord())
 	field := crdt.Field(f.GetField())
 	switch {
@@ -332,7 +333,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	}
 	retry := req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY
 	resp := &adminv1.ResolveHoldsResponse{}
-	holds, err := Read(s.env, func(tx store.Tx) (holds []waits.Hold, err error) {
+	holds, err := Read(s.env, func(tx store.Tx) (holds []model.Hold, err error) {
 		holds, resp.NextPageToken, err = s.page(tx, req, req.Filter)
 		return holds, err
 	})
@@ -342,7 +343,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 	case len(holds) == 0 && req.PageToken == "":
 		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no hold matches; it may have been resolved already").WithHint("entente holds ls")
 	case retry && req.Filter.GetRecord() == "" && len(req.Filter.GetIds()) == 0 && slices.ContainsFunc(holds, mayDuplicate):
-		return nil, adminrpc.Errorf(adminrpc.Refused, waits.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
+		return nil, adminrpc.Errorf(adminrpc.Refused, model.CodeLinkUnreadable, "these records may already exist at the partner, and a retry would duplicate them").
 			WithHint("set the agent up again with entente agent init --recovery-key-file, or use --record to retry each record that you know is new")
 	}
 	resp.Matched = uint32(len(holds))
@@ -377,7 +378,7 @@ func (s *HoldService) ResolveHolds(ctx context.Context, req *adminv1.ResolveHold
 
 // withChoiceFilter validates the choice of a request, and returns one that matches only the holds that offer it.
 func withChoiceFilter(req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsRequest, error) {
-	code := waits.CodeFor(model.Choice(req.Choice))
+	code := model.CodeFor(model.Choice(req.Choice))
 	switch chooses := req.Action == adminv1.HoldAction_HOLD_ACTION_CHOOSE; {
 	case !chooses && req.Choice == "":
 		return req, nil
@@ -394,7 +395,7 @@ func withChoiceFilter(req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsRe
 	return req, nil
 }
 
-func (s *HoldService) resolveAll(ctx context.Context, holds []waits.Hold, req *adminv1.ResolveHoldsRequest) ([]effect.Refusal, error) {
+func (s *HoldService) resolveAll(ctx context.Context, holds []model.Hold, req *adminv1.ResolveHoldsRequest) ([]effect.Refusal, error) {
 	var steps errgroup.Group
 	steps.SetLimit(concurrentSteps)
 	refusals := make([]effect.Refusal, len(holds))
@@ -413,7 +414,7 @@ func (s *HoldService) resolveAll(ctx context.Context, holds []waits.Hold, req *a
 	return refusals, steps.Wait()
 }
 
-func (s *HoldService) resolve(ctx context.Context, h *waits.Hold, req *adminv1.ResolveHoldsRequest) (effect.Refusal, error) {
+func (s *HoldService) resolve(ctx context.Context, h *model.Hold, req *adminv1.ResolveHoldsRequest) (effect.Refusal, error) {
 	if req.Action != adminv1.HoldAction_HOLD_ACTION_RETRY {
 		var linkBy []crdt.Field
 		for _, name := range req.LinkBy {
@@ -438,7 +439,7 @@ func (s *HoldService) resolve(ctx context.Context, h *waits.Hold, req *adminv1.R
 }
 
 // isDeleted reports whether the system confirms that the held record no longer exists.
-func (s *HoldService) isDeleted(ctx context.Context, h *waits.Hold) bool {
+func (s *HoldService) isDeleted(ctx context.Context, h *model.Hold) bool {
 	system := s.env.System(h.System)
 	if system == nil {
 		return true

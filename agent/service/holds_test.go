@@ -21,7 +21,7 @@ import (
 // open opens an outgoing hold whose key and value are name.
 func open(t *testing.T, s *HoldService, name string, nowMillis int64, linked bool) {
 	t.Helper()
-	h := waits.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
+	h := model.Hold{System: "desk", Record: crdt.RecordID{name[0]}, Field: "priority", Key: connectors.Key(name), Code: "value.unmapped", Outgoing: true, Value: name}
 	if err := s.env.Store.Update(func(tx store.Tx) error {
 		if linked {
 			if err := inbox.PutShadow(tx, h.System, &shadow.Record{ID: h.Record, Key: h.Key}); err != nil {

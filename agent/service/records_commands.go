@@ -17,7 +17,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/notes"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -253,7 +252,7 @@ func (s *RecordService) runSync(ctx context.Context, t *ticket, done string) (st
 	if err != nil {
 		return "", err
 	}
-	if slices.ContainsFunc(resp.Holds, func(h *adminv1.Hold) bool { return h.Code == waits.CodeMissingElsewhere }) {
+	if slices.ContainsFunc(resp.Holds, func(h *adminv1.Hold) bool { return h.Code == model.CodeMissingElsewhere }) {
 		return fmt.Sprintf("This ticket is not synced, because its copy in %s was deleted, moved or hidden. "+
 			"To continue in another one, write /unlink, and then /link with its number.", t.partner()), nil
 	}

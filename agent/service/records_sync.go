@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/driver/notes"
@@ -232,7 +233,7 @@ func (s *RecordService) setProgress(tx store.Tx, system *System, key connectors.
 }
 
 func (s *RecordService) addHoldsAndCopies(tx store.Tx, system *System, key connectors.Key, resp *adminv1.SyncRecordResponse) error {
-	err := waits.EachHold(tx, system.Name, nil, func(h waits.Hold) error {
+	err := waits.EachHold(tx, system.Name, nil, func(h model.Hold) error {
 		if h.Key != key || h.Quiet && !h.Outgoing {
 			return nil
 		}

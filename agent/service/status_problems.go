@@ -97,7 +97,7 @@ func (s *SystemState) facts(t *txn.Txn, status *adminv1.SystemStatus, outbox uin
 // takes a scan of all holds, whose result is therefore reused.
 type holdSummary struct {
 	mu      sync.Mutex
-	groups  []waits.RefusalGroup
+	groups  []waits.HoldGroup
 	expires time.Time
 }
 
@@ -114,10 +114,10 @@ func (h *holdSummary) summarize(tx store.Tx) (all []health.Holds, err error) {
 	began := time.Now()
 	outdated := !began.Before(h.expires)
 	for cause := range alerting {
-		outdated = outdated || !slices.ContainsFunc(h.groups, func(g waits.RefusalGroup) bool { return g.Cause == cause })
+		outdated = outdated || !slices.ContainsFunc(h.groups, func(g waits.HoldGroup) bool { return g.Cause == cause })
 	}
 	if outdated {
-		if h.groups, err = waits.RefusalGroups(tx); err != nil {
+		if h.groups, err = waits.HoldGroups(tx); err != nil {
 			return nil, err
 		}
 		h.expires = began.Add(scanFraction * time.Since(began))

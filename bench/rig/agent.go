@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
 	"github.com/entente-sync/entente/agent/config"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/keys/keyringtest"
@@ -299,7 +299,7 @@ func (a *Agent) checkIdle() error {
 		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.PendingReads, s.PendingWrites, s.LastFailure)
 	}
 	// A write that has failed repeatedly waits for its retry in a quiet hold, which the status does not count.
-	failed, err := a.running.Admin().Holds(context.Background(), &adminv1.HoldFilter{Code: waits.CodeFailed})
+	failed, err := a.running.Admin().Holds(context.Background(), &adminv1.HoldFilter{Code: model.CodeFailed})
 	if err == nil && len(failed) > 0 {
 		err = fmt.Errorf("%d failed writes wait for their retry", len(failed))
 	}

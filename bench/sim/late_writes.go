@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -48,7 +48,7 @@ func (f *finalState) isLateDuplicate(sys *system, rec *connectors.Record) bool {
 // holdsOnlyCopy reports whether h is on the duplicate that a late create made, after a user deleted
 // the other copy. The agent must neither share nor delete the duplicate: the user may have meant to
 // keep it.
-func (f *finalState) holdsOnlyCopy(sys *system, h *waits.Hold) bool {
+func (f *finalState) holdsOnlyCopy(sys *system, h *model.Hold) bool {
 	held, _ := sys.mem.Get(h.Key)
 	return h.Code == "write.duplicate" && held.Correlation != "" && slices.ContainsFunc(f.deletedByUsers(sys), func(p place) bool {
 		other, _ := sys.mem.Get(p.key)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -28,7 +29,7 @@ type finalState struct {
 	deleted   map[crdt.RecordID]bool
 	links     map[*system]map[crdt.RecordID]connectors.Key // including deleted records
 	ids       map[place]crdt.RecordID
-	holds     map[*system]map[sharedField]waits.Hold
+	holds     map[*system]map[sharedField]model.Hold
 }
 
 type sharedField struct {
@@ -40,7 +41,7 @@ type sharedField struct {
 func (w *world) readFinalState() *finalState {
 	f := &finalState{
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
-		links: map[*system]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*system]map[sharedField]waits.Hold{},
+		links: map[*system]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*system]map[sharedField]model.Hold{},
 	}
 	stored, err := statetest.Registers(w.hub.machine)
 	if err != nil {
@@ -175,7 +176,7 @@ func (f *finalState) checkLinks(sys *system) {
 			return err
 		}
 		for _, key := range sys.mem.Keys() {
-			if slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Key == key && f.holdsOnlyCopy(sys, &h) }) {
+			if slices.ContainsFunc(held, func(h model.Hold) bool { return h.Key == key && f.holdsOnlyCopy(sys, &h) }) {
 				continue
 			}
 			if err := link(key, false); err != nil {
@@ -205,7 +206,7 @@ func (f *finalState) deletedByUsers(sys *system) []place {
 
 // checkHolds fills f.holds, and fails on a hold that the scenario does not justify.
 func (f *finalState) checkHolds(sys *system) {
-	f.holds[sys] = map[sharedField]waits.Hold{}
+	f.holds[sys] = map[sharedField]model.Hold{}
 	sys.agent.view(func(tx store.Tx) error {
 		held, err := waits.ListHolds(tx, sys.name)
 		if err != nil {
@@ -456,7 +457,7 @@ func (f *finalState) checkDurability() {
 }
 
 // missingElsewhere reports whether the system that a hold names has no copy of the record.
-func (f *finalState) missingElsewhere(h *waits.Hold) bool {
+func (f *finalState) missingElsewhere(h *model.Hold) bool {
 	site, name, _ := h.Field.AbsenceOf()
 	return slices.ContainsFunc(f.systems, func(sys *system) bool {
 		key, linked := f.links[sys][h.Record]

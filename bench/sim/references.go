@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/bench/sim/scenario"
@@ -59,7 +59,7 @@ func (f *finalState) parentOf(id crdt.RecordID) (parent crdt.RecordID) {
 
 // isDanglingRef reports whether a hold on the parent field is justified: the record or its parent
 // was deleted in some system, possibly before it was shared.
-func (f *finalState) isDanglingRef(sys *system, h *waits.Hold) bool {
+func (f *finalState) isDanglingRef(sys *system, h *model.Hold) bool {
 	if h.Field != "parent" {
 		return false
 	}

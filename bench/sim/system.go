@@ -255,7 +255,7 @@ func (sys *system) records() (all []connectors.Record) {
 func (sys *system) hasHold(id crdt.RecordID, code string) (held bool) {
 	sys.agent.view(func(tx store.Tx) error {
 		all, err := waits.ListHolds(tx, sys.name)
-		held = slices.ContainsFunc(all, func(h waits.Hold) bool { return h.Record == id && h.Code == code })
+		held = slices.ContainsFunc(all, func(h model.Hold) bool { return h.Record == id && h.Code == code })
 		return err
 	})
 	return held

@@ -92,9 +92,9 @@ func trackFileContents(t *txn.Txn, rc *record.Context, l *collectionCtx) (map[st
 // names its content by the hash.
 func replacedProblem(original bool) *model.Problem {
 	if original {
-		return &model.Problem{Code: waits.CodeFileReplaced, Message: "the file's content changed after it was shared; the other sites keep the old content"}
+		return &model.Problem{Code: model.CodeFileReplaced, Message: "the file's content changed after it was shared; the other sites keep the old content"}
 	}
-	return &model.Problem{Code: waits.CodeEntryCopyChanged, Message: "the content of the copy of another system's file changed; the change is not synced", Keep: true}
+	return &model.Problem{Code: model.CodeEntryCopyChanged, Message: "the content of the copy of another system's file changed; the change is not synced", Keep: true}
 }
 
 // copyFileSums copies the stored sums to the new key of a moved record, as far as the step's budget
@@ -125,22 +125,22 @@ func requestFileSum(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c
 	}
 	child := t.EntryID(rc.System, rc.Shadow.Key, rule.Collection(), c.Key)
 	if c.Bytes > rule.BytesMax() {
-		return true, holdEntry(t, rc, rule, child, waits.CodeFileSize, "the file is not sent, because it exceeds the binding's size limit", rule.ChoosesBytesMax())
+		return true, holdEntry(t, rc, rule, child, model.CodeFileSize, "the file is not sent, because it exceeds the binding's size limit", rule.ChoosesBytesMax())
 	}
-	if h, held, err := waits.LoadHold(t, rc.System, child, rule.Field()); err != nil || held && h.Code == waits.CodeFileSize {
+	if h, held, err := waits.LoadHold(t, rc.System, child, rule.Field()); err != nil || held && h.Code == model.CodeFileSize {
 		return true, err
 	}
-	return true, enqueueTransfer(t, rc.System, waits.ReadFileItem(rc.Shadow.Key, c.Key))
+	return true, enqueueTransfer(t, rc.System, model.ReadFileItem(rc.Shadow.Key, c.Key))
 }
 
 // enqueueTransfer enqueues a transfer unless it is queued already.
-func enqueueTransfer(t *txn.Txn, system string, it waits.Item) error {
-	_, queued, err := waits.LoadWork(t, waits.TransferQueue(system), it)
+func enqueueTransfer(t *txn.Txn, system string, it model.Item) error {
+	_, queued, err := waits.LoadWork(t, table.TransferQueue(system), it)
 	if err != nil || queued {
 		return err
 	}
 	t.SpendRow()
-	return waits.EnqueueNow(t, waits.TransferQueue(system), it)
+	return waits.EnqueueNow(t, table.TransferQueue(system), it)
 }
 
 // ensureFileFetched reports whether the content of an entry is ready to be written. If not, it
@@ -150,8 +150,8 @@ func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule
 		return true, nil
 	}
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
-		return false, waits.OpenHold(t, waits.Hold{
-			System: rc.System, Record: e.child, Key: rc.Shadow.Key, Code: waits.CodeFileSize, Version: e.version, Quiet: rule.ChoosesBytesMax(),
+		return false, waits.OpenHold(t, model.Hold{
+			System: rc.System, Record: e.child, Key: rc.Shadow.Key, Code: model.CodeFileSize, Version: e.version, Quiet: rule.ChoosesBytesMax(),
 			Message: "the file is not copied, because it exceeds the binding's size limit",
 		})
 	}
@@ -165,7 +165,7 @@ func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule
 	if err != nil || fetched {
 		return fetched, err
 	}
-	return false, enqueueTransfer(t, rc.System, waits.FetchFileItem(rc.Shadow.ID, e.child))
+	return false, enqueueTransfer(t, rc.System, model.FetchFileItem(rc.Shadow.ID, e.child))
 }
 
 // ClearFetchedFile drops the marker for the content of a write, which was written or must be
@@ -194,7 +194,7 @@ func ruleOf(t *txn.Txn, system string, collection connectors.Collection) model.C
 
 // ScheduleTransfers starts the due transfers of a system.
 func ScheduleTransfers(t *txn.Txn, system string) error {
-	rule, queueName := attachmentRule(t, system), waits.TransferQueue(system)
+	rule, queueName := attachmentRule(t, system), table.TransferQueue(system)
 	if st, err := waits.LoadSystemState(t.Tx, queueName); err != nil || st.Items == 0 || t.PactOf(system) == nil {
 		return err
 	}
@@ -222,8 +222,8 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 	return nil
 }
 
-func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it waits.Item) error {
-	queueName := waits.TransferQueue(system)
+func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) error {
+	queueName := table.TransferQueue(system)
 	state, _, err := waits.LoadWork(t, queueName, it)
 	if err != nil {
 		return err
@@ -243,24 +243,24 @@ func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it wait
 }
 
 // closeTransferHold closes the hold of a failed transfer, which has succeeded now or is no longer needed.
-func closeTransferHold(t *txn.Txn, system string, it waits.Item) error {
-	if it.Kind != waits.ItemReadFile {
-		return waits.CloseHoldWithCode(t, system, crdt.RecordID([]byte(it.Name[16:])), waits.CodeFileUnavailable)
+func closeTransferHold(t *txn.Txn, system string, it model.Item) error {
+	if it.Kind != model.ItemReadFile {
+		return waits.CloseHoldWithCode(t, system, crdt.RecordID([]byte(it.Name[16:])), model.CodeFileUnavailable)
 	}
 	name := table.Key(it.Name)
 	held, err := waits.HoldsOfRecord(t.Tx, system, t.EntryID(system, connectors.Key(name.Text(0)), connectors.Attachments, name.Text(1)))
-	if err != nil || len(held) == 0 || held[0].Code != waits.CodeFileUnavailable {
+	if err != nil || len(held) == 0 || held[0].Code != model.CodeFileUnavailable {
 		return err
 	}
 	return waits.CloseHold(t, system, held[0].Record, held[0].Field)
 }
 
 // transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
-func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it waits.Item) (effect.Effect, error) {
+func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) (effect.Effect, error) {
 	if rule == nil {
 		return nil, nil
 	}
-	if it.Kind == waits.ItemReadFile {
+	if it.Kind == model.ItemReadFile {
 		name := table.Key(it.Name)
 		key := connectors.Key(name.Text(0))
 		id, linked, err := t.RecordByKey(system, key)
@@ -288,7 +288,7 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 	if t.PactOf(e.System) == nil {
 		return nil
 	}
-	it, queueName := waits.ReadFileItem(e.Key, e.Attachment), waits.TransferQueue(e.System)
+	it, queueName := model.ReadFileItem(e.Key, e.Attachment), table.TransferQueue(e.System)
 	state, err := waits.FinishRead(t, queueName, it)
 	if err != nil {
 		return err
@@ -309,17 +309,17 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 		if err := row.Put(t.Tx, file); err != nil {
 			return err
 		}
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(e.Key))
+		return waits.EnqueueNow(t, e.System, model.KeyItem(e.Key))
 	}
 	if rule == nil || e.Fault.Class == connectors.ClassNotFound { // the file was deleted meanwhile
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(e.Key))
+		return waits.EnqueueNow(t, e.System, model.KeyItem(e.Key))
 	}
-	h := waits.Hold{
+	h := model.Hold{
 		System: e.System, Record: t.EntryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
-		Code: waits.CodeFileUnavailable, Message: "the file cannot be downloaded from this system: " + e.Fault.Message, Outgoing: true, Quiet: true,
+		Code: model.CodeFileUnavailable, Message: "the file cannot be downloaded from this system: " + e.Fault.Message, Outgoing: true, Quiet: true,
 	}
 	if e.Fault.Class == connectors.ClassInvalid && e.Fault.Status == 0 {
-		h.Code, h.Message, h.Quiet = waits.CodeFileSize, e.Fault.Message, rule.ChoosesBytesMax()
+		h.Code, h.Message, h.Quiet = model.CodeFileSize, e.Fault.Message, rule.ChoosesBytesMax()
 		return waits.OpenHold(t, h)
 	}
 	if err := waits.OpenHold(t, h); err != nil {
@@ -334,7 +334,7 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 		return nil
 	}
 	child := e.Entry.Record
-	it, queueName := waits.FetchFileItem(e.Parent, child), waits.TransferQueue(e.System)
+	it, queueName := model.FetchFileItem(e.Parent, child), table.TransferQueue(e.System)
 	state, err := waits.FinishRead(t, queueName, it)
 	if err != nil {
 		return err
@@ -353,10 +353,10 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 		if err := closeTransferHold(t, e.System, it); err != nil {
 			return err
 		}
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(sh.Key))
+		return waits.EnqueueNow(t, e.System, model.KeyItem(sh.Key))
 	}
 	if state.Attempts == 0 { // a comment may be waiting for this file
-		if err := waits.EnqueueNow(t, e.System, waits.KeyItem(sh.Key)); err != nil {
+		if err := waits.EnqueueNow(t, e.System, model.KeyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -364,8 +364,8 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 	if err != nil {
 		return err
 	}
-	if err := waits.OpenHold(t, waits.Hold{
-		System: e.System, Record: child, Key: sh.Key, Code: waits.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
+	if err := waits.OpenHold(t, model.Hold{
+		System: e.System, Record: child, Key: sh.Key, Code: model.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
 	}); err != nil {
 		return err
 	}
@@ -463,7 +463,7 @@ func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent c
 		return at, false, err
 	}
 	switch h.Code { // the record is deleted or hidden, although its shadow does not show that yet
-	case waits.CodeNotFound, waits.CodeDenied, waits.CodeDeletedHere, waits.CodeMaybeMoved, model.BrakeDeleteOut.Code():
+	case model.CodeNotFound, model.CodeDenied, model.CodeDeletedHere, model.CodeMaybeMoved, model.BrakeDeleteOut.Code():
 		return at, false, nil
 	}
 	return AttachmentLocation{

@@ -45,7 +45,7 @@ func brakeOutgoingEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRul
 	if h, _, err := waits.LoadHold(t, rc.System, child, rule.Field()); err != nil || h.Code == model.BrakeChangeOut.Code() {
 		return true, err // already held; use no budget, so that later entries are reached
 	}
-	return waits.ApplyBrake(t, model.BrakeChangeOut, waits.Hold{
+	return waits.ApplyBrake(t, model.BrakeChangeOut, model.Hold{
 		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key, Outgoing: true,
 		Message: "the entry is not sent, because local changes exceeded the brake's hourly limit",
 	})
@@ -62,7 +62,7 @@ func brakeIncomingEntry(t *txn.Txn, rc *record.Context, e *entry, kind connector
 			return false, err
 		}
 	}
-	return waits.ApplyBrake(t, model.BrakeChangeIn, waits.Hold{
+	return waits.ApplyBrake(t, model.BrakeChangeIn, model.Hold{
 		System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version,
 		Message: "the entry is not written, because incoming changes exceeded the brake's hourly limit",
 	})
@@ -116,7 +116,8 @@ func moveHold(t *txn.Txn, rc *record.Context, f crdt.Field, from, to crdt.Record
 	if err != nil || !held || h.Key == rc.Rec.Key || t.BudgetExhausted() {
 		return err
 	}
-	resolution, resolved, err := waits.ResolutionOf(t.Tx, &h)
+	resolution, err := waits.DecisionOn(t.Tx, &h)
+	resolved := resolution.Resolves(&h)
 	if err != nil {
 		return err
 	}
@@ -125,7 +126,7 @@ func moveHold(t *txn.Txn, rc *record.Context, f crdt.Field, from, to crdt.Record
 			return err
 		}
 		if resolved {
-			if err := waits.ResolveHold(t, rc.System, to, f, resolution); err != nil {
+			if err := waits.Decide(t, rc.System, to, resolution); err != nil {
 				return err
 			}
 		}

@@ -89,7 +89,7 @@ func Capture(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 		}
 		for i := range l.observed {
 			if t.BudgetExhausted() {
-				return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key)) // continue in another transaction
+				return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key)) // continue in another transaction
 			}
 			l.position = i
 			if err := captureEntry(t, rc, l, in, &l.observed[i]); err != nil {
@@ -139,7 +139,7 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Int
 		return err
 	}
 	if rc.Origin.IsUndecided(t, l.rule.Collection(), c) {
-		return waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0)
+		return waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 	}
 	sends, problem := l.sends(c)
 	if !sends && problem == nil {
@@ -149,12 +149,12 @@ func captureEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Int
 		if caughtUp, err := t.FeedCaughtUp(rc.Pact.Name); err != nil {
 			return err
 		} else if !caughtUp {
-			return waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+			return waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 		}
 		if waiting, err := inbox.CountKeyWaits(t.Tx, rc.Pact.Name); err != nil {
 			return err
 		} else if waiting.Entries > 0 { // it may be the copy of an entry that cannot be opened yet
-			return waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0)
+			return waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 		}
 	}
 	if problem == nil {
@@ -359,7 +359,7 @@ func entryValue(rc *record.Context, site crdt.Site, field *pact.Field, c *connec
 
 // holdEntry holds one local entry. Other entries keep syncing.
 func holdEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
-	return waits.OpenHold(t, waits.Hold{
+	return waits.OpenHold(t, model.Hold{
 		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,
 	})

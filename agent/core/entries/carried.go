@@ -25,8 +25,8 @@ func isFromUnsharedRecord(t *txn.Txn, rc *record.Context, c *connectors.Entry) (
 // holdCarriedEntry holds an entry of an unshared record until an operator releases it, and reports whether
 // it is held. Only a person knows whether that record was the partner's duplicate or another customer's.
 func holdCarriedEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) (bool, error) {
-	h := waits.Hold{
-		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key, Code: waits.CodeEntryFromUnshared, Outgoing: true,
+	h := model.Hold{
+		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key, Code: model.CodeEntryFromUnshared, Outgoing: true,
 		Message: "entry " + c.Key + " is not sent, because it came with the merge of " + string(c.MergedFrom) + ", which is not shared in this pact",
 	}
 	if released, err := waits.UsePass(t, waits.PassKindLink, &h); err != nil || released {

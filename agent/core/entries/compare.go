@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -137,7 +138,7 @@ func (c *comparison) addUncopied(e *entry) error {
 		d.Reason = verified.OneWay
 	} else if !c.rc.Sys.Capabilities.Collections[rule.Collection()].Add {
 		d.Reason = verified.Unsupported
-	} else if queued, err := c.isTransferring(waits.FetchFileItem(c.rc.Shadow.ID, e.child)); err != nil {
+	} else if queued, err := c.isTransferring(model.FetchFileItem(c.rc.Shadow.ID, e.child)); err != nil {
 		return err
 	} else if queued {
 		d.Reason = verified.Writing
@@ -145,8 +146,8 @@ func (c *comparison) addUncopied(e *entry) error {
 	return c.add(e.child, d)
 }
 
-func (c *comparison) isTransferring(it waits.Item) (bool, error) {
-	_, queued, err := waits.LoadWork(c.t, waits.TransferQueue(c.rc.System), it)
+func (c *comparison) isTransferring(it model.Item) (bool, error) {
+	_, queued, err := waits.LoadWork(c.t, table.TransferQueue(c.rc.System), it)
 	return queued, err
 }
 
@@ -162,7 +163,7 @@ func (c *comparison) addAbsent(e *entry, link *shadow.EntryLink) error {
 	case !link.Gone && (hidden || link.Key == "" || !c.rc.Sys.Capabilities.Collections[collection].Complete):
 		d.Reason, d.Message = verified.Unread, hiddenEntries
 	case !original:
-		d.Reason, d.Code, d.Message = verified.Held, waits.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced"
+		d.Reason, d.Code, d.Message = verified.Held, model.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced"
 	}
 	return c.add(e.child, d)
 }
@@ -190,7 +191,7 @@ func (c *comparison) compareOriginal(e *entry, link *shadow.EntryLink, local *co
 }
 
 func (c *comparison) addProblem(child crdt.RecordID, d verified.Difference, problem *model.Problem) error {
-	d, err := waits.ExplainHold(c.t.Tx, d, &waits.Hold{
+	d, err := waits.ExplainHold(c.t.Tx, d, &model.Hold{
 		System: c.rc.System, Record: child, Field: c.l.rule.Field(), Code: problem.Code, Message: problem.Message, Outgoing: true, Quiet: problem.Keep,
 	})
 	if err != nil {
@@ -214,7 +215,7 @@ func (c *comparison) compareCopy(e *entry, link *shadow.EntryLink, local *connec
 	case e.deleted, !exposes && entryMatches(c.rc, link.Collection, local, &input):
 		return nil
 	case !unchanged:
-		d.Reason, d.Code, d.Message = verified.Held, waits.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced"
+		d.Reason, d.Code, d.Message = verified.Held, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced"
 	case link.SharedDigest != model.Digest(e.content) && link.SharedDigest != digestMissingImages:
 		if !c.l.rule.Receives() {
 			d.Reason = verified.OneWay
@@ -259,7 +260,7 @@ func (c *comparison) compareUnpaired(local *connectors.Entry) error {
 	if field, ok := rc.Pact.Field(l.rule.Field()); !sends || !ok || !field.MayWrite(t.Config.Site) {
 		return nil
 	}
-	if queued, err := c.isTransferring(waits.ReadFileItem(rc.Shadow.Key, local.Key)); err != nil {
+	if queued, err := c.isTransferring(model.ReadFileItem(rc.Shadow.Key, local.Key)); err != nil {
 		return err
 	} else if queued {
 		d.Reason = verified.Sending

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -45,7 +46,7 @@ func (e *entry) copyText() string {
 // mayUpdateCopy reports whether the agent can edit the copy of e, as far as it knows.
 func mayUpdateCopy(t *txn.Txn, rc *record.Context, collection connectors.Collection, e *entry) (bool, error) {
 	h, _, err := waits.LoadHold(t, rc.System, e.child, "")
-	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != waits.CodeFailed && h.Version == e.version
+	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
 	return rc.Sys.Capabilities.Collections[collection].Update && !refused, err
 }
 

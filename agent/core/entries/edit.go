@@ -44,8 +44,8 @@ func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Int
 		if err != nil {
 			return err
 		}
-		withdrawalHeld := h.Code == waits.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code() // and perhaps undone since
-		unchanged = !rebuilding && !withdrawalHeld && h.Code != waits.CodeFileReplaced && l.excludes(c) == (link.SharedDigest == digestWithdrawn)
+		withdrawalHeld := h.Code == model.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code() // and perhaps undone since
+		unchanged = !rebuilding && !withdrawalHeld && h.Code != model.CodeFileReplaced && l.excludes(c) == (link.SharedDigest == digestWithdrawn)
 	}
 	if unchanged || in != nil && in.Child == link.Child {
 		return nil // unchanged, or left to the confirmation of its open write
@@ -72,7 +72,7 @@ func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Int
 	}
 	if h, _, err := waits.LoadHold(t, rc.System, link.Child, ""); err != nil {
 		return err
-	} else if e.deleted && h.Code == waits.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
+	} else if e.deleted && h.Code == model.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
 		link.ObservedDigest, link.SharedDigest = observed, digestWithdrawn // an operator overwrote it, as the hold asks
 		return putEntryLink(t, rc, link)
 	}
@@ -88,7 +88,7 @@ func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Int
 		if late, err := undoLateEntryUpdate(t, rc, l.rule.Field(), c, link); err != nil || late {
 			return err
 		}
-		return holdEntry(t, rc, l.rule, link.Child, waits.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
+		return holdEntry(t, rc, l.rule, link.Child, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
 	}
 	if link.SharedDigest == "" || entryMatches(rc, link.Collection, c, &input) {
 		link.SharedDigest = model.Digest(e.content)
@@ -269,7 +269,7 @@ func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in 
 	}
 	for i := range missing {
 		if t.BudgetExhausted() && len(missing)-i > maxEmptiedByUser { // the next step must not take the rest for a user's deletes
-			return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+			return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 		}
 		var err error
 		if link := &missing[i]; slices.Contains(rc.Rec.Redacted[collection], link.Key) {
@@ -298,7 +298,7 @@ func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 		readStart = min(readStart, rc.ReadStartMillis)
 	}
 	if confirmAt := link.MissingMillis + wait.Milliseconds(); readStart < confirmAt {
-		return waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), confirmAt)
+		return waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), confirmAt)
 	}
 	return captureRemovedEntry(t, rc, l, link, why)
 }
@@ -328,7 +328,7 @@ func captureRemovedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link 
 		}
 		return waits.CloseHold(t, rc.System, link.Child, "")
 	default:
-		err = holdEntry(t, rc, l.rule, link.Child, waits.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced", true)
+		err = holdEntry(t, rc, l.rule, link.Child, model.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced", true)
 	}
 	if err != nil {
 		return err

@@ -375,7 +375,7 @@ func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *conne
 
 // HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
 // collection of the local record h.Key, which is linked to parent.
-func HeldEntry(tx store.Tx, cfg *model.Config, h *waits.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
+func HeldEntry(tx store.Tx, cfg *model.Config, h *model.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
 	t := txn.New(tx, cfg, 0)
 	if _, err := t.LoadIdentity(); err != nil {
 		return -1, err
@@ -432,7 +432,7 @@ func HoldIfUnreadable(t *txn.Txn, p *pact.Pact, content *crdt.Register) error {
 			return err
 		}
 		if isUnreadable(code) {
-			err = waits.OpenHold(t, waits.Hold{System: system, Record: key.Record, Code: code, Message: message, Version: content.Op.ID()})
+			err = waits.OpenHold(t, model.Hold{System: system, Record: key.Record, Code: code, Message: message, Version: content.Op.ID()})
 		} else if isUnreadable(old.Code) && !old.Outgoing {
 			err = waits.CloseHold(t, system, key.Record, "")
 		}

@@ -207,5 +207,5 @@ func relinkFullText(t *txn.Txn, rc *record.Context, e *entry) (bool, error) {
 	if err := putEntryLink(t, rc, &shadow.EntryLink{Collection: connectors.Attachments, Key: key, Child: e.child, CreatedHere: true}); err != nil {
 		return false, err
 	}
-	return true, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -47,7 +48,7 @@ func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionR
 		if opened, err := reconcileEntry(t, rc, rule, file, nil); err != nil || opened {
 			return opened, err
 		}
-		download, queued, err := waits.LoadWork(t, waits.TransferQueue(rc.System), waits.FetchFileItem(rc.Shadow.ID, file.child))
+		download, queued, err := waits.LoadWork(t, table.TransferQueue(rc.System), model.FetchFileItem(rc.Shadow.ID, file.child))
 		if err != nil {
 			return false, err
 		}

@@ -99,7 +99,7 @@ func holdPossibleCopy(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan
 		input := entryInputOf(l.rule, e.shownBy(c))
 		return c.Correlation == t.Correlation(rc.Pact, e.child) || e.site != t.Config.Site && !e.deleted && entryMatches(rc, collection, c, &input)
 	}
-	return waits.HoldUnrecognized(t, waits.Hold{
+	return waits.HoldUnrecognized(t, model.Hold{
 		System: rc.System, Record: child, Field: l.rule.Field(), Key: rc.Shadow.Key,
 		Message: "the agent's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not shared",
 	}, mayHaveAdded(in) || slices.ContainsFunc(rc.Unconfirmed, mayHaveAdded) || slices.ContainsFunc(known, repeats))
@@ -153,8 +153,8 @@ func undoLateEntryUpdate(t *txn.Txn, rc *record.Context, field crdt.Field, c *co
 
 // HoldDuplicate opens the hold of a duplicate record or entry. subject names it for the operator.
 func HoldDuplicate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, subject, reason string) error {
-	return waits.OpenHold(t, waits.Hold{
-		System: system, Record: id, Key: key, Code: waits.CodeDuplicate,
+	return waits.OpenHold(t, model.Hold{
+		System: system, Record: id, Key: key, Code: model.CodeDuplicate,
 		Message: "a write that had timed out took effect after its retry and left a duplicate " + subject +
 			", which is not synced; delete it by hand (" + reason + ")",
 	})

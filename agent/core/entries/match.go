@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -160,7 +161,7 @@ func unsentEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (unsent map
 func mayBeUnreadLocalFile(t *txn.Txn, rc *record.Context, e *entry) (bool, error) {
 	for i := range rc.Rec.Attachments() {
 		if c := &rc.Rec.Attachments()[i]; e.site == t.Config.Site && sanitizeFileName(c.Name) == e.text("name") {
-			if _, listed, err := waits.LoadWork(t, waits.TransferQueue(rc.System), waits.ReadFileItem(rc.Shadow.Key, c.Key)); err != nil || listed {
+			if _, listed, err := waits.LoadWork(t, table.TransferQueue(rc.System), model.ReadFileItem(rc.Shadow.Key, c.Key)); err != nil || listed {
 				return listed, err
 			}
 		}

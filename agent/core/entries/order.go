@@ -41,12 +41,12 @@ func retryEarlierComments(t *txn.Txn, rc *record.Context, rule model.CollectionR
 }
 
 // holdsEarlierComment reports whether the refusal h is that of a comment before e, which is still to be written.
-func holdsEarlierComment(t *txn.Txn, rc *record.Context, rule model.CollectionRule, h *waits.Hold, e *entry) (bool, error) {
+func holdsEarlierComment(t *txn.Txn, rc *record.Context, rule model.CollectionRule, h *model.Hold, e *entry) (bool, error) {
 	earlier, ok, err := loadEntry(t, rc, rule, h.Record)
 	if err != nil {
 		return false, err
 	}
-	if !ok || earlier.deleted || earlier.atMillis >= e.atMillis || h.Code == waits.CodeEntryNotRemoved {
+	if !ok || earlier.deleted || earlier.atMillis >= e.atMillis || h.Code == model.CodeEntryNotRemoved {
 		return false, nil
 	}
 	skipped, err := waits.IsSkipped(t.Tx, h)
@@ -54,10 +54,10 @@ func holdsEarlierComment(t *txn.Txn, rc *record.Context, rule model.CollectionRu
 }
 
 // retryIfOlder retries a refused comment unless it was attempted since a time, and reports whether a retry will follow.
-func retryIfOlder(t *txn.Txn, rc *record.Context, h waits.Hold, atMillis int64) (bool, error) {
+func retryIfOlder(t *txn.Txn, rc *record.Context, h model.Hold, atMillis int64) (bool, error) {
 	attempted, deadline := h.Refusal.LastMillis, t.Now
 	for _, in := range rc.Unconfirmed { // the hold of an ambiguous write opens later, and the write may still take effect
-		if in.Child == h.Record && h.Code == waits.CodeFailed {
+		if in.Child == h.Record && h.Code == model.CodeFailed {
 			attempted, deadline = in.SinceMillis, intents.AmbiguityDeadline(t, rc.System, in)
 		}
 	}
@@ -65,7 +65,7 @@ func retryIfOlder(t *txn.Txn, rc *record.Context, h waits.Hold, atMillis int64) 
 	case attempted >= atMillis, atMillis > t.Now: // a time in the future would repeat this without end
 		return false, nil
 	case deadline > t.Now:
-		return true, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), deadline)
+		return true, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), deadline)
 	}
 	h.Refusal.RetryMillis = 0
 	return waits.Release(t, h)

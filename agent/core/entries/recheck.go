@@ -1,17 +1,19 @@
 package entries
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 const (
@@ -37,10 +39,7 @@ func Recheck(t *txn.Txn, system string) error {
 	if err != nil {
 		return err
 	}
-	state, err := table.Rechecks.At(system).Load(t.Tx)
-	if err != nil {
-		return err
-	}
+	state := cmp.Or(st.Recheck, new(agentv1.Recheck))
 	since := t.Now - state.LastMillis
 	if 0 <= since && since < recheckPaceMillis || int(st.InFlight) >= t.Config.Capacity(system) {
 		return nil
@@ -59,13 +58,13 @@ func Recheck(t *txn.Txn, system string) error {
 		return err
 	}
 	state.LastMillis = t.Now
-	return table.Rechecks.At(system).Put(t.Tx, state)
+	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.Recheck = state })
 }
 
 // recheckLinked queues up to n of the records after a key, and returns where to continue. It waits for
 // its last read, so that it builds no backlog in a system that is paused or out of quota.
 func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (string, error) {
-	last, queued, err := waits.LoadWork(t, system, waits.KeyItem(after))
+	last, queued, err := waits.LoadWork(t, system, model.KeyItem(after))
 	if err != nil || queued && last.Cause == waits.CauseSweep && last.Attempts == 0 {
 		return string(after), err
 	}
@@ -96,7 +95,7 @@ func recheckLinked(t *txn.Txn, system string, after connectors.Key, n int) (stri
 // recheckRecord queues a read of a record that came from this system, has a shared original, or has content
 // that a user should remove, or of any linked record that may have an unlisted entry. It reports whether it did.
 func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	if _, queued, err := waits.LoadWork(t, system, waits.KeyItem(key)); err != nil || queued {
+	if _, queued, err := waits.LoadWork(t, system, model.KeyItem(key)); err != nil || queued {
 		return false, err
 	}
 	id, _, err := t.RecordByKey(system, key)
@@ -111,7 +110,7 @@ func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 		return false, err
 	}
 	if keepsText || t.Config.Systems[system].Capabilities.UnlistedNewEntries || t.RecordID(system, key) == id {
-		return true, waits.EnqueueItem(t, system, waits.KeyItem(key), t.Now, false, waits.CauseSweep)
+		return true, waits.EnqueueItem(t, system, model.KeyItem(key), t.Now, false, waits.CauseSweep)
 	}
 	for _, rule := range t.Config.Systems[system].Binding.Collections() {
 		entryLinks, err := shadow.EntryLinks(t.Tx, system, id, rule.Collection())
@@ -124,8 +123,8 @@ func recheckRecord(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 			if err != nil {
 				return false, err
 			}
-			if !link.Gone && (link.CreatedHere || h.Code == waits.CodeEntryNotRemoved) {
-				return true, waits.EnqueueItem(t, system, waits.KeyItem(key), t.Now, false, waits.CauseSweep)
+			if !link.Gone && (link.CreatedHere || h.Code == model.CodeEntryNotRemoved) {
+				return true, waits.EnqueueItem(t, system, model.KeyItem(key), t.Now, false, waits.CauseSweep)
 			}
 		}
 	}
@@ -137,15 +136,9 @@ func recheckSoon(t *txn.Txn, rc *record.Context) error {
 	if !rc.Sys.Capabilities.UnlistedEntryChanges {
 		return nil
 	}
-	state, err := table.Rechecks.At(rc.System).Load(t.Tx)
-	if err != nil {
-		return err
-	}
-	key := string(rc.Rec.Key)
-	if slices.Index(state.Recent, key) == 0 {
-		return nil
-	}
-	others := slices.DeleteFunc(state.Recent, func(other string) bool { return other == key })
-	state.Recent = append([]string{key}, others[:min(len(others), maxRecent-1)]...)
-	return table.Rechecks.At(rc.System).Put(t.Tx, state)
+	return waits.UpdateSystemState(t, rc.System, func(st *waits.SystemState) {
+		st.Recheck = cmp.Or(st.Recheck, new(agentv1.Recheck))
+		others := slices.DeleteFunc(st.Recheck.Recent, func(other string) bool { return other == string(rc.Rec.Key) })
+		st.Recheck.Recent = append([]string{string(rc.Rec.Key)}, others[:min(len(others), maxRecent-1)]...)
+	})
 }

@@ -117,7 +117,7 @@ func RelinkEntries(t *txn.Txn, rc *record.Context, discard bool) (more bool, err
 	if err != nil || !more {
 		return false, err
 	}
-	return true, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 }
 
 // MoveCollections calls RelinkEntries for a record under a new key, and then moves its file hashes
@@ -132,7 +132,7 @@ func MoveCollections(t *txn.Txn, rc *record.Context) (more bool, err error) {
 	if err := moveEntryHolds(t, rc); err != nil || !t.BudgetExhausted() {
 		return false, err
 	}
-	return true, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 }
 
 // relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or

@@ -104,7 +104,7 @@ func removeWithdrawn(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 		return false, err
 	}
 	held = held && old.Version == e.version
-	if held && old.Code == waits.CodeEntryNotRemoved && !old.Refusal.Due {
+	if held && old.Code == model.CodeEntryNotRemoved && !old.Refusal.Due {
 		return false, holdCopy(t, rc, rule, e, c, old)
 	}
 	var version crdt.OpID // zero if the obstacle may go away without an operator
@@ -129,9 +129,9 @@ func removeWithdrawn(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 			return startEntryWrite(t, rc, e, writes[0])
 		}
 	}
-	h := waits.Hold{
+	h := model.Hold{
 		System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: version,
-		Code: waits.CodeEntryNotRemoved, Message: notRemovedMessage(exposed, e.atMillis, reason),
+		Code: model.CodeEntryNotRemoved, Message: notRemovedMessage(exposed, e.atMillis, reason),
 	}
 	if held && !version.IsZero() && !old.Refusal.Due {
 		h.Refusal = old.Refusal // a refused removal is retried
@@ -140,7 +140,7 @@ func removeWithdrawn(t *txn.Txn, rc *record.Context, rule model.CollectionRule, 
 }
 
 // holdCopy opens the hold h for the copy c, which may be nil, and reports it to the author.
-func holdCopy(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, c *connectors.Entry, h waits.Hold) error {
+func holdCopy(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, c *connectors.Entry, h model.Hold) error {
 	if h.Subject = rule.Field(); c != nil {
 		h.Value = c.Name
 	}
@@ -216,8 +216,8 @@ func ReceiveCopyReport(t *txn.Txn, system string, sh *shadow.Record, key crdt.Ke
 	link.Collection = cmp.Or(link.Collection, "entry") // the link was lost with a store
 	val, _ := txn.ReadableValue(t, t.PactOf(system), &content)
 	site, remote, _ := key.Field.HeldOf()
-	return waits.OpenHold(t, waits.Hold{
-		System: system, Record: key.Record, Field: key.Field, Subject: collectionField(t.PactOf(system), key), Key: sh.Key, Code: waits.CodeEntryKeptElsewhere, Version: r.Op.ID(),
+	return waits.OpenHold(t, model.Hold{
+		System: system, Record: key.Record, Field: key.Field, Subject: collectionField(t.PactOf(system), key), Key: sh.Key, Code: model.CodeEntryKeptElsewhere, Version: r.Op.ID(),
 		Message: fmt.Sprintf("%s was withdrawn or edited here, but its copy at %s (system %s) still has the old content; ask that site to remove it",
 			describeEntry(&link, decodeEntry(key.Record, &content, val).atMillis), site, remote),
 	})

@@ -86,7 +86,7 @@ func emitWithdrawal(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, 
 		return false, err
 	}
 	if link.Gone && link.Collection == connectors.Comments && len(rc.Rec.Attachments()) > 0 { // its files follow
-		if err := waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key)); err != nil {
+		if err := waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key)); err != nil {
 			return false, err
 		}
 	}
@@ -104,7 +104,7 @@ func holdWithdrawal(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, 
 				return true, err
 			}
 		}
-		return true, holdEntry(t, rc, l.rule, e.child, waits.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
+		return true, holdEntry(t, rc, l.rule, e.child, model.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
 			" was deleted or is no longer sent, but the pact does not allow withdrawing it; ask the other sites to delete their copies", false)
 	}
 	h, held, err := waits.LoadHold(t, rc.System, e.child, l.rule.Field())
@@ -118,7 +118,7 @@ func holdWithdrawal(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, 
 	if why == causeAllMissing || why >= causeMissing && h.Code == model.BrakeRestored.Code() {
 		brake = model.BrakeRestored // only an operator can release this hold
 	}
-	stopped, err := waits.ApplyBrake(t, brake, waits.Hold{
+	stopped, err := waits.ApplyBrake(t, brake, model.Hold{
 		System: rc.System, Record: e.child, Field: l.rule.Field(), Key: rc.Shadow.Key, Outgoing: true, Version: e.version,
 		Message: "the delete is not sent, because too many entries or records were deleted here at once",
 	})

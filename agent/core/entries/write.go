@@ -24,7 +24,7 @@ import (
 // starts at most one write.
 func Reconcile(t *txn.Txn, rc *record.Context) error {
 	if t.BudgetExhausted() { // entries that capture has not reached would look missing
-		return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	for _, rule := range rc.Sys.Binding.Collections() {
 		if !rc.Sys.Capabilities.Collections[rule.Collection()].Add {
@@ -43,7 +43,7 @@ func Reconcile(t *txn.Txn, rc *record.Context) error {
 				return err
 			}
 			if t.BudgetExhausted() { // continue in another transaction
-				return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+				return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 	if exposed := exposingCopies(t, rule, e, copies); len(exposed) > 0 {
 		return removeWithdrawn(t, rc, rule, e, exposed, localCopy{link, c})
 	}
-	if err := waits.CloseHoldWithCode(t, rc.System, e.child, waits.CodeEntryNotRemoved); err != nil {
+	if err := waits.CloseHoldWithCode(t, rc.System, e.child, model.CodeEntryNotRemoved); err != nil {
 		return false, err
 	}
 	if err := reportCopy(t, rc, rule, e, false); err != nil {
@@ -81,7 +81,7 @@ func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e
 		return false, waits.CloseHold(t, rc.System, e.child, "")
 	}
 	if linked && c == nil {
-		return false, waits.CloseHoldWithCode(t, rc.System, e.child, waits.CodeFailed) // it took effect late
+		return false, waits.CloseHoldWithCode(t, rc.System, e.child, model.CodeFailed) // it took effect late
 	}
 	if linked && link.SharedDigest == model.Digest(e.content) { // likewise, or the author has undone a held edit
 		return false, waits.CloseHold(t, rc.System, e.child, "")
@@ -150,7 +150,7 @@ func copyEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *ent
 		if at, err := intents.TakeoverDeadline(t, rc.System, rc.ChildKey(rule.Field(), e.child, pact.FieldEntry)); err != nil {
 			return false, err
 		} else if at != 0 {
-			return false, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), at)
+			return false, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), at)
 		}
 		w.Correlation = t.Correlation(rc.Pact, e.child)
 	}
@@ -195,18 +195,19 @@ func holdUnwritableEntry(t *txn.Txn, rc *record.Context, e *entry, w *connectors
 	if h, held, err := waits.LoadHold(t, rc.System, e.child, ""); err != nil {
 		return false, err
 	} else if held && h.Version == e.version && !(e.correction && isDeniedUpdate(&h)) {
-		return waits.BlocksVersion(t, &h, e.version)
+		skipped, err := waits.IsSkipped(t.Tx, &h)
+		return h.Blocks(e.version, skipped), err
 	}
-	h := waits.Hold{System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version}
+	h := model.Hold{System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version}
 	c := rc.Sys.Capabilities.Collections[w.Collection]
 	switch {
 	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
-		h.Code, h.Message = waits.CodeEntryUpdateUnsupported, "the original of entry "+w.Entry.Key+" in "+string(w.Collection)+
+		h.Code, h.Message = model.CodeEntryUpdateUnsupported, "the original of entry "+w.Entry.Key+" in "+string(w.Collection)+
 			" changed, but this system can neither update nor delete it; correct it by hand, and acknowledge this hold"
 	case e.internal() && !c.Internal:
-		h.Code, h.Message = waits.CodeEntryInternal, "the entry is not copied, because it is internal and this system has no internal entries"
+		h.Code, h.Message = model.CodeEntryInternal, "the entry is not copied, because it is internal and this system has no internal entries"
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
-		h.Code, h.Message = waits.CodeTooComplex, "the entry's text cannot be converted to this system's format; ask its author to simplify it"
+		h.Code, h.Message = model.CodeTooComplex, "the entry's text cannot be converted to this system's format; ask its author to simplify it"
 	default:
 		return false, nil
 	}
@@ -214,7 +215,7 @@ func holdUnwritableEntry(t *txn.Txn, rc *record.Context, e *entry, w *connectors
 }
 
 // isDeniedUpdate reports whether h only records that the account may not edit a copy; see HoldRejectedEntry.
-func isDeniedUpdate(h *waits.Hold) bool {
+func isDeniedUpdate(h *model.Hold) bool {
 	return h.Code == rejectedPrefix+string(connectors.ClassDenied) && h.Quiet && h.Refusal.AlertMillis == 0
 }
 
@@ -346,7 +347,7 @@ func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Int
 	case key == "" && in.State == plan.IntentInDoubt && keepsFailing(rc, in):
 		return holdFailedAdd(t, rc, in)
 	case key == "" && wait > 0:
-		return in, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), intents.NextCheckTime(t, wait))
+		return in, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), intents.NextCheckTime(t, wait))
 	case key == "" && in.State == plan.IntentInDoubt:
 		rc.Unconfirmed = append(rc.Unconfirmed, in)
 		return nil, intents.Abandon(t, rc.System, in) // Reconcile adds it again
@@ -376,7 +377,7 @@ func holdIfPublished(t *txn.Txn, rc *record.Context, in *plan.Intent, c *connect
 	if !in.Entry.Internal || c.Internal || i < 0 {
 		return nil
 	}
-	return holdEntry(t, rc, rules[i], in.Child, waits.CodeEntryCopyChanged, "the agent added entry "+c.Key+" as internal, but the system made it public; "+
+	return holdEntry(t, rc, rules[i], in.Child, model.CodeEntryCopyChanged, "the agent added entry "+c.Key+" as internal, but the system made it public; "+
 		"make it internal, and check the system's rules and the permissions of the agent's account", false)
 }
 
@@ -392,16 +393,16 @@ func keepsFailing(rc *record.Context, in *plan.Intent) bool {
 // and is not sent again before its deadline. It returns the intent if that stays open.
 func holdFailedAdd(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.Intent, error) {
 	if at := in.SinceMillis + model.MinAmbiguousWait.Milliseconds(); t.Now < at {
-		return in, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), at)
+		return in, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), at)
 	}
 	rc.Unconfirmed = append(rc.Unconfirmed, in)
 	if err := intents.Abandon(t, rc.System, in); err != nil {
 		return nil, err
 	}
-	return nil, waits.Refuse(t, waits.Hold{
-		System: rc.System, Record: in.Child, Key: in.Key, Code: waits.CodeFailed, Version: in.EntryVersion,
+	return nil, waits.Refuse(t, model.Hold{
+		System: rc.System, Record: in.Child, Key: in.Key, Code: model.CodeFailed, Version: in.EntryVersion,
 		Message: "the system failed to store an entry in " + string(in.Collection) + ", with a server error or no response; it is retried",
-	}, waits.RefusalCause{Parent: in.Record, Subject: string(in.Collection), NotBeforeMillis: intents.AmbiguityDeadline(t, rc.System, in)})
+	}, model.RefusalCause{Parent: in.Record, Subject: string(in.Collection), NotBeforeMillis: intents.AmbiguityDeadline(t, rc.System, in)})
 }
 
 // HoldRejectedEntry holds an entry write that the system rejected, until its retry.
@@ -425,13 +426,13 @@ func HoldRejectedEntry(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if err != nil {
 		return err
 	}
-	h := waits.Hold{System: e.System, Record: in.Child, Key: in.Key, Code: rejectedPrefix + string(e.Fault.Class), Message: e.Fault.Message, Version: in.EntryVersion}
-	cause := waits.RefusalCause{Parent: in.Record, Subject: string(in.Collection), Denied: e.Fault.Class == connectors.ClassDenied}
+	h := model.Hold{System: e.System, Record: in.Child, Key: in.Key, Code: rejectedPrefix + string(e.Fault.Class), Message: e.Fault.Message, Version: in.EntryVersion}
+	cause := model.RefusalCause{Parent: in.Record, Subject: string(in.Collection), Denied: e.Fault.Class == connectors.ClassDenied}
 	switch same := held && old.Version == h.Version; {
-	case same && old.Code == waits.CodeEntryNotRemoved: // a retry
+	case same && old.Code == model.CodeEntryNotRemoved: // a retry
 		h, cause.Urgent = old, true
 	case same && in.Kind != connectors.WriteAddEntry && !old.Refusal.Due && strings.HasPrefix(old.Code, rejectedPrefix): // only removeWithdrawn tries a second write
-		h.Code, h.Message = waits.CodeEntryNotRemoved, notRemovedMessage([]localCopy{{link: link}}, model.Millis(in.Entry.At), refusedReason+e.Fault.Message)
+		h.Code, h.Message = model.CodeEntryNotRemoved, notRemovedMessage([]localCopy{{link: link}}, model.Millis(in.Entry.At), refusedReason+e.Fault.Message)
 		cause.Urgent = true
 	default:
 		// The read decides what follows a removal, and adds a correction to a comment that the account may not edit.

@@ -7,9 +7,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -23,10 +22,11 @@ const (
 
 // WakeIfDue requests a call of Advance, if a pact has an erasure that is not finished.
 func WakeIfDue(t *txn.Txn, name crdt.Pact) error {
-	return table.DueErasures.Range(string(name)).Keys(t.Tx, func(table.Key) error {
+	due, err := wait.OfPact(name, wait.ErasureDue).IsAwaited(t.Tx)
+	if due {
 		t.AddEffect(effect.Wake{AtMillis: t.Now})
-		return store.ErrStop
-	})
+	}
+	return err
 }
 
 // Advance continues the due erasures of a pact whose feed is f.
@@ -35,19 +35,15 @@ func Advance(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 		return nil
 	}
 	for started := false; ; started = true {
-		var next table.Key
-		err := table.DueErasures.Range(string(name)).Keys(t.Tx, func(k table.Key) error {
-			next = k
-			return store.ErrStop
-		})
-		if err != nil || next == nil {
+		next, err := wait.OfPact(name, wait.ErasureDue).First(t.Tx, 1)
+		if err != nil || len(next) == 0 {
 			return err
 		}
-		if due := int64(next.Number(1)); due > t.Now || started && t.BudgetExhausted() {
+		if due := int64(next[0].Order); due > t.Now || started && t.BudgetExhausted() {
 			t.AddEffect(effect.Wake{AtMillis: max(due, t.Now)})
 			return nil
 		}
-		e, err := load(t.Tx, crdt.Key{Pact: name, Type: crdt.Type(next.Text(2)), Record: next.ID(3)})
+		e, err := load(t.Tx, next[0].Register(name))
 		if err != nil {
 			return err
 		}
@@ -76,7 +72,7 @@ func (e *erasure) advance(t *txn.Txn) error {
 		return e.save(t.Tx, t.Now+min(max(idle/4, minHubWait), maxHubWait).Milliseconds())
 	}
 	if !e.Purged {
-		if err := table.DuePurges.At(keyParts(e.key)...).Put(t.Tx, nil); err != nil {
+		if err := e.purgeRow().Put(t.Tx, nil); err != nil {
 			return err
 		}
 	}

@@ -50,7 +50,7 @@ func hashOf(c *localCopy) (id crdt.RecordID) {
 	return id
 }
 
-func itemOf(c *localCopy) waits.Item { return waits.KeyItem(connectors.Key(c.Key)) }
+func itemOf(c *localCopy) model.Item { return model.KeyItem(connectors.Key(c.Key)) }
 
 func (e *erasure) copiesIn(system string) []*localCopy {
 	return slices.DeleteFunc(slices.Clone(e.Copies), func(c *localCopy) bool { return c.System != system })
@@ -119,9 +119,9 @@ func (e *erasure) setState(t *txn.Txn, c *localCopy, s State) error {
 	return e.saveChange(t)
 }
 
-func (e *erasure) holdOf(c *localCopy, message string) waits.Hold {
-	return waits.Hold{
-		System: c.System, Record: hashOf(c), Key: connectors.Key(c.Key), Number: c.Number, Code: waits.CodeErased, Version: e.first().Op.ID(),
+func (e *erasure) holdOf(c *localCopy, message string) model.Hold {
+	return model.Hold{
+		System: c.System, Record: hashOf(c), Key: connectors.Key(c.Key), Number: c.Number, Code: model.CodeErased, Version: e.first().Op.ID(),
 		Message: "site " + string(e.first().Op.Author.Site) + " erased this record, " + message,
 	}
 }
@@ -188,7 +188,7 @@ func HandleRead(t *txn.Txn, rc *record.Context) (bool, error) {
 	case rc.Rec.Deleted && !e.isArchived(t, rc, c):
 		return true, e.markDeleted(t, c, key)
 	case stateOf(c) == Deleted && cmp.Or(rc.ReadStartMillis, t.Now) <= staleUntil:
-		return true, waits.EnqueueAt(t, rc.System, waits.KeyItem(key), staleUntil+1)
+		return true, waits.EnqueueAt(t, rc.System, model.KeyItem(key), staleUntil+1)
 	case e.isOtherRecord(t, rc, c):
 		c.Released = true
 		return false, e.closeCopy(t, c, Deleted)
@@ -239,7 +239,7 @@ func HandleReadFailed(t *txn.Txn, failed *event.ReadFailed) (bool, error) {
 }
 
 // Keep closes the task of a copy, if h, which an operator has skipped, belongs to one.
-func Keep(t *txn.Txn, h *waits.Hold) (bool, error) {
+func Keep(t *txn.Txn, h *model.Hold) (bool, error) {
 	e, c, err := findCopy(t, h.System, h.Key)
 	if c == nil || h.Record != hashOf(c) {
 		return false, err

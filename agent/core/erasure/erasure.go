@@ -8,7 +8,7 @@
 //  4. [Advance] erases entries that arrive late, publishes the agent's report, and requests the purge.
 //  5. [Purge] runs while the agent is stopped. It deletes the remaining rows and has the files rewritten.
 //
-// The package owns the tables Erasures, DueErasures, DuePurges and Expiries.
+// The package owns the table Erasures.
 //
 // Within agent, it may import store/..., effect, event, intents, lifecycle, links, model, plan, record, refs, txn
 // and waits.
@@ -26,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -75,8 +76,8 @@ func (e *erasure) saveChange(t *txn.Txn) error {
 
 // save stores e, and makes it due at the given time, or never if that is 0.
 func (e *erasure) save(tx store.Tx, dueMillis int64) error {
-	dueRow := func() table.Row[*agentv1.Marker] {
-		return table.DueErasures.At(string(e.key.Pact), table.Number(uint64(e.DueMillis)), string(e.key.Type), table.ID(e.key.Record))
+	dueRow := func() table.Row[*agentv1.Wait] {
+		return wait.OfPact(e.key.Pact, wait.ErasureDue).At(uint64(e.DueMillis), wait.Register(e.key))
 	}
 	if _, err := dueRow().Remove(tx); err != nil {
 		return err
@@ -92,7 +93,7 @@ func (e *erasure) save(tx store.Tx, dueMillis int64) error {
 // requirePurge records that the store has gained data of the record. Advance decides when to purge it.
 func (e *erasure) requirePurge(tx store.Tx) error {
 	e.Purged = false
-	_, err := table.DuePurges.At(keyParts(e.key)...).Remove(tx)
+	_, err := e.purgeRow().Remove(tx)
 	return err
 }
 
@@ -237,4 +238,9 @@ func Resume(t *txn.Txn, key crdt.Key) (bool, error) {
 		return true, err
 	}
 	return true, e.saveChange(t)
+}
+
+// purgeRow returns the wait of e for the next purge.
+func (e *erasure) purgeRow() table.Row[*agentv1.Wait] {
+	return wait.OfPact(e.key.Pact, wait.Purged).At(0, wait.Register(e.key))
 }

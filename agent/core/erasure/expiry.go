@@ -8,11 +8,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -38,7 +38,7 @@ func NoteDeletion(t *txn.Txn, r *crdt.Register) error {
 }
 
 func scheduleExpiry(t *txn.Txn, key crdt.Key) error {
-	return table.Expiries.At(string(key.Pact), table.Number(uint64(t.Now)), string(key.Type), table.ID(key.Record)).Put(t.Tx, nil)
+	return wait.OfPact(key.Pact, wait.Expired).At(uint64(t.Now), wait.Register(key.Sibling(""))).Put(t.Tx, nil)
 }
 
 // deletedSince returns when a record was deleted, or 0 if it was not or another agent is to expire it. A delete
@@ -71,27 +71,36 @@ func Expire(t *txn.Txn, name crdt.Pact, f *inbox.Feed, hubMillis int64) error {
 		return nil
 	}
 	before := (min(t.Now, hubMillis)/dayMillis - int64(max(p.Limits.HistoryDays, minExpiryDays))) * dayMillis
-	return table.Expiries.Range(string(p.Name)).Keys(t.Tx, func(k table.Key) error {
-		if int64(k.Number(1)) >= before || t.BudgetExhausted() { // the acknowledgment of the tombstones continues
-			return store.ErrStop
+	until := wait.OfPact(name, wait.Expired)
+	for !t.BudgetExhausted() { // the acknowledgment of the tombstones continues
+		next, err := until.First(t.Tx, 1)
+		if err != nil || len(next) == 0 || int64(next[0].Order) >= before {
+			return err
 		}
 		t.SpendRow()
-		key := crdt.Key{Pact: p.Name, Type: crdt.Type(k.Text(2)), Record: k.ID(3)}
-		if err := t.Tx.Delete(k); err != nil {
+		if err := until.At(next[0].Order, next[0].Subject).Delete(t.Tx); err != nil {
 			return err
 		}
-		since, err := deletedSince(t, key)
-		switch {
-		case err != nil:
+		if err := expire(t, p, next[0].Register(name), before); err != nil {
 			return err
-		case since == 0 || !p.MayErase(t.Config.Site, key.Type):
-			return nil
-		case since >= before:
-			return scheduleExpiry(t, key)
 		}
-		_, err = emitTombstones(t, key, expired)
+	}
+	return nil
+}
+
+// expire erases a record if it was deleted before a time, and checks it again later if it was deleted since.
+func expire(t *txn.Txn, p *pact.Pact, key crdt.Key, beforeMillis int64) error {
+	since, err := deletedSince(t, key)
+	switch {
+	case err != nil:
 		return err
-	})
+	case since == 0 || !p.MayErase(t.Config.Site, key.Type):
+		return nil
+	case since >= beforeMillis:
+		return scheduleExpiry(t, key)
+	}
+	_, err = emitTombstones(t, key, expired)
+	return err
 }
 
 // isExpiry reports whether no operator has asked for the erasure.

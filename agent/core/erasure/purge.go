@@ -3,6 +3,7 @@ package erasure
 import (
 	"errors"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -15,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/pactrows"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -24,12 +26,9 @@ import (
 const purgeBatch = 64
 
 // IsPurgeDue reports whether Purge has work.
-func IsPurgeDue(tx store.Tx) (due bool, err error) {
-	err = table.DuePurges.Range().Keys(tx, func(table.Key) error {
-		due = true
-		return store.ErrStop
-	})
-	return due, err
+func IsPurgeDue(tx store.Tx) (bool, error) {
+	due, err := listDue(tx, 1)
+	return len(due) > 0, err
 }
 
 // Progress returns a number for each pact that the store has a feed of. It counts the purged records and entries
@@ -73,8 +72,12 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 		if _, err := t.LoadIdentity(); err != nil {
 			return err
 		}
-		return table.DuePurges.Range().Keys(tx, func(k table.Key) error {
-			e, err := load(tx, keyOf(k))
+		keys, err := listDue(tx, math.MaxInt)
+		if err != nil {
+			return err
+		}
+		for _, key := range keys {
+			e, err := load(tx, key)
 			if err != nil {
 				return err
 			}
@@ -83,8 +86,11 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 					return err
 				}
 			}
-			return scopes[e.key.Pact].add(t, e)
-		})
+			if err := scopes[e.key.Pact].add(t, e); err != nil {
+				return err
+			}
+		}
+		return nil
 	})
 	if err != nil || len(due) == 0 {
 		return err
@@ -101,7 +107,7 @@ func Purge(db store.Store, cfg *model.Config, nowMillis int64, rewrite func(eras
 		return err
 	}
 	return updateEach(db, due, func(tx store.Tx, e *erasure) error {
-		if err := table.DuePurges.At(keyParts(e.key)...).Delete(tx); err != nil {
+		if err := e.purgeRow().Delete(tx); err != nil {
 			return err
 		}
 		e.Purged = true
@@ -191,6 +197,7 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 }
 
 func (s *scope) deleteRows(db store.Store, name crdt.Pact) error {
+	maps.DeleteFunc(s.records, func(id crdt.RecordID, _ bool) bool { return s.tasks[id] }) // a newer copy has the same key
 	if err := s.closeHolds(db); err != nil {
 		return err
 	}
@@ -233,11 +240,11 @@ func pruneLog(db store.Store, name crdt.Pact) error {
 
 // closeHolds reads all holds, because that of an entry names its record only by the local key.
 func (s *scope) closeHolds(db store.Store) error {
-	var all []waits.Hold
+	var all []model.Hold
 	err := db.View(func(tx store.Tx) error {
-		return waits.EachHold(tx, "", nil, func(h waits.Hold) error {
+		return waits.EachHold(tx, "", nil, func(h model.Hold) error {
 			keys := s.keys[h.System]
-			ofCopy := keys[string(h.Key)] && h.Code != waits.CodeKeyOutOfScope // that one holds another record
+			ofCopy := keys[string(h.Key)] && h.Code != model.CodeKeyOutOfScope // that one holds another record
 			if keys != nil && !s.tasks[h.Record] && (s.records[h.Record] || s.entries[h.Record] || ofCopy) {
 				all = append(all, h)
 			}
@@ -247,7 +254,18 @@ func (s *scope) closeHolds(db store.Store) error {
 	if err != nil {
 		return err
 	}
-	return updateEach(db, all, func(tx store.Tx, h waits.Hold) error {
+	return updateEach(db, all, func(tx store.Tx, h model.Hold) error {
 		return waits.CloseHold(txn.New(tx, &model.Config{}, 0), h.System, h.Record, h.Field)
 	})
+}
+
+// listDue returns the records and entries that wait for a purge, at most n of each pact.
+func listDue(tx store.Tx, n int) (keys []crdt.Key, err error) {
+	names, err := inbox.Pacts(tx)
+	for i := 0; err == nil && i < len(names); i++ {
+		var due []wait.Wait
+		due, err = wait.OfPact(names[i], wait.Purged).First(tx, n)
+		keys = append(keys, table.Map(due, func(w wait.Wait) crdt.Key { return w.Register(names[i]) })...)
+	}
+	return keys, err
 }

@@ -112,13 +112,13 @@ func (e *erasure) unlink(t *txn.Txn, system string) error {
 }
 
 // copyOf describes a linked record, which has the given holds.
-func (e *erasure) copyOf(t *txn.Txn, system string, sh *shadow.Record, held []waits.Hold) (*localCopy, error) {
+func (e *erasure) copyOf(t *txn.Txn, system string, sh *shadow.Record, held []model.Hold) (*localCopy, error) {
 	c := newCopy(t, system, sh.Key)
 	c.Number, c.CreatedMillis, c.KeySpace, c.Exempt = sh.Number, sh.Created, sh.KeySpace, sh.Exempt
 	c.Linked = !sh.State().IsDetached() &&
-		!slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Code == waits.CodeKeyReused || h.Code == waits.CodeReplaced })
+		!slices.ContainsFunc(held, func(h model.Hold) bool { return h.Code == model.CodeKeyReused || h.Code == model.CodeReplaced })
 	pending, err := t.PendingEntriesOf(e.key)
-	c.Synced = c.Linked && sh.State() == shadow.Synced && !slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Outgoing }) &&
+	c.Synced = c.Linked && sh.State() == shadow.Synced && !slices.ContainsFunc(held, func(h model.Hold) bool { return h.Outgoing }) &&
 		!slices.ContainsFunc(pending, func(p *outbox.Entry) bool { return !p.Op.Key.Field.Reserved() })
 	for _, f := range sh.Fields.All() {
 		c.WroteMillis = max(c.WroteMillis, f.WroteMillis)

@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -32,8 +33,8 @@ const (
 	pageBytes = 1024 * keyring.DisclosureBytes
 )
 
-func dueRow(key crdt.Key) table.Row[*agentv1.Marker] {
-	return table.DueDisclosures.At(string(key.Pact), string(key.Type), table.ID(key.Record))
+func dueRow(key crdt.Key) table.Row[*agentv1.Wait] {
+	return wait.OfPact(key.Pact, wait.Disclosed).At(0, wait.Register(key.Sibling("")))
 }
 
 // noteForDisclosure schedules a visit of the record that a received register belongs to, if a later member cannot
@@ -89,20 +90,14 @@ func AdvanceDisclosure(t *txn.Txn, name crdt.Pact, f *inbox.Feed) error {
 	if st.Len >= maxOutboxLen {
 		return nil // the feed's echo of those ops leads to another call
 	}
-	var due []crdt.Key
-	err = table.DueDisclosures.Range(string(name)).Keys(t.Tx, func(k table.Key) error {
-		if due = append(due, crdt.Key{Pact: name, Type: crdt.Type(k.Text(1)), Record: k.ID(2)}); len(due) == maxRecordsPerStep {
-			return store.ErrStop
-		}
-		return nil
-	})
+	due, err := wait.OfPact(name, wait.Disclosed).First(t.Tx, maxRecordsPerStep)
 	if err != nil {
 		return err
 	}
 	if len(due) == 0 {
 		return continueScan(t, p, scan)
 	}
-	return discloseDue(t, due)
+	return discloseDue(t, table.Map(due, func(w wait.Wait) crdt.Key { return w.Register(name) }))
 }
 
 func discloseDue(t *txn.Txn, due []crdt.Key) error {

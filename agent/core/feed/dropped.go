@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -28,8 +29,8 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 	if p := t.Config.Pacts[name]; p != nil && p.WasMember(op.Author.Site) {
 		site = op.Author.Site
 	}
-	h := waits.Hold{
-		Record: waits.DropReportID(name, site, code), Code: code,
+	h := model.Hold{
+		Record: model.DropReportID(name, site, code), Code: code,
 		Message: fmt.Sprintf("a change of field %q of record %s in the name of %q was dropped, because %s",
 			op.Key.Field, op.Key.Record, string(op.Author.Site)+"/"+string(op.Author.Agent), reason),
 	}
@@ -43,7 +44,8 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 	if err != nil {
 		return err
 	}
-	_, acknowledged, err := waits.ResolutionOf(t.Tx, &old)
+	decision, err := waits.DecisionOn(t.Tx, &old)
+	acknowledged := decision.Resolves(&old)
 	if err != nil {
 		return err
 	}
@@ -57,9 +59,9 @@ func DropReceivedOp(t *txn.Txn, name crdt.Pact, op *crdt.Op, code, reason string
 // dropUnverified reports the ops of a batch that failed verification.
 func dropUnverified(t *txn.Txn, e *event.FeedBatch) error {
 	for i := range e.Unverified {
-		u, code := &e.Unverified[i], waits.CodeOpForged
+		u, code := &e.Unverified[i], model.CodeOpForged
 		if errors.Is(u.Err, keyring.ErrForeignEntry) {
-			code = waits.CodeOpForeignEntry
+			code = model.CodeOpForeignEntry
 		}
 		if err := DropReceivedOp(t, e.Pact, &u.Op, code, u.Err.Error()); err != nil {
 			return err

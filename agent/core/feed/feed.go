@@ -178,7 +178,7 @@ func putReceived(t *txn.Txn, to *inbox.Receiver, received inbox.Record, r, old *
 func receiveErased(t *txn.Txn, received inbox.Record, r *crdt.Register, to *inbox.Receiver) error {
 	key, before := r.Op.Key, received.Erased()
 	if p := t.Config.Pacts[key.Pact]; key.Field.IsErasure() && (p == nil || p.CheckFeedOp(&r.Op) != "") {
-		return DropReceivedOp(t, key.Pact, &r.Op, waits.CodeOpWithdrawnRight, "the pact does not allow it")
+		return DropReceivedOp(t, key.Pact, &r.Op, model.CodeOpWithdrawnRight, "the pact does not allow it")
 	}
 	if err := endReplacedKeyWait(t, r); err != nil {
 		return err
@@ -433,7 +433,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		if err := noticeQueued(t, system, r, parent, a); err != nil {
 			return err
 		}
-		if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+		if err := waits.EnqueueNow(t, system, model.KeyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -497,7 +497,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 	}
 	if key.Field != crdt.FieldLifecycle && sh.State().IsPaused() {
 		if a.changed && !sh.State().IsDetached() && reports.IsWithdrawable(t.PactOf(system), key.Field) { // it may be a redaction
-			return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+			return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 		}
 		return nil
 	}
@@ -505,7 +505,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		return err
 	}
 	if key.Field.Reserved() || key.Field.IsPart() {
-		return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+		return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 	}
 	t.Offer(txn.Offer{System: system, Record: key.Record, Key: sh.Key})
 	return nil
@@ -550,8 +550,8 @@ func wakeForLifecycle(t *txn.Txn, system string, key connectors.Key, r *crdt.Reg
 	if err != nil {
 		return err
 	}
-	if h.Code == waits.CodeReferenced && h.Version != r.Op.ID() {
-		return waits.ResetBackoff(t, system, waits.KeyItem(key))
+	if h.Code == model.CodeReferenced && h.Version != r.Op.ID() {
+		return waits.ResetBackoff(t, system, model.KeyItem(key))
 	}
 	return waits.WakeMissing(t, system, key)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -86,9 +87,9 @@ func enqueueAfterKeyWait(t *txn.Txn, key crdt.Key) error {
 		if err != nil {
 			return err
 		}
-		item := waits.RecordItem(key.Record)
+		item := model.RecordItem(key.Record)
 		if sh != nil {
-			item = waits.KeyItem(sh.Key)
+			item = model.KeyItem(sh.Key)
 		}
 		if err := waits.EnqueueNow(t, system, item); err != nil {
 			return err

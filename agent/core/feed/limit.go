@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -50,7 +51,7 @@ func receiveWithinLimit(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 			err = receiveRegister(t, r, to, f.CaughtUp)
 		} else {
 			site.DroppingAt = limit
-			err = DropReceivedOp(t, e.Pact, &r.Op, waits.CodeOpOverLimit, fmt.Sprintf("that site has reached this agent's limit of %d bytes", limit))
+			err = DropReceivedOp(t, e.Pact, &r.Op, model.CodeOpOverLimit, fmt.Sprintf("that site has reached this agent's limit of %d bytes", limit))
 		}
 		if err != nil {
 			return err
@@ -99,7 +100,7 @@ func stopDropping(t *txn.Txn, name crdt.Pact, usage *inbox.Usage) error {
 		}
 		site.DroppingAt = 0
 		for _, system := range append([]string{""}, t.SystemsOf(name)...) {
-			if err := waits.CloseHold(t, system, waits.DropReportID(name, site.Site, waits.CodeOpOverLimit), ""); err != nil {
+			if err := waits.CloseHold(t, system, model.DropReportID(name, site.Site, model.CodeOpOverLimit), ""); err != nil {
 				return err
 			}
 		}

@@ -224,7 +224,7 @@ func holdDroppedOp(t *txn.Txn, op *crdt.Op, onBase shadow.Version, code, message
 		if sh != nil && sh.Fields.Get(op.Key.Field).Version.ID != op.ID() && !merge && !op.Key.Field.Reserved() {
 			continue // another system made the edit
 		}
-		if err := waits.OpenHold(t, waits.Hold{
+		if err := waits.OpenHold(t, model.Hold{
 			System: system, Record: op.Key.Record, Field: model.VisibleField(op.Key.Field), Code: code,
 			Message: message, Outgoing: true, Version: op.ID(),
 		}); err != nil {
@@ -246,7 +246,7 @@ func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field
 		sh.Fields.Set(field, f)
 		t.MarkShadowDirty(system, sh)
 	}
-	return waits.RetryLater(t, system, waits.KeyItem(sh.Key), 0, time.Minute)
+	return waits.RetryLater(t, system, model.KeyItem(sh.Key), 0, time.Minute)
 }
 
 // dropRefusedHead drops a head that the hub refused. If only its stamp or ID was at fault, another

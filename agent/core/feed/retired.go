@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -79,9 +79,9 @@ func checkLateOp(t *txn.Txn, r *crdt.Register, f *inbox.Feed) (code, reason stri
 	}
 	switch retired := t.Config.Keyring.RetiredIn(&r.Op); {
 	case retired != 0 && retired <= cutoff:
-		code, reason = waits.CodeOpRetiredKey, fmt.Sprintf("it arrived after version %d of the pact had removed that agent's key", retired)
+		code, reason = model.CodeOpRetiredKey, fmt.Sprintf("it arrived after version %d of the pact had removed that agent's key", retired)
 	case withdrawn != 0 && withdrawn <= cutoff:
-		code, reason = waits.CodeOpWithdrawnRight, fmt.Sprintf("it arrived after version %d of the pact had stopped allowing it", withdrawn)
+		code, reason = model.CodeOpWithdrawnRight, fmt.Sprintf("it arrived after version %d of the pact had stopped allowing it", withdrawn)
 	default:
 		return "", "", nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -53,9 +54,9 @@ func applyAction(t *txn.Txn, rc *record.Context, sh *shadow.Record, action plan.
 	case plan.Emit:
 		return record.EmitPlanned(t, system, a.Op)
 	case plan.OpenHold:
-		return waits.OpenHold(t, waits.HoldFromPlan(system, id, &a.Hold))
+		return waits.OpenHold(t, holdOf(system, id, a.Hold))
 	case plan.RefuseWrite:
-		return waits.Refuse(t, waits.HoldFromPlan(system, id, &a.Hold), waits.RefusalCause{Parent: id, Subject: string(a.Field)})
+		return waits.Refuse(t, holdOf(system, id, a.Hold), model.RefusalCause{Parent: id, Subject: string(a.Field)})
 	case plan.CloseHold:
 		return closeHold(t, system, id, a)
 	case plan.CountChange:
@@ -64,7 +65,9 @@ func applyAction(t *txn.Txn, rc *record.Context, sh *shadow.Record, action plan.
 		if a.Pass == nil {
 			return waits.DropPass(t, system, id, a.Field)
 		}
-		return waits.GrantPass(t, a.Pass.Kind, &waits.Hold{System: system, Record: id, Field: a.Field, Version: a.Pass.Version})
+		d := *a.Pass
+		d.Field = a.Field
+		return waits.Decide(t, system, id, d)
 	case plan.SetLoop:
 		return setLoop(t, system, id, a.Field, a.Loop)
 	case plan.SetDefended:
@@ -82,11 +85,11 @@ func applyAction(t *txn.Txn, rc *record.Context, sh *shadow.Record, action plan.
 		return AwaitHub(t, rc.Pact.Name, a.Position)
 	case plan.Reread:
 		if a.AtMillis == 0 {
-			return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+			return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 		}
-		return waits.EnqueueAt(t, system, waits.KeyItem(sh.Key), a.AtMillis)
+		return waits.EnqueueAt(t, system, model.KeyItem(sh.Key), a.AtMillis)
 	case plan.RereadLater:
-		return waits.RetryLater(t, system, waits.KeyItem(sh.Key), rc.Attempts, 0)
+		return waits.RetryLater(t, system, model.KeyItem(sh.Key), rc.Attempts, 0)
 	case plan.RereadIfConflicted:
 		return EnqueueIfConflicted(t, system, sh, rc.Key(""))
 	case plan.WakeOtherSystems:
@@ -124,4 +127,9 @@ func saveUnconfirmed(t *txn.Txn, rc *record.Context, late *plan.Intent) error {
 		return record.DropUnconfirmed(t, rc, late)
 	}
 	return intents.SaveUnconfirmed(t, rc.System, late)
+}
+
+func holdOf(system string, id crdt.RecordID, h model.Hold) model.Hold {
+	h.System, h.Record = system, id
+	return h
 }

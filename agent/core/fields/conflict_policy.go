@@ -1,6 +1,7 @@
 package fields
 
 import (
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -43,14 +44,14 @@ func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+	return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 }
 
 // closeConflictHolds closes the holds of a losing edit whose conflict has been resolved.
 func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
 	for _, system := range t.SystemsFor(loser.Key.Pact, loser.Key.Type) {
 		h, _, err := waits.LoadHold(t, system, loser.Key.Record, loser.Key.Field)
-		if err == nil && waits.IsConflict(&h) && h.Version == loser.ID() {
+		if err == nil && h.IsConflict() && h.Version == loser.ID() {
 			err = waits.CloseHold(t, system, h.Record, h.Field)
 		}
 		if err != nil {

@@ -274,7 +274,7 @@ func KeepWinner(t *txn.Txn, rc *record.Context, c crdt.Conflict) error {
 }
 
 // Concede applies [plan.Concede] for the conflict behind h.
-func Concede(t *txn.Txn, h *waits.Hold) (busy bool, err error) {
+func Concede(t *txn.Txn, h *model.Hold) (busy bool, err error) {
 	rc := record.NewContext(t, h.System)
 	if rc.Shadow, err = t.LoadShadow(h.System, h.Record); err != nil {
 		return false, err

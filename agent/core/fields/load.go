@@ -23,12 +23,6 @@ func newState(t *txn.Txn, rc *record.Context) *plan.State {
 	s.Rec, s.ClockAhead, s.Released, s.OwnAccount, s.Foreign = rc.Rec, rc.ClockAhead, rc.Released, rc.OwnAccount, foreignFields(rc)
 	s.Shadow, s.LastWrite, s.Unconfirmed, s.Unloaded = rc.Shadow, rc.LastWrite, rc.Unconfirmed, plan.AllFacts
 	// These facts are known not to exist, which saves the plans of most records a round.
-	if waits.HasNoHolds(t.Tx) {
-		s.Unloaded &^= plan.FactHold | plan.FactSkipped
-	}
-	if waits.HasNoPasses(t.Tx) {
-		s.Unloaded &^= plan.FactPass
-	}
 	if _, expanded := rc.Sys.Binding.(*expandedBinding); !expanded {
 		s.Unloaded &^= plan.FactSets | plan.FactElement
 	}
@@ -128,7 +122,13 @@ func loadFieldFact(t *txn.Txn, rc *record.Context, key crdt.Key, s *plan.FieldSt
 	case plan.FactParts:
 		s.Parts, err = loadCounter(t, rc.Pact, key)
 	case plan.FactHold:
-		s.Hold, s.Skip, err = waits.LoadHoldForPlan(t, rc.System, key.Record, key.Field)
+		all, _ := waits.LoadHolds(t.Tx, rc.System, key.Record)
+		if h, ok := all.Hold(key.Field); ok {
+			s.Hold = &h
+		}
+		if d := all.Decision(key.Field); d.Kind == model.Skipped {
+			s.Skip = &d
+		}
 	case plan.FactPass:
 		s.Pass, err = loadPass(t, rc.System, key)
 	case plan.FactLoop:
@@ -169,7 +169,12 @@ func loadRecordFact(t *txn.Txn, rc *record.Context, s *plan.State, fact plan.Fac
 	case plan.FactLost:
 		s.Lost, err = LoadLost(t, rc.Pact, key)
 	case plan.FactSkipped:
-		s.Skipped, err = waits.SkippedFields(t.Tx, rc.System, key.Record)
+		all, _ := waits.LoadHolds(t.Tx, rc.System, key.Record)
+		for _, d := range all.Decisions {
+			if d.Kind == model.Skipped {
+				s.Skipped = append(s.Skipped, d.Field)
+			}
+		}
 	case plan.FactAllowedOut:
 		s.AllowedOut, err = waits.BrakeRemaining(t, rc.System, model.BrakeChangeOut)
 	case plan.FactAllowedIn:
@@ -191,12 +196,12 @@ func loadRecordFact(t *txn.Txn, rc *record.Context, s *plan.State, fact plan.Fac
 	return err
 }
 
-func loadPass(t *txn.Txn, system string, key crdt.Key) (*plan.Pass, error) {
-	pass, ok, err := waits.PassOf(t, system, key.Record, key.Field)
-	if err != nil || !ok {
+func loadPass(t *txn.Txn, system string, key crdt.Key) (*model.Decision, error) {
+	d, err := waits.DecisionOn(t.Tx, &model.Hold{System: system, Record: key.Record, Field: key.Field})
+	if d.Kind != model.Approved {
 		return nil, err
 	}
-	return &plan.Pass{Kind: pass.Kind, Version: pass.Version}, nil
+	return &d, nil
 }
 
 func listOutdated(t *txn.Txn, rc *record.Context) (outdated []crdt.Field, err error) {

@@ -1,6 +1,7 @@
 package fields
 
 import (
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -35,5 +36,5 @@ func ResetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, key co
 	if err := setLoop(t, system, id, f, nil); err != nil {
 		return err
 	}
-	return waits.EnqueueAt(t, system, waits.KeyItem(key), t.Now)
+	return waits.EnqueueAt(t, system, model.KeyItem(key), t.Now)
 }

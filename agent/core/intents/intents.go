@@ -25,11 +25,11 @@ func waitsBeforeRetry(in *plan.Intent, c *connectors.Capabilities) bool {
 }
 
 // WorkItem returns the work item that determines the outcome of a write.
-func WorkItem(in *plan.Intent) waits.Item {
+func WorkItem(in *plan.Intent) model.Item {
 	if in.Key == "" {
-		return waits.RecordItem(in.Record)
+		return model.RecordItem(in.Record)
 	}
-	return waits.KeyItem(in.Key)
+	return model.KeyItem(in.Key)
 }
 
 // Load returns the open intent of a record, or nil. Callers share it, so one that changes it must

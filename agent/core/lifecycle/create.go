@@ -63,7 +63,7 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 	if busy, err := hasOpenKeylessCreate(t, system); err != nil {
 		return err
 	} else if busy {
-		return waits.EnqueueSoon(t, system, waits.RecordItem(id))
+		return waits.EnqueueSoon(t, system, model.RecordItem(id))
 	}
 	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
 	if err != nil || life.IsZero() || rc.Pact.CheckFeedOp(&life.Op) != "" {
@@ -85,7 +85,7 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 	if waits, err := links.DeferCreateOnKeyMatch(t, rc, id, life.Op.ID(), attempts); err != nil || waits {
 		return err
 	}
-	if err := waits.CloseHoldWithCode(t, system, id, waits.CodeKeyOutOfScope); err != nil || rc.Sys.LinkOnly {
+	if err := waits.CloseHoldWithCode(t, system, id, model.CodeKeyOutOfScope); err != nil || rc.Sys.LinkOnly {
 		return err
 	}
 	if mark, err := txn.SharingEnd(t, life.Op.Key, system); err != nil {
@@ -120,7 +120,7 @@ func createIfReady(t *txn.Txn, system string, id crdt.RecordID, attempts uint64,
 		return err
 	}
 	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
-		if stopped, err := waits.ApplyBrake(t, model.BrakeCreateIn, waits.Hold{
+		if stopped, err := waits.ApplyBrake(t, model.BrakeCreateIn, model.Hold{
 			System: system, Record: id, Version: life.Op.ID(),
 			Message: "more records were to be created here within an hour than the brake allows",
 		}); err != nil || stopped {
@@ -153,7 +153,7 @@ func cancelCreate(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // closeWaitingHolds closes the holds of a create that is no longer needed.
 func closeWaitingHolds(t *txn.Txn, system string, id crdt.RecordID) error {
-	for _, code := range []string{waits.CodeKeyOutOfScope, waits.CodeLinkUncertain, waits.CodeCreateRefused, waits.CodeFailed, waits.CodeAcceptFailed} {
+	for _, code := range []string{model.CodeKeyOutOfScope, model.CodeLinkUncertain, model.CodeCreateRefused, model.CodeFailed, model.CodeAcceptFailed} {
 		if err := waits.CloseHoldWithCode(t, system, id, code); err != nil {
 			return err
 		}
@@ -173,27 +173,27 @@ func CheckEarlierLink(t *txn.Txn, rc *record.Context, id crdt.RecordID, life *cr
 	if message, err := links.CheckOtherAgent(t, rc.System, id); err != nil {
 		return true, err
 	} else if message != "" {
-		return true, waits.OpenHold(t, waits.Hold{System: rc.System, Record: id, Code: waits.CodeLinkOtherAgent, Version: life.Op.ID(), Message: message})
+		return true, waits.OpenHold(t, model.Hold{System: rc.System, Record: id, Code: model.CodeLinkOtherAgent, Version: life.Op.ID(), Message: message})
 	}
 	r, err := links.Register(t, rc.System, id)
 	if err != nil || r.IsZero() || model.IsNullLink(t.Config.Keyring, &r) {
 		return !r.IsZero(), err
 	}
-	code, message := waits.CodeLinkUnreadable, "the record is linked to a local one, but this store cannot read the link; run entente record link to link them again"
+	code, message := model.CodeLinkUnreadable, "the record is linked to a local one, but this store cannot read the link; run entente record link to link them again"
 	link, readable := links.Open(t, &r)
 	switch key := link.Key; {
 	case link.Unlinked:
-		if err := waits.CloseHoldWithCode(t, rc.System, id, waits.CodeReplaced); err != nil {
+		if err := waits.CloseHoldWithCode(t, rc.System, id, model.CodeReplaced); err != nil {
 			return true, err
 		}
-		return true, waits.CloseHoldWithCode(t, rc.System, id, waits.CodeLinkUnreadable)
+		return true, waits.CloseHoldWithCode(t, rc.System, id, model.CodeLinkUnreadable)
 	case readable:
 		if _, taken, err := t.RecordByKey(rc.System, key); err != nil || !taken {
 			return false, err
 		}
-		code, message = waits.CodeReplaced, "the record's local key "+string(key)+" belongs to another record now; run entente record link if it exists under another key"
+		code, message = model.CodeReplaced, "the record's local key "+string(key)+" belongs to another record now; run entente record link if it exists under another key"
 	}
-	return true, waits.OpenHold(t, waits.Hold{System: rc.System, Record: id, Code: code, Version: life.Op.ID(), Message: message})
+	return true, waits.OpenHold(t, model.Hold{System: rc.System, Record: id, Code: code, Version: life.Op.ID(), Message: message})
 }
 
 // hasOpenKeylessCreate reports whether a system without correlation keys has an open create. Such a
@@ -242,7 +242,7 @@ func StartCreate(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
 // awaitRetry reports whether a record's create was refused or is uncertain, and must not be repeated yet.
 func awaitRetry(t *txn.Txn, system string, id crdt.RecordID) (waiting bool, err error) {
 	h, _, err := waits.LoadHold(t, system, id, "")
-	return h.Code == waits.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due, err
+	return h.Code == model.CodeLinkUncertain || h.IsRefusal() && !h.Refusal.Due, err
 }
 
 // closeUnlessRefused closes the hold of a record whose create starts. That of a refusal stays until the
@@ -274,7 +274,7 @@ func resolveAmbiguousCreate(t *txn.Txn, system string, in *plan.Intent, attempts
 		return nil // wait for the result
 	}
 	if in.State == plan.IntentDone {
-		return waits.EnqueueNow(t, system, waits.KeyItem(in.Key))
+		return waits.EnqueueNow(t, system, model.KeyItem(in.Key))
 	}
 	if err := intents.ClampTime(t, system, in); err != nil {
 		return err
@@ -300,7 +300,7 @@ func RevisitCreate(t *txn.Txn, system string, id crdt.RecordID, atMillis int64) 
 	if err != nil {
 		return err
 	}
-	return waits.EnqueueItem(t, system, waits.RecordItem(id), atMillis, waits.IsFresh(t, life.Op.Stamp), waits.CauseOther)
+	return waits.EnqueueItem(t, system, model.RecordItem(id), atMillis, waits.IsFresh(t, life.Op.Stamp), waits.CauseOther)
 }
 
 // startLookUp searches for the result of a create by its correlation key.

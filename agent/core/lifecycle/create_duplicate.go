@@ -141,7 +141,7 @@ func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *plan.Intent) error 
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return entries.HoldDuplicate(t, e.System, in.Record, in.Key, "record", "the system refused the delete: "+e.Fault.Message)
 	}
-	return waits.RetryLater(t, e.System, waits.KeyItem(in.Key), in.Attempts, e.Fault.RetryAfter)
+	return waits.RetryLater(t, e.System, model.KeyItem(in.Key), in.Attempts, e.Fault.RetryAfter)
 }
 
 // HoldPossibleDuplicate keeps a new record of the agent's account from being shared if a create of
@@ -168,7 +168,7 @@ func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (he
 		}
 		suspect = sh != nil && sh.Created != model.Millis(rc.Rec.Created) // a moved record keeps its time
 	}
-	return waits.HoldUnrecognized(t, waits.Hold{
+	return waits.HoldUnrecognized(t, model.Hold{
 		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number,
 		Message: "the agent's account created this record, and it may duplicate one that is synced already; it is not shared",
 	}, suspect)

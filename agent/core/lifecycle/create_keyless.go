@@ -132,8 +132,8 @@ func holdUncertain(t *txn.Txn, rc *record.Context, create *plan.Intent, reason s
 	if err := intents.Delete(t, rc.System, create); err != nil {
 		return err
 	}
-	return waits.OpenHold(t, waits.Hold{
-		System: rc.System, Record: create.Record, Code: waits.CodeLinkUncertain,
+	return waits.OpenHold(t, model.Hold{
+		System: rc.System, Record: create.Record, Code: model.CodeLinkUncertain,
 		Message: "local record " + cmp.Or(rc.Rec.Number, string(rc.Rec.Key)) + " may be the copy of this record, but it does not match the binding, " +
 			"and " + reason + "; if it is the copy, run entente record link, and otherwise retry this hold",
 	})

@@ -24,7 +24,7 @@ func FindOwnCreate(t *txn.Txn, rc *record.Context) (own *plan.Intent, done bool,
 		return nil, false, err
 	}
 	if waiting {
-		return nil, true, waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return nil, true, waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	unconfirmed, err := unconfirmedCreates(t, rc)
 	if err != nil {
@@ -117,7 +117,7 @@ func matchLateCreate(t *txn.Txn, rc *record.Context, open *plan.Intent, unconfir
 	}
 	switch {
 	case sh == nil && retry != nil && retry.AwaitsDriver():
-		return nil, true, waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return nil, true, waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 	case sh == nil && retry != nil:
 		return retry, false, nil
 	case sh != nil && sh.Created == model.Millis(rc.Rec.Created) && len(rc.Pact.Key) > 0:

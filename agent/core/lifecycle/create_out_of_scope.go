@@ -125,7 +125,7 @@ func siblingOf(t *txn.Txn, rc *record.Context) (string, error) {
 	return "", nil
 }
 
-func outOfScopeHold(t *txn.Txn, rc *record.Context, id crdt.RecordID, sibling string, a links.Admission) waits.Hold {
+func outOfScopeHold(t *txn.Txn, rc *record.Context, id crdt.RecordID, sibling string, a links.Admission) model.Hold {
 	reason := "does not match the binding"
 	switch {
 	case sibling != "":
@@ -139,8 +139,8 @@ func outOfScopeHold(t *txn.Txn, rc *record.Context, id crdt.RecordID, sibling st
 	case a.Matches:
 		reason = "is not shared yet; to share and link it, run entente record sync " + string(rc.Rec.Key) + " --system " + rc.System
 	}
-	return waits.Hold{
-		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeKeyOutOfScope,
+	return model.Hold{
+		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeKeyOutOfScope,
 		Message: "the shared " + string(rc.Pact.Record) + " is not linked: local record " + cmp.Or(rc.Rec.Number, string(rc.Rec.Key)) +
 			" has the same natural key, but " + reason,
 	}
@@ -208,7 +208,7 @@ func planUnsubscribe(t *txn.Txn, rc *record.Context, id crdt.RecordID) (newest c
 
 // startUnsubscribe starts the write of the unsubscribe r to rc.Rec, unless the brake stops it.
 func startUnsubscribe(t *txn.Txn, rc *record.Context, r *crdt.Register, writes model.Tuple) error {
-	stopped, err := waits.ApplyBrake(t, model.BrakeChangeIn, waits.Hold{
+	stopped, err := waits.ApplyBrake(t, model.BrakeChangeIn, model.Hold{
 		System: rc.System, Record: r.Op.Key.Record, Field: r.Op.Key.Field, Key: rc.Rec.Key, Number: rc.Rec.Number, Version: r.Op.ID(),
 		Message: "incoming edits exceeded the brake's hourly limit",
 	})
@@ -236,7 +236,7 @@ func HandleUnsubscribed(t *txn.Txn, e event.Written, in *plan.Intent) error {
 	if e.Fault != nil {
 		intents.JournalWrite(t, e.System, in, journal.Failed, e.Fault)
 		if e.Fault.Class != connectors.ClassInvalid && e.Fault.Class != connectors.ClassDenied {
-			it := waits.KeyItem(in.Key)
+			it := model.KeyItem(in.Key)
 			if state, _, err := waits.LoadWork(t, e.System, it); err != nil || state.Issued {
 				return err // the read in flight leads to a retry
 			}
@@ -245,7 +245,7 @@ func HandleUnsubscribed(t *txn.Txn, e event.Written, in *plan.Intent) error {
 		ending = unsubscribeRejected + e.Fault.Message
 	}
 	h, _, err := waits.LoadHold(t, e.System, in.Record, "")
-	if err != nil || h.Code != waits.CodeKeyOutOfScope {
+	if err != nil || h.Code != model.CodeKeyOutOfScope {
 		return err
 	}
 	h.Version, h.Message = in.EntryVersion, strings.TrimSuffix(h.Message, unsubscribeWaits)+ending
@@ -258,5 +258,5 @@ func DropUnsubscribe(t *txn.Txn, system string, in *plan.Intent) error {
 	if err := intents.Delete(t, system, in); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.RecordItem(in.Record))
+	return waits.EnqueueNow(t, system, model.RecordItem(in.Record))
 }

@@ -24,7 +24,7 @@ func DeferOrDecline(t *txn.Txn, rc *record.Context, life *crdt.Register, attempt
 		if caughtUp, err := t.FeedCaughtUp(rc.Pact.Name); err != nil {
 			return true, err
 		} else if !caughtUp {
-			return true, waits.EnqueueSoon(t, system, waits.RecordItem(id))
+			return true, waits.EnqueueSoon(t, system, model.RecordItem(id))
 		}
 	}
 	p, err := record.Place(t, system, id)
@@ -32,15 +32,15 @@ func DeferOrDecline(t *txn.Txn, rc *record.Context, life *crdt.Register, attempt
 		return true, err
 	}
 	if p.Problem != nil {
-		return true, waits.OpenHold(t, waits.Hold{
-			System: system, Record: id, Code: waits.CodeAcceptFailed, Version: life.Op.ID(), Message: "the record is not created: " + p.Problem.Message,
+		return true, waits.OpenHold(t, model.Hold{
+			System: system, Record: id, Code: model.CodeAcceptFailed, Version: life.Op.ID(), Message: "the record is not created: " + p.Problem.Message,
 		})
 	}
-	if err := waits.CloseHoldWithCode(t, system, id, waits.CodeAcceptFailed); err != nil {
+	if err := waits.CloseHoldWithCode(t, system, id, model.CodeAcceptFailed); err != nil {
 		return true, err
 	}
 	if p.Contested {
-		return true, waits.RetryLater(t, system, waits.RecordItem(id), attempts, 0)
+		return true, waits.RetryLater(t, system, model.RecordItem(id), attempts, 0)
 	}
 	if !p.IsLeftOut() {
 		return false, nil

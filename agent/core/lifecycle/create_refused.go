@@ -3,6 +3,8 @@ package lifecycle
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -11,7 +13,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -131,7 +132,7 @@ func HandleRefusedCreate(t *txn.Txn, system string, in *plan.Intent, fault *mode
 	case required:
 		return holdRefused(t, system, in, fault)
 	case len(missing) > 0 && fault.ForeignKey: // rows of a cycle are created first, and refer to each other later
-		if searching, err := searchRow(system, in.Record).Exists(t.Tx); err != nil {
+		if _, searching, err := loadSearch(t, system, in.Record); err != nil {
 			return err
 		} else if searching { // the system has refused the row without them too
 			return holdRefused(t, system, in, fault)
@@ -155,15 +156,19 @@ func HandleRefusedCreate(t *txn.Txn, system string, in *plan.Intent, fault *mode
 	return holdRefused(t, system, in, fault)
 }
 
-func searchRow(system string, id crdt.RecordID) table.Row[*agentv1.CreateSearch] {
-	return table.CreateSearches.At(system, table.ID(id))
+func loadSearch(t *txn.Txn, system string, id crdt.RecordID) (*agentv1.CreateSearch, bool, error) {
+	s, err := waits.LoadHolds(t.Tx, system, id)
+	if s.Search == nil {
+		return new(agentv1.CreateSearch), false, err
+	}
+	return proto.CloneOf(s.Search), true, err
 }
 
 // retryWithFewerFields schedules the next attempt of a create, and reports whether there is one. After a
 // search has failed, other records with the same error skip theirs until they are retried, so that one
 // missing setting does not multiply the calls of a bulk load.
 func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) (bool, error) {
-	search, started, err := searchRow(system, in.Record).Get(t.Tx)
+	search, started, err := loadSearch(t, system, in.Record)
 	if err != nil {
 		return false, err
 	}
@@ -173,8 +178,8 @@ func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *mod
 	}
 	if !started {
 		search.Message = fault.Message
-		failed, ok, err := searchRow(system, crdt.RecordID{}).Get(t.Tx)
-		if err != nil || ok && failed.Message == fault.Message && !slices.ContainsFunc(held, func(h waits.Hold) bool { return h.Refusal.Due }) {
+		failed, ok, err := loadSearch(t, system, crdt.RecordID{})
+		if err != nil || ok && failed.Message == fault.Message && !slices.ContainsFunc(held, func(h model.Hold) bool { return h.Refusal.Due }) {
 			return false, err
 		}
 	}
@@ -183,7 +188,7 @@ func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *mod
 		suspects = append(suspects, suspectOf(t, system, f, fault.Field))
 	}
 	for _, h := range held {
-		if h.Code == waits.CodeDeferred {
+		if h.Code == model.CodeDeferred {
 			s := suspectOf(t, system, h.Field, fault.Field)
 			s.omitted = true
 			suspects = append(suspects, s)
@@ -196,12 +201,12 @@ func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *mod
 	omit, ok := nextOmission(search, suspects, stages)
 	if !ok {
 		fault.Message = search.Message // later errors may be about the omitted fields
-		return false, searchRow(system, crdt.RecordID{}).Put(t.Tx, &agentv1.CreateSearch{Message: search.Message})
+		return false, waits.SetSearch(t, system, crdt.RecordID{}, &agentv1.CreateSearch{Message: search.Message})
 	}
 	if err := deferFields(t, system, in, omit, search.Message); err != nil {
 		return false, err
 	}
-	if err := searchRow(system, in.Record).Put(t.Tx, search); err != nil {
+	if err := waits.SetSearch(t, system, in.Record, search); err != nil {
 		return false, err
 	}
 	return true, enqueueFirst(t, system, in.Record)
@@ -209,7 +214,7 @@ func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *mod
 
 // enqueueFirst queues a create ahead of the backlog.
 func enqueueFirst(t *txn.Txn, system string, id crdt.RecordID) error {
-	return waits.EnqueueItem(t, system, waits.RecordItem(id), t.Now, true, waits.CauseOther)
+	return waits.EnqueueItem(t, system, model.RecordItem(id), t.Now, true, waits.CauseOther)
 }
 
 // deferFields makes the next attempt of the create in leave out exactly the fields in omit.
@@ -219,7 +224,7 @@ func deferFields(t *txn.Txn, system string, in *plan.Intent, omit []string, reas
 		return err
 	}
 	for _, h := range held {
-		if h.Code != waits.CodeDeferred || slices.Contains(omit, string(h.Field)) {
+		if h.Code != model.CodeDeferred || slices.Contains(omit, string(h.Field)) {
 			continue
 		}
 		if err := waits.CloseHold(t, system, in.Record, h.Field); err != nil {
@@ -230,8 +235,8 @@ func deferFields(t *txn.Txn, system string, in *plan.Intent, omit []string, reas
 		if !slices.Contains(omit, string(f)) {
 			continue
 		}
-		if err := waits.OpenHold(t, waits.Hold{
-			System: system, Record: in.Record, Field: f, Code: waits.CodeDeferred, Quiet: true, Version: w.Version.ID,
+		if err := waits.OpenHold(t, model.Hold{
+			System: system, Record: in.Record, Field: f, Code: model.CodeDeferred, Quiet: true, Version: w.Version.ID,
 			Message: "the field is set after the create, because the system rejected the create with it: " + reason,
 		}); err != nil {
 			return err
@@ -245,7 +250,7 @@ func holdRefused(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault)
 	if err := endSearch(t, system, in); err != nil {
 		return err
 	}
-	return holdCreate(t, system, in, waits.CodeCreateRefused, fault)
+	return holdCreate(t, system, in, model.CodeCreateRefused, fault)
 }
 
 // endSearch makes the next attempt of a create have all fields.
@@ -285,7 +290,7 @@ func holdIfKeepsFailing(t *txn.Txn, system string, in *plan.Intent) error {
 			return err
 		}
 	}
-	if err := holdCreate(t, system, in, waits.CodeFailed, &model.Fault{Message: failedMessage}); err != nil {
+	if err := holdCreate(t, system, in, model.CodeFailed, &model.Fault{Message: failedMessage}); err != nil {
 		return err
 	}
 	if !repeat {
@@ -305,8 +310,8 @@ func holdCreate(t *txn.Txn, system string, in *plan.Intent, code string, fault *
 	if err != nil {
 		return err
 	}
-	h := waits.Hold{System: system, Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
-	if err := waits.Refuse(t, h, waits.RefusalCause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()}); err != nil {
+	h := model.Hold{System: system, Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
+	if err := waits.Refuse(t, h, model.RefusalCause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()}); err != nil {
 		return err
 	}
 	return waits.EnqueueNow(t, system, intents.WorkItem(in)) // to alert the records that wait for this one
@@ -314,11 +319,9 @@ func holdCreate(t *txn.Txn, system string, in *plan.Intent, code string, fault *
 
 // forgetSearch deletes the searches of the given records. The zero ID stands for the last one that failed.
 func forgetSearch(t *txn.Txn, system string, ids ...crdt.RecordID) error {
-	if table.CreateSearches.IsKnownEmpty(t.Tx) {
-		return nil
-	}
+
 	for _, id := range ids {
-		if _, err := searchRow(system, id).Remove(t.Tx); err != nil {
+		if err := waits.SetSearch(t, system, id, nil); err != nil {
 			return err
 		}
 	}

@@ -40,13 +40,13 @@ func CaptureDelete(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	if moved {
-		if err := detach(t, rc, waits.CodeMaybeMoved); err != nil {
+		if err := detach(t, rc, model.CodeMaybeMoved); err != nil {
 			return err
 		}
-		return waits.EnqueueNow(t, rc.System, waits.KeyItem(newKey))
+		return waits.EnqueueNow(t, rc.System, model.KeyItem(newKey))
 	}
 	if IsDeleted(&life) {
-		if err := detach(t, rc, model.BrakeDeleteOut.Code(), waits.CodeMaybeMoved, waits.CodeDeletedElsewhere, waits.CodeReferenced); err != nil {
+		if err := detach(t, rc, model.BrakeDeleteOut.Code(), model.CodeMaybeMoved, model.CodeDeletedElsewhere, model.CodeReferenced); err != nil {
 			return err
 		}
 		return waits.DropPass(t, rc.System, rc.Shadow.ID, "")
@@ -69,7 +69,7 @@ func CaptureDelete(t *txn.Txn, rc *record.Context) error {
 			return err
 		}
 	}
-	return waits.OpenHold(t, rc.OutgoingHold(waits.CodeDeletedHere,
+	return waits.OpenHold(t, rc.OutgoingHold(model.CodeDeletedHere,
 		"the record was deleted here, but the deletion is not synced; the other systems keep it"))
 }
 
@@ -157,7 +157,7 @@ func cleanUpAfterDelete(t *txn.Txn, rc *record.Context) error {
 	if err != nil {
 		return err
 	}
-	return closeRecordHold(t, rc, waits.CodeNotFound, waits.CodeDenied, waits.CodeRecordOversize, waits.CodeRecordInvalid, waits.CodeMatchFailed)
+	return closeRecordHold(t, rc, model.CodeNotFound, model.CodeDenied, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeMatchFailed)
 }
 
 // holdLateDelete holds a local deletion that an unconfirmed delete of the agent may have caused.
@@ -170,7 +170,7 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 	suspect := slices.ContainsFunc(writes, func(in *plan.Intent) bool {
 		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
 	})
-	return waits.HoldUnrecognized(t, waits.Hold{
+	return waits.HoldUnrecognized(t, model.Hold{
 		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
 		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not sent",
 	}, suspect)
@@ -192,30 +192,30 @@ func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
 		return false, err
 	}
 	stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinAmbiguousWait)
-	if h.Code != waits.CodeMaybeMoved || h.SinceMillis > t.Now { // not waiting yet, or the clock stepped back
-		if err := closeRecordHold(t, rc, waits.CodeMaybeMoved); err != nil { // restarts the wait
+	if h.Code != model.CodeMaybeMoved || h.SinceMillis > t.Now { // not waiting yet, or the clock stepped back
+		if err := closeRecordHold(t, rc, model.CodeMaybeMoved); err != nil { // restarts the wait
 			return false, err
 		}
-		h = rc.OutgoingHold(waits.CodeMaybeMoved, "the record was deleted here; the deletion is sent unless the next listing shows the record under another key")
+		h = rc.OutgoingHold(model.CodeMaybeMoved, "the record was deleted here; the deletion is sent unless the next listing shows the record under another key")
 		h.Quiet = true
 		if err := waits.OpenHold(t, h); err != nil {
 			return false, err
 		}
-		return true, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Shadow.Key), 0, stale)
+		return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), 0, stale)
 	}
 	done, err := waits.PollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds())
 	if err != nil {
 		return false, err
 	}
 	if !done {
-		return true, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Shadow.Key), rc.Attempts, 0)
+		return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), rc.Attempts, 0)
 	}
 	return false, waits.CloseHold(t, rc.System, rc.Shadow.ID, "")
 }
 
 // SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record
 // stays live in the pact. A table that receives rows gets it back; in any other system it is no longer synced.
-func SkipLocalDelete(t *txn.Txn, h *waits.Hold) error {
+func SkipLocalDelete(t *txn.Txn, h *model.Hold) error {
 	sh, err := t.LoadShadow(h.System, h.Record)
 	if err != nil {
 		return err
@@ -275,12 +275,12 @@ func MarkPresent(t *txn.Txn, rc *record.Context) (stale bool, err error) {
 	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
 		return false, err
 	}
-	if err := closeRecordHold(t, rc, waits.CodeMaybeMoved, waits.CodeNotFound, waits.CodeMergedHere, waits.CodeDenied,
-		waits.CodeDeletedHere, waits.CodeRecordOversize, waits.CodeRecordInvalid, waits.CodeUnrecognized, model.BrakeDeleteOut.Code()); err != nil {
+	if err := closeRecordHold(t, rc, model.CodeMaybeMoved, model.CodeNotFound, model.CodeMergedHere, model.CodeDenied,
+		model.CodeDeletedHere, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeUnrecognized, model.BrakeDeleteOut.Code()); err != nil {
 		return false, err
 	}
-	if h.Code == waits.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
-		return stale, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Shadow.Key), 0, rc.Sys.Capabilities.MaxStaleness)
+	if h.Code == model.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
+		return stale, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), 0, rc.Sys.Capabilities.MaxStaleness)
 	}
 	return stale, nil
 }

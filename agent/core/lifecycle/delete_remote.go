@@ -34,7 +34,7 @@ func Reconcile(t *txn.Txn, rc *record.Context, reentered, debounced bool) (live 
 		if err := EmitCreated(t, rc, &life); err != nil {
 			return false, err
 		}
-		return false, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return false, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
 	deleted := invalid == nil && l.Deleted
@@ -48,7 +48,7 @@ func Reconcile(t *txn.Txn, rc *record.Context, reentered, debounced bool) (live 
 		}
 	}
 	if !deleted {
-		return true, closeRecordHold(t, rc, waits.CodeDeletedElsewhere, waits.CodeReferenced)
+		return true, closeRecordHold(t, rc, model.CodeDeletedElsewhere, model.CodeReferenced)
 	}
 	return false, applyRemoteDelete(t, rc, &life, &l, undeleted || reentered)
 }
@@ -59,7 +59,7 @@ func applyRemoteDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *c
 	if life.Origin.IsZero() {
 		return nil // deleted in another system of this agent; wait for the hub
 	}
-	h := waits.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: waits.CodeDeletedElsewhere, Version: life.Op.ID()}
+	h := model.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: model.CodeDeletedElsewhere, Version: life.Op.ID()}
 	old, _, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, "")
 	if err != nil || old.Code == h.Code && old.Version == h.Version {
 		return err // already held
@@ -94,7 +94,7 @@ func reasonToHoldDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, l *
 		return ", but an edit made here lost a conflict that is still open", err
 	}
 	held := false
-	if err := record.ForEachRecordHold(t, rc, func(h *waits.Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
+	if err := record.ForEachRecordHold(t, rc, func(h *model.Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
 		return ", but an edit made here is still held", err
 	}
 	if rc.Sys.OnDelete.Delete && changedSinceDelete(t, rc, life) {
@@ -207,9 +207,9 @@ func applyDeletePolicy(t *txn.Txn, rc *record.Context, life *crdt.Register) erro
 	if err != nil {
 		return err
 	}
-	retried := h.Code == waits.CodeReferenced && h.Version == life.Op.ID()
+	retried := h.Code == model.CodeReferenced && h.Version == life.Op.ID()
 	if !commented && !retried {
-		if stopped, err := waits.ApplyBrake(t, model.BrakeDeleteIn, waits.Hold{
+		if stopped, err := waits.ApplyBrake(t, model.BrakeDeleteIn, model.Hold{
 			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Version: life.Op.ID(),
 			Message: "more records were deleted elsewhere within an hour than the brake allows",
 		}); err != nil || stopped {
@@ -266,7 +266,7 @@ func deferDeleteIfReferenced(t *txn.Txn, rc *record.Context, life *crdt.Register
 	if err != nil || referrer == "" && !more {
 		return false, err
 	}
-	h := waits.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Version: life.Op.ID()}
+	h := model.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Version: life.Op.ID()}
 	if more {
 		return true, retryDelete(t, h, 0, "other records may refer to it")
 	}
@@ -276,22 +276,22 @@ func deferDeleteIfReferenced(t *txn.Txn, rc *record.Context, life *crdt.Register
 // RetryDelete repeats, with backoff, a delete that a system rejected with the given message. A foreign
 // key also protects a record from references that the agent does not know.
 func RetryDelete(t *txn.Txn, system string, in *plan.Intent, message string) error {
-	h := waits.Hold{System: system, Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
+	h := model.Hold{System: system, Record: in.Record, Key: in.Key, Version: in.Fields.Get(crdt.FieldLifecycle).Version.ID}
 	return retryDelete(t, h, in.Attempts, "this system rejected the delete, probably because other records refer to it; it is retried: "+message)
 }
 
-func retryDelete(t *txn.Txn, h waits.Hold, attempts uint64, reason string) error {
+func retryDelete(t *txn.Txn, h model.Hold, attempts uint64, reason string) error {
 	old, _, err := waits.LoadHold(t, h.System, h.Record, "")
 	if err != nil {
 		return err
 	}
 	// The count of attempts starts again in a dry run and after a restart, but the delete is as blocked as before.
-	alerts := old.Code == waits.CodeReferenced && old.Version == h.Version && !old.Quiet
-	h.Code, h.Quiet, h.Message = waits.CodeReferenced, !alerts && attempts < quietDeleteAttempts, "the record was deleted at another site, but "+reason
+	alerts := old.Code == model.CodeReferenced && old.Version == h.Version && !old.Quiet
+	h.Code, h.Quiet, h.Message = model.CodeReferenced, !alerts && attempts < quietDeleteAttempts, "the record was deleted at another site, but "+reason
 	if err := waits.OpenHold(t, h); err != nil {
 		return err
 	}
-	return waits.RetryLater(t, h.System, waits.KeyItem(h.Key), attempts, 0)
+	return waits.RetryLater(t, h.System, model.KeyItem(h.Key), attempts, 0)
 }
 
 // keepDeletedRecord pauses a record after the delete policy was applied to it. written holds the
@@ -339,7 +339,7 @@ func ConfirmDeleteWrite(t *txn.Txn, rc *record.Context, in *plan.Intent) (*plan.
 		return nil, err
 	}
 	if wait := intents.AmbiguityDeadline(t, rc.System, in) - t.Now; wait > 0 { // a stale read may still return the record
-		return in, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), t.Now+min(wait, t.Config.MaxRetryDelay().Milliseconds()))
+		return in, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), t.Now+min(wait, t.Config.MaxRetryDelay().Milliseconds()))
 	}
 	return nil, intents.Abandon(t, rc.System, in)
 }
@@ -386,7 +386,7 @@ func DetachIfDeletedElsewhere(t *txn.Txn, system string, sh *shadow.Record) (boo
 	if err := cleanUpAfterDelete(t, rc); err != nil {
 		return false, err
 	}
-	if err := detach(t, rc, waits.CodeDeletedElsewhere, model.BrakeDeleteIn.Code()); err != nil {
+	if err := detach(t, rc, model.CodeDeletedElsewhere, model.BrakeDeleteIn.Code()); err != nil {
 		return false, err
 	}
 	return true, waits.DropPass(t, system, sh.ID, "")
@@ -408,7 +408,7 @@ func EmitUndelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	if err := waits.EnqueueInOtherSystems(t, rc.System, rc.Pact, rc.Shadow.ID); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+	return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 }
 
 func emitLive(t *txn.Txn, rc *record.Context, life *crdt.Register, when plan.EditTime) (ok bool, err error) {
@@ -419,7 +419,7 @@ func emitLive(t *txn.Txn, rc *record.Context, life *crdt.Register, when plan.Edi
 
 // KeepLocalRecord keeps the local copy of a record that was deleted elsewhere, and stops syncing
 // it, at the request of an operator who skipped the hold h.
-func KeepLocalRecord(t *txn.Txn, h *waits.Hold) error {
+func KeepLocalRecord(t *txn.Txn, h *model.Hold) error {
 	sh, err := t.LoadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err

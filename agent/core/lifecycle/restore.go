@@ -42,10 +42,10 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 		if advice := rc.Sys.Capabilities.ReplacedAdvice; advice != "" {
 			message += "; " + advice
 		}
-		return RestorePending, waits.OpenHold(t, rc.OutgoingHold(waits.CodeReplaced, message))
+		return RestorePending, waits.OpenHold(t, rc.OutgoingHold(model.CodeReplaced, message))
 	}
 	if rc.Sys.Capabilities.PermanentKeys { // the hold may be older than that setting
-		if err := waits.CloseHoldWithCode(t, rc.System, rc.Shadow.ID, waits.CodeReplaced); err != nil {
+		if err := waits.CloseHoldWithCode(t, rc.System, rc.Shadow.ID, model.CodeReplaced); err != nil {
 			return RestoreNone, err
 		}
 	}
@@ -53,7 +53,7 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (RestoreResult, error) {
 	if err != nil {
 		return RestoreNone, err
 	}
-	held := h.Code == model.BrakeRestored.Code() || h.Code == waits.CodeReplaced
+	held := h.Code == model.BrakeRestored.Code() || h.Code == model.CodeReplaced
 	checking, err := waits.IsCheckingRestore(t, rc.System)
 	if err != nil {
 		return RestoreNone, err
@@ -147,7 +147,7 @@ func forgetWrites(t *txn.Txn, system string, sh *shadow.Record) (waiting bool, e
 	}
 	if in != nil {
 		if in.AwaitsDriver() {
-			return true, waits.EnqueueSoon(t, system, waits.KeyItem(sh.Key))
+			return true, waits.EnqueueSoon(t, system, model.KeyItem(sh.Key))
 		}
 		if err := intents.Delete(t, system, in); err != nil {
 			return false, err
@@ -168,13 +168,14 @@ func recreateRow(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := links.Revoke(t, system, sh); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.RecordItem(sh.ID))
+	return waits.EnqueueNow(t, system, model.RecordItem(sh.ID))
 }
 
 // applyRestoreBrake holds a restored record, or accepts its state if an operator released it. held
 // is set if the record has the hold already.
 func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult, error) {
-	pass, released, err := waits.PassOf(t, rc.System, rc.Shadow.ID, "")
+	pass, err := waits.DecisionOn(t.Tx, &model.Hold{System: rc.System, Record: rc.Shadow.ID})
+	released := pass.Kind == model.Approved
 	if err != nil {
 		return RestorePending, err
 	}
@@ -185,14 +186,14 @@ func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult
 		return RestorePending, err
 	case stopped: // read again, in case this read was only stale
 		stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinRetryDelay)
-		return RestorePending, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
+		return RestorePending, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
 	}
 	more, err := entries.RelinkEntries(t, rc, false)
 	switch {
 	case err != nil:
 		return RestorePending, err
 	case more && released: // keep the pass for the next batch
-		return RestorePending, waits.GrantPass(t, pass.Kind, &waits.Hold{System: rc.System, Record: rc.Shadow.ID, Version: pass.Version})
+		return RestorePending, waits.Decide(t, rc.System, rc.Shadow.ID, pass)
 	case more:
 		return RestorePending, nil
 	}
@@ -203,8 +204,8 @@ func applyRestoreBrake(t *txn.Txn, rc *record.Context, held bool) (RestoreResult
 // hasRestorePass reports whether an operator released a restored record. A later edit may hide the
 // signs of the restore.
 func hasRestorePass(t *txn.Txn, rc *record.Context) (bool, error) {
-	p, _, err := waits.PassOf(t, rc.System, rc.Shadow.ID, "")
-	return p.Kind == model.BrakeRestored, err
+	p, err := waits.DecisionOn(t.Tx, &model.Hold{System: rc.System, Record: rc.Shadow.ID})
+	return p.Kind == model.Approved && p.Code == model.BrakeRestored.Code(), err
 }
 
 // clearRestoreState closes the hold, or consumes the pass, of a restored record that matches its
@@ -213,7 +214,7 @@ func clearRestoreState(t *txn.Txn, rc *record.Context, held bool) error {
 	if held {
 		return waits.CloseHold(t, rc.System, rc.Shadow.ID, "")
 	}
-	_, err := waits.UsePass(t, model.BrakeRestored, &waits.Hold{System: rc.System, Record: rc.Shadow.ID, Outgoing: true})
+	_, err := waits.UsePass(t, model.BrakeRestored, &model.Hold{System: rc.System, Record: rc.Shadow.ID, Outgoing: true, Code: model.BrakeRestored.Code()})
 	return err
 }
 
@@ -247,7 +248,7 @@ func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	held := h.Code == waits.CodeKeyReused
+	held := h.Code == model.CodeKeyReused
 	if rc.Rec.Deleted {
 		return held, nil // the deleted record may be the other one
 	}
@@ -257,11 +258,11 @@ func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	}
 	changed := !checking && rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
 	if changed && lostItems(rc) {
-		return true, waits.OpenHold(t, rc.OutgoingHold(waits.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
+		return true, waits.OpenHold(t, rc.OutgoingHold(model.CodeKeyReused, "a table was truncated or rebuilt, and this record has fewer items now; "+
 			"load them again, or run entente holds retry to remove them everywhere, or entente record unlink if it is another record"))
 	}
 	if changed && !rc.Rec.KeysKept && !sameNaturalKey(rc) && record.DiffersFromShadow(rc) {
-		return true, waits.OpenHold(t, rc.OutgoingHold(waits.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
+		return true, waits.OpenHold(t, rc.OutgoingHold(model.CodeKeyReused, "this key may have been reused, as after a table was truncated, and it has other values now; "+
 			"run entente holds retry if it is the same record, or else entente record unlink"))
 	}
 	if rc.Shadow.KeySpace != rc.Rec.KeySpace {

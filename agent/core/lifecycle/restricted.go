@@ -23,11 +23,11 @@ func HoldRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	if err != nil {
 		return err
 	}
-	if old.Code != waits.CodeRestricted {
-		t.AddEffect(effect.Notice{Kind: effect.NoticeRestricted, System: rc.System, Record: id, Code: waits.CodeRestricted})
+	if old.Code != model.CodeRestricted {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeRestricted, System: rc.System, Record: id, Code: model.CodeRestricted})
 	}
-	return waits.OpenHold(t, waits.Hold{
-		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeRestricted, Outgoing: true, Quiet: true,
+	return waits.OpenHold(t, model.Hold{
+		System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRestricted, Outgoing: true, Quiet: true,
 		Message: "the record is restricted in its system, so it is not shared",
 	})
 }
@@ -37,7 +37,7 @@ func CloseRestrictedUnlinked(t *txn.Txn, rc *record.Context) error {
 	if rc.IsRestricted() && !rc.Rec.Deleted && links.Admit(rc, links.Claim{}).Verdict == links.Restricted {
 		return nil
 	}
-	return waits.CloseHoldWithCode(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), waits.CodeRestricted)
+	return waits.CloseHoldWithCode(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), model.CodeRestricted)
 }
 
 // ApplyRestriction pauses a linked record that is restricted, or resumes one that no longer is. It
@@ -64,7 +64,7 @@ func pauseRestricted(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	if rc.Rec.Deleted { // the deletion is not sent either
-		return closeRecordHold(t, rc, waits.CodeRestricted)
+		return closeRecordHold(t, rc, model.CodeRestricted)
 	}
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
 	if err != nil {
@@ -85,7 +85,7 @@ func pauseRestricted(t *txn.Txn, rc *record.Context) error {
 	// Unlike the hold of a record that was never shared, this one alerts, because the partners'
 	// edits wait. A system that restricts new records by default would otherwise stop every copy
 	// unnoticed.
-	return waits.OpenHold(t, rc.OutgoingHold(waits.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
+	return waits.OpenHold(t, rc.OutgoingHold(model.CodeRestricted, "the record is restricted in its system; nothing is sent or received "+
 		"until the restriction is lifted or the binding sets share_restricted"))
 }
 
@@ -96,5 +96,5 @@ func resumeRestricted(t *txn.Txn, rc *record.Context) error {
 	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
 		return err
 	}
-	return closeRecordHold(t, rc, waits.CodeRestricted)
+	return closeRecordHold(t, rc, model.CodeRestricted)
 }

@@ -3,6 +3,7 @@ package lifecycle
 import (
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -74,7 +75,7 @@ func UpdateScope(t *txn.Txn, rc *record.Context, a links.Admission, in *plan.Int
 }
 
 func enterScope(t *txn.Txn, rc *record.Context) error {
-	if err := closeRecordHold(t, rc, waits.CodeMatchFailed, waits.CodeOtherPact); err != nil {
+	if err := closeRecordHold(t, rc, model.CodeMatchFailed, model.CodeOtherPact); err != nil {
 		return err
 	}
 	if err := resume(t, rc, shadow.OnEnteredScope); err != nil {
@@ -98,15 +99,15 @@ func leaveScope(t *txn.Txn, rc *record.Context, a links.Admission) error {
 // ReportMatch opens or closes the hold that shows why the gate refuses a record that a user may expect to be shared.
 // id is the record's ID for holds.
 func ReportMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, a links.Admission) error {
-	h := waits.Hold{System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Outgoing: true}
+	h := model.Hold{System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Outgoing: true}
 	switch a.Verdict {
 	case links.MatchFailed:
-		h.Code, h.Message = waits.CodeMatchFailed, a.Problem.Message+"; the record is not synced until the expression gives true"
+		h.Code, h.Message = model.CodeMatchFailed, a.Problem.Message+"; the record is not synced until the expression gives true"
 	case links.OtherPact:
-		h.Code, h.Message = waits.CodeOtherPact, "the record is not shared in "+string(rc.Pact.Name)+", because it belongs to "+string(rc.Claimant())
+		h.Code, h.Message = model.CodeOtherPact, "the record is not shared in "+string(rc.Pact.Name)+", because it belongs to "+string(rc.Claimant())
 	default:
 		old, _, err := waits.LoadHold(t, rc.System, id, "")
-		if err != nil || old.Code != waits.CodeMatchFailed && old.Code != waits.CodeOtherPact {
+		if err != nil || old.Code != model.CodeMatchFailed && old.Code != model.CodeOtherPact {
 			return err
 		}
 		return waits.CloseHold(t, rc.System, id, "")
@@ -121,8 +122,8 @@ func pause(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
 	if err := record.Transition(t, rc.System, rc.Shadow, trigger); err != nil {
 		return err
 	}
-	err := record.ForEachRecordHold(t, rc, func(h *waits.Hold) error {
-		if h.Code == waits.CodeCounterAmbiguous {
+	err := record.ForEachRecordHold(t, rc, func(h *model.Hold) error {
+		if h.Code == model.CodeCounterAmbiguous {
 			if trigger == shadow.OnLeftScope {
 				return nil
 			}

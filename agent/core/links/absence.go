@@ -82,18 +82,18 @@ func ReportsAbsence(t *txn.Txn, r *crdt.Register) bool {
 // and reports that to the other sites. It returns false if there is no point in polling
 // the record, because its entries go to the record that it was merged into.
 func HoldAbsent(t *txn.Txn, system string, sh *shadow.Record, fault *model.Fault) (poll bool, err error) {
-	h := waits.Hold{System: system, Record: sh.ID, Key: sh.Key, Code: waits.CodeNotFound, Outgoing: true, Message: absenceMessage(fault)}
+	h := model.Hold{System: system, Record: sh.ID, Key: sh.Key, Code: model.CodeNotFound, Outgoing: true, Message: absenceMessage(fault)}
 	a := absence{merged: fault.MergedInto != "", moved: fault.Moved, denied: fault.Class == connectors.ClassDenied}
 	switch {
 	case a.moved:
 		h.Quiet = true
 	case fault.Class == connectors.ClassDenied:
-		h.Code = waits.CodeDenied
+		h.Code = model.CodeDenied
 	case a.merged:
 		if a.survivor, err = recordMerge(t, system, sh, fault.MergedInto); err != nil {
 			return false, err
 		}
-		h.Code = waits.CodeMergedHere
+		h.Code = model.CodeMergedHere
 		h.Message = fmt.Sprintf("the record was merged into %s, which receives its new comments and files; its fields are no longer synced", fault.MergedInto)
 		if a.survivor.IsZero() {
 			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
@@ -223,14 +223,14 @@ func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field
 	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
 		return waits.CloseHold(t, system, id, f)
 	}
-	h := waits.Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: waits.CodeMergedElsewhere, Version: r.Op.ID()}
+	h := model.Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: model.CodeMergedElsewhere, Version: r.Op.ID()}
 	where := fmt.Sprintf("at %s (system %s) the record", site, remoteSystem)
 	switch {
 	case a.moved:
-		h.Code, h.Quiet = waits.CodeMissingElsewhere, true
+		h.Code, h.Quiet = model.CodeMissingElsewhere, true
 		h.Message = where + " was moved out of the shared scope; edits and comments made here do not reach it until it is back"
 	case !a.merged:
-		h.Code = waits.CodeMissingElsewhere
+		h.Code = model.CodeMissingElsewhere
 		h.Message = where + " was moved, hidden or deleted; edits and comments made here do not reach it until it is back"
 	case a.survivor.IsZero():
 		h.Message = where + " was merged into one that is not shared; edits and comments made here no longer reach it"
@@ -263,7 +263,7 @@ func HoldWriteNotFound(t *txn.Txn, e event.Written, in *plan.Intent) error {
 		return err
 	}
 	if sh == nil {
-		err = waits.OpenHold(t, waits.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: waits.CodeNotFound, Outgoing: true, Message: absenceMessage(e.Fault)})
+		err = waits.OpenHold(t, model.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: model.CodeNotFound, Outgoing: true, Message: absenceMessage(e.Fault)})
 	} else {
 		_, err = HoldAbsent(t, e.System, sh, e.Fault)
 	}

@@ -10,9 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -38,7 +37,7 @@ const (
 )
 
 // DecisionHold returns the hold that asks what to do with a system's existing records, if it is open.
-func DecisionHold(t *txn.Txn, system string) (waits.Hold, bool, error) {
+func DecisionHold(t *txn.Txn, system string) (model.Hold, bool, error) {
 	return waits.LoadHold(t, system, holdID(), "")
 }
 
@@ -111,7 +110,7 @@ func RememberExisting(t *txn.Txn, rc *record.Context) error {
 	if !rc.Existing {
 		return nil
 	}
-	return row(rc.System, released, waits.KeyItem(rc.Rec.Key)).Put(t.Tx, nil)
+	return list(t, rc.System, released, model.KeyItem(rc.Rec.Key))
 }
 
 // ForgetExisting removes an unlinked local record from the table, and reports whether it was to be shared as an existing one.
@@ -125,11 +124,9 @@ func ForgetExisting(t *txn.Txn, system string, key connectors.Key) (was bool, er
 			return false, err
 		}
 	}
-	if table.ExistingRecords.IsKnownEmpty(t.Tx) {
-		return false, nil
-	}
+
 	for _, k := range []kind{waiting, released, indexed, passive} {
-		removed, err := row(system, k, waits.KeyItem(key)).Remove(t.Tx)
+		removed, err := unlist(t, system, k, model.KeyItem(key))
 		if err != nil {
 			return false, err
 		}
@@ -138,26 +135,22 @@ func ForgetExisting(t *txn.Txn, system string, key connectors.Key) (was bool, er
 	return was, nil
 }
 
-func row(system string, k kind, it waits.Item) table.Row[*agentv1.Marker] {
-	return table.ExistingRecords.At(system, string(k), it.String())
+func untilDecided(system string, k kind) wait.Until {
+	return wait.Until{Owner: system, Event: wait.Decided, Target: string(k)}
 }
 
 // park lists a record that Advance enqueues later.
-func park(t *txn.Txn, system string, k kind, it waits.Item) error {
-	if err := row(system, k, it).Put(t.Tx, nil); err != nil {
+func park(t *txn.Txn, system string, k kind, it model.Item) error {
+	if err := list(t, system, k, it); err != nil {
 		return err
 	}
 	return update(t, system, func(st *state) { st.Parked = true })
 }
 
 // has reports whether the table lists any record of the given kinds.
-func has(t *txn.Txn, system string, kinds ...kind) (found bool, err error) {
+func has(t *txn.Txn, system string, kinds ...kind) (bool, error) {
 	for _, k := range kinds {
-		err := table.ExistingRecords.Range(system, string(k)).Keys(t.Tx, func(table.Key) error {
-			found = true
-			return store.ErrStop
-		})
-		if err != nil || found {
+		if found, err := untilDecided(system, k).IsAwaited(t.Tx); err != nil || found {
 			return found, err
 		}
 	}
@@ -166,33 +159,34 @@ func has(t *txn.Txn, system string, kinds ...kind) (found bool, err error) {
 
 // wake enqueues the records of the given kinds, and reports whether all are done. Otherwise it asks for another step.
 func wake(t *txn.Txn, system string, kinds ...kind) (done bool, err error) {
-	woken := 0
+	left := maxWakeups
 	for _, k := range kinds {
-		err := table.ExistingRecords.Range(system, string(k)).Keys(t.Tx, func(key table.Key) error {
-			if woken++; woken > maxWakeups {
-				return store.ErrStop
-			}
-			it, err := waits.ParseItem(key.Text(2))
-			if err != nil {
-				return err
-			}
-			if err := t.Tx.Delete(key); err != nil {
-				return err
-			}
-			return release(t, system, k, it)
-		})
+		ended, more, err := untilDecided(system, k).End(t.Tx, left)
 		if err != nil {
 			return false, err
 		}
+		for _, w := range ended {
+			if err := release(t, system, k, w.Subject); err != nil {
+				return false, err
+			}
+		}
+		if left -= len(ended); more {
+			t.AddEffect(effect.Wake{AtMillis: t.Now})
+			return false, nil
+		}
 	}
-	if woken > maxWakeups {
-		t.AddEffect(effect.Wake{AtMillis: t.Now})
-	}
-	return woken <= maxWakeups, nil
+	return true, nil
 }
 
 // release enqueues a record that was listed as k.
-func release(t *txn.Txn, system string, k kind, it waits.Item) error {
+func release(t *txn.Txn, system string, k kind, subject string) error {
+	it, err := model.ParseItem(subject)
+	if err != nil {
+		return err
+	}
+	if err := update(t, system, func(st *state) { st.Listed-- }); err != nil {
+		return err
+	}
 	if k == incoming {
 		return waits.EnqueueNow(t, system, it)
 	}
@@ -200,9 +194,32 @@ func release(t *txn.Txn, system string, k kind, it waits.Item) error {
 		return err
 	}
 	if k != indexed {
-		if err := row(system, released, it).Put(t.Tx, nil); err != nil {
+		if err := list(t, system, released, it); err != nil {
 			return err
 		}
 	}
 	return waits.EnqueueItem(t, system, it, t.Now, false, waits.CauseHint) // it may be gone
+}
+
+// list adds a record to those of a kind.
+func list(t *txn.Txn, system string, k kind, it model.Item) error {
+	row := untilDecided(system, k).At(0, it.String())
+	if known, err := row.Exists(t.Tx); err != nil || known {
+		return err
+	}
+	if err := row.Put(t.Tx, nil); err != nil {
+		return err
+	}
+	return update(t, system, func(st *state) { st.Listed++ })
+}
+
+// unlist reverses list, and reports whether the record was listed.
+func unlist(t *txn.Txn, system string, k kind, it model.Item) (bool, error) {
+	if st, err := loadExisting(t, system); err != nil || st.GetListed() == 0 {
+		return false, err
+	}
+	if removed, err := untilDecided(system, k).At(0, it.String()).Remove(t.Tx); err != nil || !removed {
+		return false, err
+	}
+	return true, update(t, system, func(st *state) { st.Listed-- })
 }

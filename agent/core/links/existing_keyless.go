@@ -70,7 +70,7 @@ func DeferSharingExisting(t *txn.Txn, rc *record.Context, unshared bool) (bool, 
 	if err != nil {
 		return false, err
 	}
-	it, p := waits.KeyItem(rc.Rec.Key), phase(st.GetPhase())
+	it, p := model.KeyItem(rc.Rec.Key), phase(st.GetPhase())
 	switch {
 	case p.isUndecided() && unshared:
 		return true, notePassive(t, rc.System, it)
@@ -109,14 +109,14 @@ func NoteUnread(t *txn.Txn, system string, item connectors.Item) error {
 	if st, err := loadExisting(t, system); err != nil || !phase(st.GetPhase()).isUndecided() {
 		return err
 	}
-	return notePassive(t, system, waits.KeyItem(item.Key))
+	return notePassive(t, system, model.KeyItem(item.Key))
 }
 
-func notePassive(t *txn.Txn, system string, it waits.Item) error {
+func notePassive(t *txn.Txn, system string, it model.Item) error {
 	if times, err := intents.LoadBackfillTimes(t, system); err != nil || times.ConnectedMillis == 0 {
 		return err // the lost store had the decision
 	}
-	return row(system, passive, it).Put(t.Tx, nil)
+	return list(t, system, passive, it)
 }
 
 // DeferCreateForExisting reports whether a shared record must not be created, because it waits for the decision or was linked
@@ -141,7 +141,7 @@ func DeferCreateForExisting(t *txn.Txn, rc *record.Context, life *crdt.Register)
 			return false, err
 		}
 	}
-	return true, park(t, rc.System, incoming, waits.RecordItem(life.Op.Key.Record))
+	return true, park(t, rc.System, incoming, model.RecordItem(life.Op.Key.Record))
 }
 
 // hasNone reports whether a system's first listing has been read, and left no existing record unlinked.
@@ -204,7 +204,7 @@ func advanceKeyless(t *txn.Txn, system string, isBackfilling func() (bool, error
 
 // wakeAll enqueues the parked records of the given kinds, and closes the system's hold.
 func wakeAll(t *txn.Txn, system string, kinds ...kind) error {
-	if err := waits.CloseHoldWithCode(t, system, holdID(), waits.CodeExisting); err != nil {
+	if err := waits.CloseHoldWithCode(t, system, holdID(), model.CodeExisting); err != nil {
 		return err
 	}
 	if done, err := wake(t, system, kinds...); err != nil || !done {
@@ -257,8 +257,8 @@ func decide(t *txn.Txn, system string, st *state) error {
 			return err
 		}
 	}
-	return waits.OpenHold(t, waits.Hold{
-		System: system, Record: holdID(), Code: waits.CodeExisting,
+	return waits.OpenHold(t, model.Hold{
+		System: system, Record: holdID(), Code: model.CodeExisting,
 		Message: fmt.Sprintf("this system and another one both have existing records of type %s, which has no key, so none of them is shared or created here. "+
 			"If they are different records, run: entente holds choose copy --system %[2]s. If they are copies of each other, run: entente holds choose link "+
 			"--system %[2]s, which matches equal primary keys or numbers, or add --link-by FIELD", t.PactOf(system).Record, system),
@@ -296,7 +296,7 @@ func ChooseForExisting(t *txn.Txn, system string, choice model.Choice, linkBy []
 			names = append(names, string(name))
 		}
 	}
-	if err := waits.CloseHoldWithCode(t, system, holdID(), waits.CodeExisting); err != nil {
+	if err := waits.CloseHoldWithCode(t, system, holdID(), model.CodeExisting); err != nil {
 		return "", err
 	}
 	if err := update(t, system, func(st *state) { st.LinkBy, st.Parked = names, true }); err != nil {
@@ -360,8 +360,8 @@ func advanceMatching(t *txn.Txn, system string) error {
 		return err
 	}
 	if i := slices.IndexFunc(others, func(a announcement) bool { return a.loading }); i >= 0 {
-		return waits.OpenHold(t, waits.Hold{
-			System: system, Record: holdID(), Code: waits.CodeExisting, Quiet: true,
+		return waits.OpenHold(t, model.Hold{
+			System: system, Record: holdID(), Code: model.CodeExisting, Quiet: true,
 			Message: "the existing records are being linked; those without a match are shared once site " + string(others[i].site) + " has shared all of its own",
 		})
 	}
@@ -434,7 +434,7 @@ func linkByDigest(t *txn.Txn, rc *record.Context, life *crdt.Register, linkBy []
 	if err != nil {
 		return true, err
 	}
-	h := waits.Hold{System: rc.System, Record: id, Code: waits.CodeExistingUnmatched, Version: life.Op.ID()}
+	h := model.Hold{System: rc.System, Record: id, Code: model.CodeExistingUnmatched, Version: life.Op.ID()}
 	if !ok {
 		h.Message = "not linked: site " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; its binding needs share_number: true"
 		return true, holdUnmatched(t, h)
@@ -463,12 +463,12 @@ func linkByDigest(t *txn.Txn, rc *record.Context, life *crdt.Register, linkBy []
 	if err := Emit(t, rc.System, sh); err != nil {
 		return true, err
 	}
-	return true, waits.EnqueueNow(t, rc.System, waits.KeyItem(key))
+	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(key))
 }
 
 // holdUnmatched holds a shared record that may have a local copy. Until it is settled, no local record is shared.
-func holdUnmatched(t *txn.Txn, h waits.Hold) error {
-	if err := row(h.System, unmatched, waits.RecordItem(h.Record)).Put(t.Tx, nil); err != nil {
+func holdUnmatched(t *txn.Txn, h model.Hold) error {
+	if err := list(t, h.System, unmatched, model.RecordItem(h.Record)); err != nil {
 		return err
 	}
 	return waits.OpenHold(t, h)
@@ -476,19 +476,19 @@ func holdUnmatched(t *txn.Txn, h waits.Hold) error {
 
 // SettleExisting ends the hold of a shared record that could not be matched, because it is linked, matched or deleted now.
 func SettleExisting(t *txn.Txn, system string, id crdt.RecordID) error {
-	if removed, err := row(system, unmatched, waits.RecordItem(id)).Remove(t.Tx); err != nil || !removed {
+	if removed, err := unlist(t, system, unmatched, model.RecordItem(id)); err != nil || !removed {
 		return err
 	}
 	t.RequestScheduling(system)
-	return waits.CloseHoldWithCode(t, system, id, waits.CodeExistingUnmatched)
+	return waits.CloseHoldWithCode(t, system, id, model.CodeExistingUnmatched)
 }
 
 // RetryUnmatched enqueues the record of key in the systems that could not match it, because its number has arrived.
 func RetryUnmatched(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		h, _, err := waits.LoadHold(t, system, key.Record, "")
-		if err == nil && h.Code == waits.CodeExistingUnmatched {
-			err = waits.EnqueueNow(t, system, waits.RecordItem(key.Record))
+		if err == nil && h.Code == model.CodeExistingUnmatched {
+			err = waits.EnqueueNow(t, system, model.RecordItem(key.Record))
 		}
 		if err != nil {
 			return err

@@ -2,6 +2,7 @@ package links
 
 import (
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -37,7 +38,7 @@ func EnqueueFollowers(t *txn.Txn, key crdt.Key) error {
 		for _, id := range ids {
 			sh, err := t.LoadShadow(system, id)
 			if err == nil && sh != nil {
-				err = waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+				err = waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 			}
 			if err != nil {
 				return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
@@ -54,12 +55,12 @@ func DeferSharingForKeys(t *txn.Txn, rc *record.Context) (waiting, brief bool, e
 	if len(rc.Sys.KeyTargets) == 0 || txn.IsDryRun(t) { // a dry run has only this record
 		return false, false, nil
 	}
-	h := waits.Hold{System: rc.System, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeRefWaiting, Outgoing: true, Quiet: true}
-	referrer := waits.KeyItem(rc.Rec.Key)
+	h := model.Hold{System: rc.System, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRefWaiting, Outgoing: true, Quiet: true}
+	referrer := model.KeyItem(rc.Rec.Key)
 	if rc.Shadow == nil {
 		h.Record = t.RecordID(rc.System, rc.Rec.Key)
 	} else {
-		h.Record, referrer = rc.Shadow.ID, waits.RecordItem(rc.Shadow.ID)
+		h.Record, referrer = rc.Shadow.ID, model.RecordItem(rc.Shadow.ID)
 	}
 	old, _, err := waits.LoadHold(t, rc.System, h.Record, "")
 	if err != nil {
@@ -132,7 +133,7 @@ func awaitLocalTarget(t *txn.Txn, rc *record.Context, g target, sinceMillis int6
 		if err != nil || row.OutOfScope {
 			return false, false, err
 		}
-		if held && (h.Code != waits.CodeRefWaiting || rc.Pact.Precedes(g.Field.To)) { // otherwise it may wait for this row
+		if held && (h.Code != model.CodeRefWaiting || rc.Pact.Precedes(g.Field.To)) { // otherwise it may wait for this row
 			return true, false, nil
 		}
 	}
@@ -148,8 +149,8 @@ func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 }
 
 // awaitListing makes Advance wake a row. The zero ID stands for the listing of a system.
-func awaitListing(t *txn.Txn, system string, sinceMillis int64, referrerSystem string, referrer waits.Item) error {
-	if err := refs.Await(t, system, crdt.RecordID{}, referrerSystem, referrer); err != nil {
+func awaitListing(t *txn.Txn, system string, sinceMillis int64, referrerSystem string, referrer model.Item) error {
+	if err := refs.AwaitListing(t, system, referrerSystem, referrer); err != nil {
 		return err
 	}
 	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) {
@@ -166,7 +167,7 @@ func AdvanceForeignKeys(t *txn.Txn, system string) error {
 	if listed, err := pollListing(t, system, min(st.AwaitedMillis, t.Now)); err != nil || !listed {
 		return err
 	}
-	if more, err := refs.WakeByID(t, system, crdt.RecordID{}); err != nil || more {
+	if more, err := refs.WakeAfterListing(t, system); err != nil || more {
 		return err
 	}
 	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.AwaitedMillis = 0 })
@@ -184,7 +185,7 @@ func WakeForeignKeys(t *txn.Txn, rc *record.Context) error {
 	if more, err := refs.WakeByID(t, rc.System, natural); err != nil || !more {
 		return err
 	}
-	return waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key)) // the next read wakes the rest
+	return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key)) // the next read wakes the rest
 }
 
 // WakeByLink enqueues the records that have waited for another site to link the record of key.
@@ -305,8 +306,8 @@ func DeferCreateForKeys(t *txn.Txn, rc *record.Context, id crdt.RecordID, life c
 				continue
 			}
 		}
-		return true, hold(t, b, waits.RecordItem(id), waits.Hold{
-			System: rc.System, Record: id, Code: waits.CodeRefWaiting, Version: life, Message: fmt.Sprintf("not created yet: field %s refers to ", k.Field.Name),
+		return true, hold(t, b, model.RecordItem(id), model.Hold{
+			System: rc.System, Record: id, Code: model.CodeRefWaiting, Version: life, Message: fmt.Sprintf("not created yet: field %s refers to ", k.Field.Name),
 		})
 	}
 	return false, nil
@@ -321,8 +322,8 @@ func DeferLinkForKeys(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, e
 			return false, err
 		}
 		if b != nil && b.disputed {
-			return true, hold(t, b, waits.KeyItem(rc.Rec.Key), waits.Hold{
-				System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeRefWaiting,
+			return true, hold(t, b, model.KeyItem(rc.Rec.Key), model.Hold{
+				System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRefWaiting,
 				Outgoing: true, Message: fmt.Sprintf("not linked yet: field %s refers to ", k.Field.Name),
 			})
 		}
@@ -347,13 +348,13 @@ func DeferWriteForKeys(t *txn.Txn, rc *record.Context, f crdt.Field) (bool, erro
 	if old, _, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, f); err != nil || old.Outgoing {
 		return true, err
 	}
-	return true, hold(t, b, waits.RecordItem(rc.Shadow.ID), waits.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: waits.CodeRefUnresolved, Version: want, Message: "not written yet: the new value refers to ",
+	return true, hold(t, b, model.RecordItem(rc.Shadow.ID), model.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: model.CodeRefUnresolved, Version: want, Message: "not written yet: the new value refers to ",
 	})
 }
 
 // hold opens h, whose message lacks its end, as a quiet hold until b is linked.
-func hold(t *txn.Txn, b *blocker, referrer waits.Item, h waits.Hold) error {
+func hold(t *txn.Txn, b *blocker, referrer model.Item, h model.Hold) error {
 	if err := refs.Await(t, b.system, b.natural, h.System, referrer); err != nil {
 		return err
 	}
@@ -384,7 +385,7 @@ func AwaitMissingTargets(t *txn.Txn, system string, in *plan.Intent) (missing []
 		if linked || owner == in.Record {
 			continue
 		}
-		if err := refs.Await(t, g.System, g.natural, system, waits.RecordItem(in.Record)); err != nil {
+		if err := refs.Await(t, g.System, g.natural, system, model.RecordItem(in.Record)); err != nil {
 			return nil, false, err
 		}
 		missing = append(missing, string(k.Field.Name))

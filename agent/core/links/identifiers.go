@@ -65,8 +65,8 @@ func MergeWithSameRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, life 
 		advice = "; if it is the same record, add this site to merge.grant in the pact and retry this hold"
 	}
 	if advice != "" {
-		return true, waits.OpenHold(t, waits.Hold{
-			System: rc.System, Record: id, Code: waits.CodeDuplicateKey, Version: life, Rival: other.Key,
+		return true, waits.OpenHold(t, model.Hold{
+			System: rc.System, Record: id, Code: model.CodeDuplicateKey, Version: life, Rival: other.Key,
 			Message: "not created: local record " + cmp.Or(other.Number, string(other.Key)) + " has some of the same " + string(field) + advice,
 		})
 	}
@@ -75,7 +75,7 @@ func MergeWithSameRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, life 
 			if in, err := intents.Load(t, system, one); err != nil {
 				return true, err
 			} else if in != nil {
-				return true, waits.EnqueueSoon(t, rc.System, waits.RecordItem(id))
+				return true, waits.EnqueueSoon(t, rc.System, model.RecordItem(id))
 			}
 		}
 	}

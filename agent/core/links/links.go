@@ -167,7 +167,7 @@ func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.Reco
 	if err := UnlinkKeepingEntries(t, system, sh); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.RecordItem(other))
+	return waits.EnqueueNow(t, system, model.RecordItem(other))
 }
 
 // unlinkRecord deletes a record's link and shadow, and closes its holds.

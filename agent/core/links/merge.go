@@ -145,7 +145,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 			continue
 		}
 		if !byOperator && (!feed.CaughtUp || t.BudgetExhausted()) {
-			return copied, waits.EnqueueSoon(t, system, waits.RecordItem(source))
+			return copied, waits.EnqueueSoon(t, system, model.RecordItem(source))
 		}
 		t.SpendRow()
 		t.SpendBytes(from.Op.EnvelopeBytes())
@@ -175,7 +175,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		return err
 	}
 	if sh == nil {
-		if h, _, err := waits.LoadHold(t, system, source, ""); err != nil || h.Code == waits.CodeMerged {
+		if h, _, err := waits.LoadHold(t, system, source, ""); err != nil || h.Code == model.CodeMerged {
 			return err
 		}
 		return waits.CloseHold(t, system, source, "") // a hold on its create is obsolete
@@ -195,7 +195,7 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 	writingSource := in != nil && in.AwaitsDriver()
 	creatingTarget := targetShadow == nil && targetIntent != nil
 	if writingSource || creatingTarget {
-		return waits.EnqueueSoon(t, system, waits.RecordItem(source)) // RevisitLinked tries again
+		return waits.EnqueueSoon(t, system, model.RecordItem(source)) // RevisitLinked tries again
 	}
 	rival, err := rivalInMerge(t, system, source, target, targetShadow)
 	if err != nil {
@@ -210,8 +210,8 @@ func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID
 		if err := emitUnlink(t, system, source, ended); err != nil {
 			return err
 		}
-		return waits.OpenHold(t, waits.Hold{
-			System: system, Record: source, Key: key, Code: waits.CodeMerged, Outgoing: true,
+		return waits.OpenHold(t, model.Hold{
+			System: system, Record: source, Key: key, Code: model.CodeMerged, Outgoing: true,
 			Message: "this record was merged with " + rival + " and is no longer synced; close or delete it in its system",
 		})
 	}
@@ -262,7 +262,7 @@ func EnqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err != nil || target.IsZero() {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.RecordItem(id))
+	return waits.EnqueueNow(t, system, model.RecordItem(id))
 }
 
 // RevisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
@@ -273,7 +273,7 @@ func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
 		return err
 	}
 	if target.IsZero() {
-		return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+		return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 	}
 	return relinkToMergeTarget(t, system, sh.ID, target)
 }
@@ -296,7 +296,7 @@ func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.Record
 		return err
 	}
 	if !link.Merged {
-		return waits.EnqueueNow(t, system, waits.RecordItem(id))
+		return waits.EnqueueNow(t, system, model.RecordItem(id))
 	}
 	previous, err := reclaimFromMerge(t, p, system, link.Key)
 	if err != nil || previous == nil {
@@ -341,7 +341,7 @@ func reclaimFromMerge(t *txn.Txn, p *pact.Pact, system string, key connectors.Ke
 	if err := emitNoKey(t, system, target); err != nil {
 		return nil, err
 	}
-	if err := waits.EnqueueNow(t, system, waits.RecordItem(target)); err != nil {
+	if err := waits.EnqueueNow(t, system, model.RecordItem(target)); err != nil {
 		return nil, err
 	}
 	return sh, startRefRewrite(t, p, target)
@@ -357,7 +357,7 @@ func completeRelink(t *txn.Txn, system string, sh, previous *shadow.Record) erro
 			return err
 		}
 	}
-	if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+	if err := waits.EnqueueNow(t, system, model.KeyItem(sh.Key)); err != nil {
 		return err
 	}
 	if sh.State().IsOutOfScope() {

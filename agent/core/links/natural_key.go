@@ -255,8 +255,8 @@ func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crd
 		if sh, err = t.LoadShadow(system, all[i]); err != nil || sh != nil {
 			continue
 		}
-		if err = waits.ResetBackoff(t, system, waits.RecordItem(all[i])); err == nil { // the key was its reason
-			err = waits.EnqueueNow(t, system, waits.RecordItem(all[i]))
+		if err = waits.ResetBackoff(t, system, model.RecordItem(all[i])); err == nil { // the key was its reason
+			err = waits.EnqueueNow(t, system, model.RecordItem(all[i]))
 		}
 	}
 	return err
@@ -286,7 +286,7 @@ func awaitInitialScan(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	wait := max(min(st.Items, t.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
-	return waits.EnqueueAt(t, system, waits.RecordItem(id), t.Now+wait)
+	return waits.EnqueueAt(t, system, model.RecordItem(id), t.Now+wait)
 }
 
 // DeferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
@@ -317,13 +317,13 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 	}
 	if len(unlinked) > 0 {
 		local := unlinked[0]
-		if err := waits.EnqueueNow(t, rc.System, waits.KeyItem(local.Key)); err != nil || local.OutOfScope {
+		if err := waits.EnqueueNow(t, rc.System, model.KeyItem(local.Key)); err != nil || local.OutOfScope {
 			return true, err // the read of a record that is out of scope opens the hold
 		}
 		if rc.Pact.PrimaryKey {
 			return true, AwaitUnlinkedRow(t, rc.System, id)
 		}
-		return true, waits.RetryLater(t, rc.System, waits.RecordItem(id), attempts, 0)
+		return true, waits.RetryLater(t, rc.System, model.RecordItem(id), attempts, 0)
 	}
 	if rc.Pact.PrimaryKey {
 		return false, nil
@@ -333,8 +333,8 @@ func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, lif
 		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
 			return false, err
 		} else if sh != nil {
-			return true, waits.OpenHold(t, waits.Hold{
-				System: rc.System, Record: id, Code: waits.CodeDuplicateKey, Version: life, Rival: sh.Key,
+			return true, waits.OpenHold(t, model.Hold{
+				System: rc.System, Record: id, Code: model.CodeDuplicateKey, Version: life, Rival: sh.Key,
 				Message: "not created: local record " + cmp.Or(sh.Number, string(sh.Key)) + " has the same natural key, but is linked to another shared record",
 			})
 		}
@@ -363,13 +363,13 @@ func BlockedByKey(t *txn.Txn, rc *record.Context) (blocked []crdt.RecordID, err 
 	return blocked, err
 }
 
-// RecheckOutOfScope enqueues a record in the systems that hold it as waits.CodeKeyOutOfScope, after
+// RecheckOutOfScope enqueues a record in the systems that hold it as model.CodeKeyOutOfScope, after
 // it has left the scope of another system.
 func RecheckOutOfScope(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		h, _, err := waits.LoadHold(t, system, key.Record, "")
-		if err == nil && h.Code == waits.CodeKeyOutOfScope {
-			err = waits.EnqueueNow(t, system, waits.RecordItem(key.Record))
+		if err == nil && h.Code == model.CodeKeyOutOfScope {
+			err = waits.EnqueueNow(t, system, model.RecordItem(key.Record))
 		}
 		if err != nil {
 			return err

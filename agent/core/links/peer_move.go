@@ -40,7 +40,7 @@ func FollowMove(t *txn.Txn, rc *record.Context) (waiting bool, err error) {
 		case err != nil:
 			return false, err
 		case unknown:
-			return true, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0)
+			return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 		case left:
 			return false, takeLink(t, rc, peer, sh)
 		}
@@ -65,7 +65,7 @@ func hasLeft(t *txn.Txn, rc *record.Context, peer string, sh *shadow.Record) (le
 		return !a.merged, false, nil
 	}
 	if rc.Attempts == 0 {
-		return false, true, waits.EnqueueNow(t, peer, waits.KeyItem(sh.Key))
+		return false, true, waits.EnqueueNow(t, peer, model.KeyItem(sh.Key))
 	}
 	pending, err := waits.ReadPending(t.Tx, peer, sh.Key)
 	return false, pending, err

@@ -105,7 +105,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 	if ids, busy, err = waits.SharedRecords(t.Tx, system, maxUnsettled); err != nil || busy {
 		return nil, true, err
 	}
-	err = waits.EachHold(t.Tx, system, nil, func(h waits.Hold) error {
+	err = waits.EachHold(t.Tx, system, nil, func(h model.Hold) error {
 		if ids = append(ids, h.Record); len(ids) > maxUnsettled {
 			return store.ErrStop
 		}
@@ -208,7 +208,7 @@ func restoreLinks(t *txn.Txn, system string, implied bool) (done bool, err error
 			sh, err = restoreImplied(t, system, id, r.Position)
 		}
 		if err == nil && sh != nil {
-			err = waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+			err = waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 		}
 		if err != nil {
 			return false, err

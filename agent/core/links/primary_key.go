@@ -132,7 +132,7 @@ func deferCreateOfRow(t *txn.Txn, rc *record.Context, id, natural crdt.RecordID,
 	if !waiting {
 		return false, nil
 	}
-	return true, waits.RetryLater(t, rc.System, waits.RecordItem(id), attempts, 0)
+	return true, waits.RetryLater(t, rc.System, model.RecordItem(id), attempts, 0)
 }
 
 // giveUpRival unlinks a row from a record that does not own its key, unless the row is about to be written or deleted.
@@ -148,7 +148,7 @@ func giveUpRival(t *txn.Txn, rc *record.Context, sh *shadow.Record) error {
 	if err != nil {
 		return err
 	}
-	kept := sh.State().IsPaused() || h.Code == waits.CodeDeletedElsewhere
+	kept := sh.State().IsPaused() || h.Code == model.CodeDeletedElsewhere
 	if l, invalid := crdt.DecodeLifecycle(life.Op.Value); invalid == nil && l.Deleted && !kept {
 		return nil
 	}
@@ -164,7 +164,7 @@ func ReleaseRow(t *txn.Txn, system string, sh *shadow.Record, reason string) err
 	if err := Revoke(t, system, sh); err != nil {
 		return err
 	}
-	return waits.EnqueueItem(t, system, waits.KeyItem(sh.Key), t.Now, true, waits.CauseHint)
+	return waits.EnqueueItem(t, system, model.KeyItem(sh.Key), t.Now, true, waits.CauseHint)
 }
 
 // AwaitUnlinkedRow schedules the next attempt to create a record whose primary key an unlinked row has. Not every
@@ -176,7 +176,7 @@ func AwaitUnlinkedRow(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	wait := min(max(100*st.Items, model.MinAmbiguousWait.Milliseconds()), t.Config.MaxRetryDelay().Milliseconds())
-	return waits.EnqueueAt(t, system, waits.RecordItem(id), t.Now+wait)
+	return waits.EnqueueAt(t, system, model.RecordItem(id), t.Now+wait)
 }
 
 // ReleasePrimaryKey enqueues the rows and records that wait for a record which will not be created.
@@ -194,12 +194,12 @@ func ReleasePrimaryKey(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	for _, row := range rows {
-		if err := waits.EnqueueNow(t, system, waits.KeyItem(row.Key)); err != nil {
+		if err := waits.EnqueueNow(t, system, model.KeyItem(row.Key)); err != nil {
 			return err
 		}
 	}
 	if more, err := refs.WakeByID(t, system, natural); err != nil || !more {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.RecordItem(id))
+	return waits.EnqueueNow(t, system, model.RecordItem(id))
 }

@@ -1,17 +1,20 @@
 package links
 
 import (
+	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -24,17 +27,6 @@ const (
 	maxRefRewrites     = 8
 )
 
-// refRewrite is the state of a scan of a pact's registers for references to one record.
-type refRewrite struct {
-	Pact   crdt.Pact
-	Record crdt.RecordID
-	From   string // key of the next register; "" at the start
-}
-
-func (scan refRewrite) row() table.Row[*agentv1.RefRewrite] {
-	return table.RefRewrites.At(string(scan.Pact), table.ID(scan.Record))
-}
-
 // startRefRewrite schedules rewriting all references to a record whose local key may have changed.
 // Later steps do the work, since it may exceed one transaction.
 func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
@@ -44,26 +36,26 @@ func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 		return nil
 	}
 	t.AddEffect(effect.Wake{AtMillis: t.Now})
-	scan := refRewrite{Pact: p.Name, Record: id}
-	return scan.row().Put(t.Tx, &agentv1.RefRewrite{From: scan.From})
+	return wait.OfPact(p.Name, wait.Rewritten).At(0, wait.Register(record.Key(p, id, ""))).Put(t.Tx, nil)
 }
 
 // AdvanceRefRewrite processes one batch of the first pending rewrite of an active pact.
 func AdvanceRefRewrite(t *txn.Txn) error {
-	var scan refRewrite
-	var p *pact.Pact
-	err := table.RefRewrites.Range().Scan(t.Tx, func(key table.Key, m *agentv1.RefRewrite) error {
-		scan = refRewrite{Pact: crdt.Pact(key.Text(0)), Record: key.ID(1), From: m.From}
-		if p = t.Config.Pacts[scan.Pact]; p != nil {
-			return store.ErrStop
+	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
+		first, err := wait.OfPact(name, wait.Rewritten).First(t.Tx, 1)
+		if err != nil {
+			return err
 		}
-		return nil
-	})
-	if err != nil || p == nil {
-		return err
+		if len(first) > 0 {
+			return rewriteRefs(t, t.Config.Pacts[name], first[0])
+		}
 	}
+	return nil
+}
+
+func rewriteRefs(t *txn.Txn, p *pact.Pact, w wait.Wait) error {
 	t.AddEffect(effect.Wake{AtMillis: t.Now})
-	found, next, err := nextRefsTo(t, p, scan)
+	found, next, err := nextRefsTo(t, p, w.Register(p.Name).Record, w.Cursor)
 	if err != nil {
 		return err
 	}
@@ -75,27 +67,24 @@ func AdvanceRefRewrite(t *txn.Txn) error {
 			return err
 		}
 	}
-	if next == "" {
-		return scan.row().Delete(t.Tx)
+	row := wait.OfPact(p.Name, wait.Rewritten).At(0, w.Subject)
+	if next == nil {
+		return row.Delete(t.Tx)
 	}
-	return scan.row().Put(t.Tx, &agentv1.RefRewrite{From: next})
+	return row.Put(t.Tx, &agentv1.Wait{Cursor: next})
 }
 
-// nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its
+// nextRefsTo returns the next references to a record from a key on, and the key at which to continue, or nil at its
 // end.
-func nextRefsTo(t *txn.Txn, p *pact.Pact, scan refRewrite) (found []crdt.Op, next string, err error) {
-	var from []byte
-	if scan.From != "" {
-		from = []byte(scan.From)
-	}
+func nextRefsTo(t *txn.Txn, p *pact.Pact, id crdt.RecordID, from []byte) (found []crdt.Op, next []byte, err error) {
 	reads := 0
 	err = inbox.Scan(t.Tx, p.Name, from, func(key []byte, r crdt.Register) error {
 		if reads++; reads > maxRefRewriteReads || len(found) == maxRefRewrites {
-			next = string(key)
+			next = bytes.Clone(key)
 			return store.ErrStop
 		}
 		if f, ok := p.FieldForKey(r.Op.Key); ok && len(f.Refs()) > 0 {
-			if v, ok := txn.ReadableValue(t, p, &r); ok && refs.Contains(f, v, scan.Record) {
+			if v, ok := txn.ReadableValue(t, p, &r); ok && refs.Contains(f, v, id) {
 				found = append(found, r.Op)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -88,15 +89,15 @@ func holdForRival(t *txn.Txn, rc *record.Context, system string, rival *shadow.R
 	if err := IndexUnlinked(t, rc, false); err != nil {
 		return err
 	}
-	if err := waits.EnqueueNow(t, system, waits.KeyItem(rival.Key)); err != nil {
+	if err := waits.EnqueueNow(t, system, model.KeyItem(rival.Key)); err != nil {
 		return err
 	}
-	if err := waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0); err != nil {
+	if err := waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0); err != nil {
 		return err
 	}
-	return waits.OpenHold(t, waits.Hold{
+	return waits.OpenHold(t, model.Hold{
 		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: waits.CodeDuplicateKey, Outgoing: true, Rival: rival.Key,
+		Code: model.CodeDuplicateKey, Outgoing: true, Rival: rival.Key,
 		Message: "local record " + cmp.Or(rival.Number, string(rival.Key)) + " has the same natural key; this record is not shared until one of the keys is changed",
 	})
 }

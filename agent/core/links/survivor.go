@@ -2,6 +2,7 @@ package links
 
 import (
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -37,7 +38,7 @@ func recordMerge(t *txn.Txn, system string, merged *shadow.Record, into connecto
 	if err != nil {
 		return none, err
 	}
-	if !isSynced(survivor) || id == merged.ID || h.Code == waits.CodeNotFound || h.Code == waits.CodeDenied {
+	if !isSynced(survivor) || id == merged.ID || h.Code == model.CodeNotFound || h.Code == model.CodeDenied {
 		return none, nil
 	}
 	in, err := intents.Load(t, system, merged.ID)
@@ -54,7 +55,7 @@ func recordMerge(t *txn.Txn, system string, merged *shadow.Record, into connecto
 	if err := putMerge(t, system, merged.ID, id); err != nil {
 		return none, err
 	}
-	return id, waits.EnqueueNow(t, system, waits.KeyItem(into))
+	return id, waits.EnqueueNow(t, system, model.KeyItem(into))
 }
 
 // putMerge stores the survivor of a merged record.
@@ -125,7 +126,7 @@ func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 		if err := forgetMerge(t, system, id); err != nil {
 			return err
 		}
-		if err := waits.EnqueueNow(t, system, waits.KeyItem(sh.Key)); err != nil {
+		if err := waits.EnqueueNow(t, system, model.KeyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -157,7 +158,7 @@ func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err := waits.WakeMissing(t, system, sh.Key); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, system, waits.KeyItem(sh.Key))
+	return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 }
 
 // Merges returns the records with which each record of a pact was merged, in either direction, by an

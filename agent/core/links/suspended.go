@@ -32,7 +32,7 @@ func suspendLink(t *txn.Txn, system string, sh *shadow.Record) error {
 		if err := waits.CloseHold(t, system, sh.ID, f); err != nil {
 			return err
 		}
-		if h.Code == waits.CodeCounterAmbiguous { // the only hold that a read would not open again
+		if h.Code == model.CodeCounterAmbiguous { // the only hold that a read would not open again
 			sh.Fields.Set(f, shadow.Field{Version: field.Version})
 		}
 	}

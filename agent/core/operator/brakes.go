@@ -3,6 +3,7 @@ package operator
 import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -16,8 +17,8 @@ const resolveBrakeBatch = 64
 // HandleResolveBrake releases or discards one batch of a brake's holds. After the last batch it
 // resets the brake. An unsubscribe is always released.
 func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
-	var held []waits.Hold
-	err := waits.EachHold(t.Tx, e.System, e.After, func(h waits.Hold) error {
+	var held []model.Hold
+	err := waits.EachHold(t.Tx, e.System, e.After, func(h model.Hold) error {
 		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
 			return nil
 		}
@@ -52,7 +53,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 		}
 	}
 	if len(held) == resolveBrakeBatch {
-		result.Next = held[len(held)-1].Cursor()
+		result.Next = waits.Cursor(&held[len(held)-1])
 	} else if err := waits.ResetBrake(t, e.System, e.Kind); err != nil {
 		return err
 	}
@@ -60,7 +61,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	return nil
 }
 
-func isIncomingUnsubscribe(t *txn.Txn, h *waits.Hold) (bool, error) {
+func isIncomingUnsubscribe(t *txn.Txn, h *model.Hold) (bool, error) {
 	key := record.Key(t.PactOf(h.System), h.Record, h.Field)
 	if h.Outgoing {
 		return false, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/table"
 )
 
 const fieldBusyMessage = "the hub has not confirmed the current value of the field yet; try again shortly"
@@ -46,7 +47,7 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		t.AddEffect(effect.Refuse(effect.RefusedWholeRecord, "the hold of a whole record cannot be skipped; fix the cause and retry it, or acknowledge it"))
 		return nil
 	}
-	if e.Skip && waits.IsConflict(&h) {
+	if e.Skip && h.IsConflict() {
 		busy, err := fields.Concede(t, &h)
 		result := effect.CommandResult{}
 		if busy {
@@ -60,20 +61,21 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 }
 
 // choose answers the question of a hold.
-func choose(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) (r effect.CommandResult, err error) {
+func choose(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) (r effect.CommandResult, err error) {
 	switch {
 	case t.PactOf(h.System) == nil:
 		return effect.RefuseUnknownSystem(), nil
-	case h.Code != waits.CodeFor(e.Choice):
+	case h.Code != model.CodeFor(e.Choice):
 		return effect.Refuse(effect.RefusedNoHold, "the hold offers no such choice"), nil
 	case e.Choice.IsSide():
-		if err := waits.GrantPass(t, model.BrakeKind(e.Choice), h); err != nil {
+		approval := model.Decision{Kind: model.Approved, Code: h.Code, Version: h.Version, AtMillis: t.Now, Choice: e.Choice, By: e.By}
+		if err := waits.Decide(t, h.System, h.Record, approval); err != nil {
 			return r, err
 		}
 		if err := waits.CloseHold(t, h.System, h.Record, ""); err != nil {
 			return r, err
 		}
-		return r, waits.EnqueueNow(t, h.System, waits.KeyItem(h.Key))
+		return r, waits.EnqueueNow(t, h.System, model.KeyItem(h.Key))
 	}
 	refusal, err := links.ChooseForExisting(t, h.System, e.Choice, e.LinkBy)
 	if refusal != "" {
@@ -83,23 +85,26 @@ func choose(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) (r effect.Com
 }
 
 // resolveHold skips or acknowledges a hold, depending on e.Skip.
-func resolveHold(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) error {
+func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	if e.Skip {
 		if kept, err := erasure.Keep(t, h); err != nil || kept {
 			return err
 		}
 	}
-	kind, _ := waits.BrakeKindOf(h)
+	kind, _ := h.Brake()
 	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
-	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == waits.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
+	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
 		return lifecycle.SkipLocalDelete(t, h)
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
 		return lifecycle.KeepLocalRecord(t, h)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
-		resolution := waits.Resolution{Skip: e.Skip, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
-		if err := waits.ResolveHold(t, h.System, h.Record, h.Field, resolution); err != nil {
+		d := model.Decision{Field: h.Field, Kind: model.Acknowledged, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
+		if e.Skip {
+			d.Kind = model.Skipped
+		}
+		if err := waits.Decide(t, h.System, h.Record, d); err != nil {
 			return err
 		}
 	} else if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
@@ -116,7 +121,7 @@ func resolveHold(t *txn.Txn, h *waits.Hold, e event.ResolveHoldCommand) error {
 	if err != nil || sh == nil {
 		return err
 	}
-	return waits.EnqueueNow(t, h.System, waits.KeyItem(sh.Key))
+	return waits.EnqueueNow(t, h.System, model.KeyItem(sh.Key))
 }
 
 // HandleReleaseHold closes a hold and retries the held change.
@@ -131,14 +136,14 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if links.IsAbsence(h.Field) { // only the other site can end it
 		return links.UpdateAbsenceHold(t, e.System, e.Record, e.Field)
 	}
-	if h.Code == waits.CodeExisting {
+	if h.Code == model.CodeExisting {
 		return links.RecheckExisting(t, e.System)
 	}
-	if h.Code == waits.CodeEntryKeptElsewhere { // likewise
+	if h.Code == model.CodeEntryKeptElsewhere { // likewise
 		return nil
 	}
-	if h.Code == waits.CodeEntryNotRemoved && h.Field != "" { // only a read that shows no earlier text ends it
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(h.Key))
+	if h.Code == model.CodeEntryNotRemoved && h.Field != "" { // only a read that shows no earlier text ends it
+		return waits.EnqueueNow(t, e.System, model.KeyItem(h.Key))
 	}
 	if err := waits.CloseForRetry(t, &h); err != nil {
 		return err
@@ -146,30 +151,21 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 	if err := resetBackoffOfHold(t, &h); err != nil {
 		return err
 	}
-	kind, braked := waits.BrakeKindOf(&h)
-	if (h.Code == waits.CodeLinkUnreadable || h.Code == waits.CodeUnrecognized || h.Code == waits.CodeEntryFromUnshared) && h.Outgoing {
-		kind, braked = waits.PassKindLink, true
-	}
-	if kind == model.BrakeSyncLoop {
+	if h.Code == model.BrakeSyncLoop.Code() {
 		return fields.ResetLoop(t, e.System, e.Record, e.Field, h.Key)
-	}
-	if braked {
-		if err := waits.GrantPass(t, kind, &h); err != nil {
-			return err
-		}
 	}
 	sh, err := t.LoadShadow(e.System, e.Record)
 	if err != nil {
 		return err
 	}
 	switch {
-	case waits.IsConflict(&h), // the edit was already emitted, and lost
+	case h.IsConflict(), // the edit was already emitted, and lost
 		sh == nil && h.Key != "":
-		return waits.EnqueueNow(t, e.System, waits.KeyItem(h.Key))
+		return waits.EnqueueNow(t, e.System, model.KeyItem(h.Key))
 	case sh == nil:
-		return waits.EnqueueNow(t, e.System, waits.RecordItem(e.Record))
+		return waits.EnqueueNow(t, e.System, model.RecordItem(e.Record))
 	}
-	if h.Code == waits.CodeKeyReused {
+	if h.Code == model.CodeKeyReused {
 		sh.KeySpace = ""
 		t.MarkShadowDirty(e.System, sh)
 	}
@@ -178,13 +174,13 @@ func HandleReleaseHold(t *txn.Txn, e event.ReleaseHoldCommand) error {
 		sh.Fields.Set(e.Field, f)
 		t.MarkShadowDirty(e.System, sh)
 	}
-	return waits.EnqueueNow(t, e.System, waits.KeyItem(sh.Key))
+	return waits.EnqueueNow(t, e.System, model.KeyItem(sh.Key))
 }
 
 // resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
 // the read or the create of its record, and the transfer of its file.
-func resetBackoffOfHold(t *txn.Txn, h *waits.Hold) error {
-	if err := waits.ResetBackoff(t, h.System, waits.RecordItem(h.Record)); err != nil {
+func resetBackoffOfHold(t *txn.Txn, h *model.Hold) error {
+	if err := waits.ResetBackoff(t, h.System, model.RecordItem(h.Record)); err != nil {
 		return err
 	}
 	key := h.Key
@@ -199,8 +195,8 @@ func resetBackoffOfHold(t *txn.Txn, h *waits.Hold) error {
 	if err != nil {
 		return err
 	}
-	if err := waits.ResetBackoff(t, h.System, waits.KeyItem(key)); err != nil {
+	if err := waits.ResetBackoff(t, h.System, model.KeyItem(key)); err != nil {
 		return err
 	}
-	return waits.ResetBackoff(t, waits.TransferQueue(h.System), waits.FetchFileItem(parent, h.Record))
+	return waits.ResetBackoff(t, table.TransferQueue(h.System), model.FetchFileItem(parent, h.Record))
 }

@@ -139,7 +139,7 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	if err := links.Emit(t, e.System, sh); err != nil {
 		return err
 	}
-	return waits.EnqueueNow(t, e.System, waits.KeyItem(e.Key))
+	return waits.EnqueueNow(t, e.System, model.KeyItem(e.Key))
 }
 
 // keepOwnTexts replaces the initial sync of a new shadow as event.LinkCommand.Local describes. The newer ticket

@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -34,7 +34,7 @@ func applyMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err e
 	case !slices.Contains(p.Merges, t.Config.Site):
 		return effect.Refuse(effect.RefusedMergeDenied, "the pact does not allow this site to merge records; add the site to merge.grant in the pact"), nil
 	case e.Oversize:
-		return effect.Refuse(waits.CodeRecordOversize, "the two records are too large to merge in one step; shorten their longest texts first"), nil
+		return effect.Refuse(model.CodeRecordOversize, "the two records are too large to merge in one step; shorten their longest texts first"), nil
 	case target == source:
 		return effect.Refuse(effect.RefusedSameRecord, "a record cannot be merged with itself"), nil
 	}

@@ -31,7 +31,7 @@ func currentCheckpoint(t *txn.Txn, rc *record.Context) (*model.Checkpoint, error
 		if err != nil {
 			return nil, err
 		}
-		if !held || !h.Outgoing || waits.IsConflict(&h) {
+		if !held || !h.Outgoing || h.IsConflict() {
 			c.Add(f, &sh)
 		}
 	}

@@ -114,8 +114,8 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 	} else if erased { // a new record with its natural key must neither reach it nor duplicate it
 		return refuseRecord(t, rc, links.Admission{Verdict: links.Erased}, !rc.Rec.Deleted || rc.Sys.Capabilities.Archives)
 	}
-	for _, code := range []string{waits.CodeRecordOversize, waits.CodeRecordInvalid, waits.CodeRefWaiting} {
-		if code == waits.CodeRefWaiting && len(rc.Sys.KeyTargets) > 0 { // its age limits the wait for a missing target
+	for _, code := range []string{model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRefWaiting} {
+		if code == model.CodeRefWaiting && len(rc.Sys.KeyTargets) > 0 { // its age limits the wait for a missing target
 			continue
 		}
 		if err := waits.CloseHoldWithCode(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), code); err != nil {
@@ -165,7 +165,7 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 			return err
 		}
 		if !caughtUp {
-			return waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+			return waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 		}
 	}
 	return admitRecord(t, rc)
@@ -302,9 +302,9 @@ func holdIfOtherAgent(t *txn.Txn, rc *record.Context, id crdt.RecordID, eligible
 	if err := links.IndexUnlinked(t, rc, !eligible); err != nil || !eligible {
 		return true, err
 	}
-	return true, waits.OpenHold(t, waits.Hold{
+	return true, waits.OpenHold(t, model.Hold{
 		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: waits.CodeLinkOtherAgent, Outgoing: true, Message: message,
+		Code: model.CodeLinkOtherAgent, Outgoing: true, Message: message,
 	})
 }
 
@@ -322,7 +322,7 @@ func deferIfKeyMissing(t *txn.Txn, rc *record.Context, id crdt.RecordID, keyMatc
 	if err := links.IndexUnlinked(t, rc, false); err != nil {
 		return true, err
 	}
-	return true, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0)
+	return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 }
 
 // relinkIfShared links a local record to id if the pact has that record already, and reports whether
@@ -355,7 +355,7 @@ func debounceUnlinked(t *txn.Txn, rc *record.Context, mapped []crdt.Field) (bool
 	if err := links.RememberExisting(t, rc); err != nil {
 		return true, err
 	}
-	return true, waits.EnqueueAt(t, rc.System, waits.KeyItem(rc.Rec.Key), due)
+	return true, waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), due)
 }
 
 // deferNewRecord reports whether a record must not be shared yet. It then opens a hold, unless the
@@ -366,7 +366,7 @@ func deferNewRecord(t *txn.Txn, rc *record.Context, holdID crdt.RecordID) (bool,
 		return true, err
 	}
 	unshared := old || sendsNoFields(rc)
-	if err := waits.CloseHoldWithCode(t, rc.System, holdID, waits.CodeKeyCollision); err != nil { // the other row is gone
+	if err := waits.CloseHoldWithCode(t, rc.System, holdID, model.CodeKeyCollision); err != nil { // the other row is gone
 		return true, err
 	}
 	if waits, err := links.DeferSharingExisting(t, rc, unshared); err != nil || waits || unshared {
@@ -393,7 +393,7 @@ func holdNewRecord(t *txn.Txn, rc *record.Context, holdID crdt.RecordID) (bool, 
 	if waits, err := refs.DeferSharing(t, rc); err != nil || waits {
 		return true, err
 	}
-	return waits.ApplyBrake(t, model.BrakeCreateOut, waits.Hold{
+	return waits.ApplyBrake(t, model.BrakeCreateOut, model.Hold{
 		System: rc.System, Record: holdID, Key: rc.Rec.Key, Number: rc.Rec.Number, Outgoing: true,
 		Message: "more records were to be shared within an hour than the brake allows",
 	})
@@ -407,8 +407,8 @@ func holdIfLinksUnreadable(t *txn.Txn, rc *record.Context, holdID crdt.RecordID)
 	if err != nil || !links.HasUnreadable(t, rc.System, st) {
 		return false, err
 	}
-	h := waits.Hold{
-		System: rc.System, Record: holdID, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeLinkUnreadable, Outgoing: true,
+	h := model.Hold{
+		System: rc.System, Record: holdID, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeLinkUnreadable, Outgoing: true,
 		Message: "the record may be shared already: the links of a lost store cannot be read without its recovery key",
 	}
 	if passed, err := waits.UsePass(t, waits.PassKindLink, &h); err != nil || passed {

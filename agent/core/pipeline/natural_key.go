@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -28,7 +29,7 @@ func linkByNaturalKey(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 		if err := links.IndexUnlinked(t, rc, false); err != nil {
 			return err
 		}
-		return waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	sh, err := t.LoadShadow(rc.System, id)
 	if err != nil {
@@ -50,16 +51,16 @@ func linkByNaturalKey(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if err := links.IndexUnlinked(t, rc, false); err != nil {
 		return err
 	}
-	if err := waits.EnqueueNow(t, rc.System, waits.KeyItem(sh.Key)); err != nil {
+	if err := waits.EnqueueNow(t, rc.System, model.KeyItem(sh.Key)); err != nil {
 		return err
 	}
 	message, err := describeDuplicate(t, rc, sh)
 	if err != nil {
 		return err
 	}
-	return waits.OpenHold(t, waits.Hold{
+	return waits.OpenHold(t, model.Hold{
 		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: waits.CodeDuplicateKey, Outgoing: true, Message: message, Rival: sh.Key,
+		Code: model.CodeDuplicateKey, Outgoing: true, Message: message, Rival: sh.Key,
 	})
 }
 

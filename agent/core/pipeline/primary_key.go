@@ -33,9 +33,9 @@ func linkRow(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	h := waits.Hold{
+	h := model.Hold{
 		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: waits.CodeKeyCollision, Outgoing: true, Version: life,
+		Code: model.CodeKeyCollision, Outgoing: true, Version: life,
 	}
 	var choice model.Choice
 	if len(differing) > 0 {
@@ -70,12 +70,12 @@ func linkRow(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 }
 
 // chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is its hold.
-func chooseSide(t *txn.Txn, rc *record.Context, id crdt.RecordID, h *waits.Hold, differing []crdt.Field) (model.Choice, error) {
-	pass, _, err := waits.PassOf(t, rc.System, h.Record, "")
+func chooseSide(t *txn.Txn, rc *record.Context, id crdt.RecordID, h *model.Hold, differing []crdt.Field) (model.Choice, error) {
+	pass, err := waits.DecisionOn(t.Tx, h)
 	if err != nil {
 		return "", err
 	}
-	if chosen := model.Choice(pass.Kind); chosen.IsSide() && pass.Version == h.Version {
+	if chosen := pass.Choice; chosen.IsSide() && pass.Version == h.Version {
 		return chosen, nil
 	}
 	if !rc.Existing { // rows that were inserted at two sites are no copies of each other
@@ -97,7 +97,7 @@ func chooseSide(t *txn.Txn, rc *record.Context, id crdt.RecordID, h *waits.Hold,
 	return model.ChooseTheirs, nil
 }
 
-func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h waits.Hold, differing []crdt.Field) error {
+func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h model.Hold, differing []crdt.Field) error {
 	var names []string
 	for _, f := range differing[:min(len(differing), maxNamedFields)] {
 		names = append(names, string(f))
@@ -122,7 +122,7 @@ func holdCollision(t *txn.Txn, rc *record.Context, id crdt.RecordID, h waits.Hol
 			return err
 		}
 	}
-	if err := waits.ResetBackoff(t, rc.System, waits.RecordItem(id)); err != nil {
+	if err := waits.ResetBackoff(t, rc.System, model.RecordItem(id)); err != nil {
 		return err
 	}
 	if err := links.AwaitUnlinkedRow(t, rc.System, id); err != nil {
@@ -151,7 +151,7 @@ func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 		return err
 	}
 	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
-	if err != nil || h.Code != waits.CodeKeyCollision && h.Code != waits.CodeRefWaiting {
+	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
 		return err
 	}
 	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {

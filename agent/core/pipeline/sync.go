@@ -80,7 +80,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if wait, err := fields.Attribute(t, rc, in); err != nil {
 		return err
 	} else if wait {
-		return waits.EnqueueSoon(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return waits.EnqueueSoon(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	admission := lifecycle.AdmitLinked(t, rc, in)
 	confirmed, err := confirmWrites(t, rc, in, admission.Verdict == links.Admitted)
@@ -144,10 +144,11 @@ func unfollowIfGone(t *txn.Txn, rc *record.Context) (bool, error) {
 
 // retryIfChanged retries the refused writes of a record that has changed since they were last tried.
 func retryIfChanged(t *txn.Txn, rc *record.Context) error {
-	return waits.ReleaseIfChanged(t, rc.System, rc.Shadow.ID, func() (state string, busy bool, err error) {
-		busy, err = intents.WriteOpen(t.Tx, rc.System, rc.Shadow.ID)
-		return fmt.Sprintln(rc.Rec.Revision, len(rc.Rec.Comments()), len(rc.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(rc.Rec.Fields)))), busy, err
-	})
+	if s, err := waits.LoadHolds(t.Tx, rc.System, rc.Shadow.ID); err != nil || !s.Watched {
+		return err
+	}
+	busy, _ := intents.WriteOpen(t.Tx, rc.System, rc.Shadow.ID)
+	return waits.ReleaseIfChanged(t, rc.System, rc.Shadow.ID, fmt.Sprintln(rc.Rec.Revision, len(rc.Rec.Comments()), len(rc.Rec.Attachments()), hex.EncodeToString([]byte(model.Digest(rc.Rec.Fields)))), busy)
 }
 
 // withdrawIfPaused handles the withdrawals of a record that is restricted or no longer shared, because the
@@ -171,7 +172,7 @@ func screenRead(t *txn.Txn, rc *record.Context) (usable bool, err error) {
 		return false, err
 	}
 	if leftover { // an earlier link's entries are deleted in batches
-		return false, waits.EnqueueNow(t, rc.System, waits.KeyItem(rc.Rec.Key))
+		return false, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
 	}
 	if rc.Shadow.Generation < t.Self.Generation { // recovering the shadow needs the pact's values
 		if waits, err := txn.RecordLacksKey(t, rc.Pact, rc.Shadow.ID); err != nil || waits {
@@ -412,7 +413,7 @@ func writeFields(t *txn.Txn, rc *record.Context, unsettled plan.Unsettled) (outd
 	}
 	wholeSet, wholeNumber := fields.CollapseSets(rc, &w), fields.ConvertToDeltas(rc, &w)
 	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
-		return true, waits.RetryLater(t, rc.System, waits.KeyItem(rc.Rec.Key), rc.Attempts, 0)
+		return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
 	}
 	return true, intents.StartUnguardedWrite(t, rc.System, rc.Attempts, in, w, fields.UnguardedFields(rc, &w))
 }

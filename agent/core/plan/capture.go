@@ -136,7 +136,7 @@ func captureChange(p *planner, f crdt.Field, observed model.Tuple) {
 	case CaptureHoldLateWrite:
 		holdLateValue(p, f, c.late)
 	case CaptureHoldUnmapped:
-		if p.isRebuilding() && !c.HasValue && c.problem.Code == CodeRefUnresolved && !f.IsPart() {
+		if p.isRebuilding() && !c.HasValue && c.problem.Code == model.CodeRefUnresolved && !f.IsPart() {
 			recoverUnresolved(p, f, observed, c.problem)
 		} else {
 			holdUnmappableEdit(p, f, c.problem)

@@ -17,7 +17,7 @@ type Difference struct {
 	Code   string // the shadow.Unshared for verified.Kept, and for verified.Drifted if a rule is the cause; otherwise ""
 	// Outgoing means that the local value is to be sent, for verified.Drifted.
 	Outgoing bool
-	Hold     Hold // for verified.Held; it may not be open yet
+	Hold     model.Hold // for verified.Held; it may not be open yet
 }
 
 // Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
@@ -71,7 +71,7 @@ func explain(p *planner, f crdt.Field, open *Intent) Difference {
 	emitted := slices.ContainsFunc(p.ops, func(op *Op) bool { return op.Key.Field == f || model.VisibleField(op.Key.Field) == f })
 	d := Difference{Field: f}
 	switch h, held := p.hold(f); {
-	case isWriting(open, f), h.Code == CodeRefUnresolved && p.plan.Write.Has(f):
+	case isWriting(open, f), h.Code == model.CodeRefUnresolved && p.plan.Write.Has(f):
 		d.Reason = verified.Unwritten
 	case held:
 		d.Reason, d.Hold = verified.Held, h

@@ -280,9 +280,9 @@ func captureOverwritten(p *planner, f crdt.Field, trace WriteTrace) {
 	if problem != nil || !b.Sends(f) {
 		keepOverwritten(p, f, trace.Overwritten, shadow.UnsharedUnsendable)
 	}
-	if problem != nil && problem.Code == CodeRefUnresolved && b.Sends(f) {
-		p.openHold(Hold{
-			Field: f, Key: p.Shadow.Key, Code: CodeRefOverwritten,
+	if problem != nil && problem.Code == model.CodeRefUnresolved && b.Sends(f) {
+		p.openHold(model.Hold{
+			Field: f, Key: p.Shadow.Key, Code: model.CodeRefOverwritten,
 			Message: "a change from another site overwrote a local reference to a record that is not shared; set the reference again to keep it",
 		})
 		return

@@ -53,7 +53,7 @@ func ResolveConflicts(s *State) Plan {
 			continue
 		}
 		h, _ := p.hold(f)
-		if h.isConflict() && !slices.ContainsFunc(lost, func(c Conflict) bool { return c.Loser.ID() == h.Version }) {
+		if h.IsConflict() && !slices.ContainsFunc(lost, func(c Conflict) bool { return c.Loser.ID() == h.Version }) {
 			p.closeHold(f) // the conflict has been resolved
 		}
 	}
@@ -83,7 +83,7 @@ func applyConflictPolicy(p *planner, c *Conflict) {
 		emitPreferred(p, c, mine, c.Loser.Base.Origin)
 	case sh.Person != shadow.PersonShared && sh.Version.ID == cur.Op.ID():
 		resolveKeptPerson(p, c, defended, mine, theirs)
-	case h.Outgoing && !h.isConflict(): // a newer local edit is held
+	case h.Outgoing && !h.IsConflict(): // a newer local edit is held
 	case p.Pact.PrimaryKey && c.Loser.Base == (crdt.Base{}) && c.Loser.Stamp.Millis() == 0: // see defaultTime
 		restateWinner(p, c, defended)
 	case isConcurrentCreate(p, &c.Loser, &cur.Op):
@@ -104,11 +104,11 @@ func defendEdit(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 	case prefers && preferred == p.Agent.Author.Site && cur.Op.Author.Site != preferred:
 		emitPreferred(p, c, c.Value, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
-		holdConflict(p, c, CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
+		holdConflict(p, c, model.CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
 	case merges(field):
 		mergeEdits(p, c, defended, cur)
 	case field.Conflict == pact.PolicyMerge:
-		holdConflict(p, c, CodeConflictMerge, "both sides changed the field, and only texts, addresses and items can be merged")
+		holdConflict(p, c, model.CodeConflictMerge, "both sides changed the field, and only texts, addresses and items can be merged")
 	}
 }
 
@@ -130,8 +130,8 @@ func holdConflict(p *planner, c *Conflict, code, message string) {
 	p.openHold(conflictHold(p, c, code, message))
 }
 
-func conflictHold(p *planner, c *Conflict, code, message string) Hold {
-	return Hold{
+func conflictHold(p *planner, c *Conflict, code, message string) model.Hold {
+	return model.Hold{
 		Field: c.Loser.Key.Field, Key: p.Shadow.Key, Code: code, Message: message,
 		Outgoing: true, Version: c.Loser.ID(),
 	}
@@ -141,7 +141,7 @@ func conflictHold(p *planner, c *Conflict, code, message string) Hold {
 // has more to deliver, the hold is quiet and the merge is tried again, because the conflict record that
 // shows the ancestor of another site's merge follows that merge.
 func holdUnknownAncestor(p *planner, c *Conflict, message string) {
-	h := conflictHold(p, c, CodeConflictMerge, message)
+	h := conflictHold(p, c, model.CodeConflictMerge, message)
 	if h.Quiet = !p.record(FactFeed).Feed.isCaughtUp(); h.Quiet {
 		p.do(RereadLater{})
 	}
@@ -174,7 +174,7 @@ func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 		noun = "value"
 	}
 	if defended.Merges >= maxMerges {
-		holdConflict(p, c, CodeConflictMerge, fmt.Sprintf("the %s was merged %d times, and other sites keep editing it", noun, defended.Merges))
+		holdConflict(p, c, model.CodeConflictMerge, fmt.Sprintf("the %s was merged %d times, and other sites keep editing it", noun, defended.Merges))
 		return
 	}
 	base, ok := findCommonAncestor(p, defended, &c.Loser, cur)
@@ -186,7 +186,7 @@ func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 	}
 	val, clash := mergeValues(field, base, c.Value, cur.Value)
 	if clash != "" {
-		holdConflict(p, c, CodeConflictMerge, clash)
+		holdConflict(p, c, model.CodeConflictMerge, clash)
 		return
 	}
 	if val.Equal(cur.Value) {
@@ -194,7 +194,7 @@ func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 		return
 	}
 	if err := pact.CheckValue(field, val); err != nil {
-		holdConflict(p, c, CodeConflictMerge, "the pact does not allow the merged "+noun+": "+err.Error())
+		holdConflict(p, c, model.CodeConflictMerge, "the pact does not allow the merged "+noun+": "+err.Error())
 		return
 	}
 	op, ok := emit(p, &Op{
@@ -248,7 +248,7 @@ func restateWinner(p *planner, c *Conflict, defended *DefendedEdit) {
 
 // finishConflict stores the field's new defended edit and closes its conflict hold.
 func finishConflict(p *planner, f crdt.Field, next *DefendedEdit) {
-	if h, _ := p.hold(f); h.isConflict() {
+	if h, _ := p.hold(f); h.IsConflict() {
 		p.closeHold(f)
 	}
 	p.setDefendedEdit(f, next)
@@ -279,7 +279,7 @@ func concede(p *planner, f crdt.Field, loser crdt.OpID) (busy bool) {
 
 // closeIfAgreed closes the conflict of a field in which a user has entered the winning value.
 func closeIfAgreed(p *planner, f crdt.Field) {
-	if h, _ := p.hold(f); h.isConflict() && concede(p, f, h.Version) {
+	if h, _ := p.hold(f); h.IsConflict() && concede(p, f, h.Version) {
 		p.setDefendedEdit(f, nil)
 	}
 }
@@ -321,7 +321,7 @@ func resolveConcurrentCreate(p *planner, c *Conflict, mine, theirs value.Value) 
 		keepReplaced(p, c.Loser.Key.Field, theirs)
 		emitPreferred(p, c, mine, p.register(c.Loser.Key.Field).Origin)
 	case model.InitialSyncHold:
-		holdConflict(p, c, CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
+		holdConflict(p, c, model.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
 	default:
 		keepReplaced(p, c.Loser.Key.Field, mine)
 		restateWinner(p, c, &DefendedEdit{})

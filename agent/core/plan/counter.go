@@ -66,7 +66,7 @@ func (c counter) capture(p *planner, f crdt.Field) {
 		return // an empty number is not a delta; Update writes the sum
 	}
 	h, held := p.hold(f)
-	if held && h.Code == CodeCounterAmbiguous {
+	if held && h.Code == model.CodeCounterAmbiguous {
 		return
 	}
 	if sh.Observed == "" || isCounterStale(p, f) {
@@ -345,7 +345,7 @@ func holdAmbiguous(p *planner, f crdt.Field, version crdt.OpID) {
 	sh := p.Shadow.Fields.Get(f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
 	p.setShadow(f, sh)
-	holdLocalEdit(p, f, CodeCounterAmbiguous,
+	holdLocalEdit(p, f, model.CodeCounterAmbiguous,
 		"it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total", false)
 }
 
@@ -364,8 +364,8 @@ func ReportNegative(s *State) Plan {
 		case c.Sum >= 0:
 			p.closeHold(part)
 		default:
-			p.openHold(Hold{
-				Field: part, Key: p.Shadow.Key, Code: CodeCounterNegative,
+			p.openHold(model.Hold{
+				Field: part, Key: p.Shadow.Key, Code: model.CodeCounterNegative,
 				Message: "the total is below zero, so more was sold than was available; the number keeps syncing",
 			})
 		}

@@ -20,7 +20,7 @@ func DiscardSkippedEdits(s *State, open *Intent) Plan {
 		if isWriting(open, f) || !h.Outgoing || !p.isSkipped(f) || !complete || emitSkippedUnsubscribe(p, f, observed) {
 			continue
 		}
-		if h.Code == model.BrakeChangeOut.Code() || h.Code == CodeUnrecognized {
+		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
 			revertToPactValue(p, f, observed)
 		} else {
 			p.setShadow(f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Fields.Get(f).Version, Unshared: shadow.UnsharedDiscarded})
@@ -73,5 +73,5 @@ func revertToPactValue(p *planner, f crdt.Field, observed model.Tuple) {
 	if want.IsZero() {
 		return
 	}
-	p.do(SetPass{f, &Pass{model.BrakeChangeIn, want.Op.ID()}})
+	p.do(SetPass{f, &model.Decision{Kind: model.Approved, Code: model.BrakeChangeIn.Code(), Version: want.Op.ID()}})
 }

@@ -5,64 +5,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Codes of the holds of fields.
-const (
-	CodeConflictAsk      = "conflict.ask"       // an operator must choose between concurrent edits
-	CodeConflictMerge    = "conflict.merge"     // concurrent edits of a text cannot be merged
-	CodeCounterAmbiguous = "counter.ambiguous"  // the deltas are unknown; a release makes the local number the baseline
-	CodeCounterNegative  = "counter.negative"   // a non-negative counter is below zero; blocks nothing
-	CodeDeferred         = "create.deferred"    // quiet: left out of a rejected create, and written afterwards
-	CodePersonUnknown    = "person.unknown"     // quiet: the system refused a person; closes as soon as the binding's policy is applied
-	CodeInvalid          = "system.invalid"     // the system rejected the value
-	CodeOverridden       = "value.overridden"   // the system does not keep the written value
-	CodeStuck            = "value.stuck"        // the system accepted a transition and then reverted it
-	CodeSetOversize      = "set.oversize"       // the set exceeds its size limit
-	CodeRefUnresolved    = "ref.unresolved"     // the target is not shared, or has no local record
-	CodeRefOverwritten   = "ref.overwritten"    // the agent overwrote an unresolved local reference; blocks nothing
-	CodeUnrecognized     = "write.unrecognized" // a change that is either a late write or a user's
-)
-
-// CodeKeyMissing is the code of a value whose encryption key has not arrived. A received value is not held for that,
-// because it is processed again when its key arrives.
-const CodeKeyMissing = "key.missing"
-
-// Hold is a field of the planned record whose syncing is stopped. See waits.Hold for the meaning of its fields.
-type Hold struct {
-	Field         crdt.Field
-	Key           connectors.Key
-	Code, Message string
-	Outgoing      bool
-	Quiet         bool
-	Version       crdt.OpID
-	Value         string
-
-	// Refused means that the system refused the write, and RetryDue that it is to be repeated now.
-	Refused, RetryDue bool
-}
-
-// Skip is an operator's decision to discard the change behind a hold with that code and version.
-type Skip struct {
-	Code    string
-	Version crdt.OpID
-}
-
-// Pass exempts a change that an operator released from a brake: it is neither counted nor stopped.
-type Pass struct {
-	Kind    model.BrakeKind
-	Version crdt.OpID // the hold's Version
-}
-
-func (h *Hold) isConflict() bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
-
 // plannedHold is the hold of a field and its Skip, either of which may be nil.
 type plannedHold struct {
-	hold *Hold
-	skip *Skip
+	hold *model.Hold
+	skip *model.Decision
 }
 
 func (p *planner) plannedHold(f crdt.Field) plannedHold {
@@ -73,7 +23,7 @@ func (p *planner) plannedHold(f crdt.Field) plannedHold {
 	return plannedHold{state.Hold, state.Skip}
 }
 
-func (p *planner) setHold(f crdt.Field, next *Hold) {
+func (p *planner) setHold(f crdt.Field, next *model.Hold) {
 	planned := p.plannedHold(f)
 	if old := planned.hold; old != nil && (next == nil || old.Code != next.Code || old.Version != next.Version) {
 		planned.skip = nil
@@ -85,27 +35,27 @@ func (p *planner) setHold(f crdt.Field, next *Hold) {
 }
 
 // hold returns the hold of f, and whether there is one.
-func (p *planner) hold(f crdt.Field) (Hold, bool) {
+func (p *planner) hold(f crdt.Field) (model.Hold, bool) {
 	if h := p.plannedHold(f).hold; h != nil {
 		return *h, true
 	}
-	return Hold{}, false
+	return model.Hold{}, false
 }
 
 // isSkipped reports whether f has a hold whose change an operator has discarded.
 func (p *planner) isSkipped(f crdt.Field) bool {
 	h := p.plannedHold(f)
-	return h.hold != nil && h.skip != nil && *h.skip == Skip{h.hold.Code, h.hold.Version}
+	return h.hold != nil && h.skip != nil && h.skip.Skips(h.hold)
 }
 
-func (p *planner) openHold(h Hold) {
+func (p *planner) openHold(h model.Hold) {
 	p.setHold(h.Field, &h)
 	p.do(OpenHold{h})
 }
 
-func (p *planner) refuseWrite(h Hold) {
+func (p *planner) refuseWrite(h model.Hold) {
 	p.do(RefuseWrite{h})
-	h.Refused = true
+	h.Refusal.Group = "planned"
 	p.setHold(h.Field, &h)
 }
 
@@ -117,19 +67,9 @@ func (p *planner) closeHold(f crdt.Field) {
 	}
 }
 
-// Blocks reports whether h prevents writing the version op. An unresolved incoming reference is retried at every
-// read, and a refused write when that is due, unless an operator has skipped it.
-func (h *Hold) Blocks(op crdt.OpID, skipped bool) bool {
-	switch {
-	case h.Code == CodePersonUnknown:
-		return false
-	case h.Outgoing:
-		return true
-	}
-	return h.Version == op && (skipped || h.Code != CodeRefUnresolved && !h.RetryDue)
+func blocksVersion(p *planner, h *model.Hold, op crdt.OpID) bool {
+	return h.Blocks(op, p.isSkipped(h.Field))
 }
-
-func blocksVersion(p *planner, h *Hold, op crdt.OpID) bool { return h.Blocks(op, p.isSkipped(h.Field)) }
 
 // holdLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
 func holdLocalEdit(p *planner, f crdt.Field, code, message string, quiet bool) {
@@ -141,7 +81,7 @@ func holdProblem(p *planner, f crdt.Field, problem *model.Problem) {
 	if f.IsPart() && !p.Shadow.Fields.Has(f) { // without a shadow, the hold would outlive the element
 		p.setShadow(f, shadow.Field{})
 	}
-	p.openHold(Hold{
+	p.openHold(model.Hold{
 		Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Outgoing: true, Quiet: problem.Keep, Value: problem.Value,
 	})
 }
@@ -149,7 +89,7 @@ func holdProblem(p *planner, f crdt.Field, problem *model.Problem) {
 // holdUnmappableEdit is holdProblem, but the hold of an unresolved reference alerts if it leaves the sites with
 // different references.
 func holdUnmappableEdit(p *planner, f crdt.Field, problem *model.Problem) {
-	if problem.Code != CodeRefUnresolved || problem.Transient || !p.Sys.Binding.Receives(f) {
+	if problem.Code != model.CodeRefUnresolved || problem.Transient || !p.Sys.Binding.Receives(f) {
 		holdProblem(p, f, problem)
 		return
 	}
@@ -166,7 +106,7 @@ func holdUnmappableEdit(p *planner, f crdt.Field, problem *model.Problem) {
 
 // holdIncoming holds a version that cannot be written.
 func holdIncoming(p *planner, f crdt.Field, version crdt.OpID, problem *model.Problem) {
-	p.openHold(Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: version})
+	p.openHold(model.Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: version})
 }
 
 // holdNotWriter holds an edit of a field that this site may not write.
@@ -178,8 +118,8 @@ func holdNotWriter(p *planner, f crdt.Field) {
 func holdOversizeSets(p *planner) {
 	for _, set := range p.record(FactSets).Sets {
 		if h, _ := p.hold(set.Name); set.TooLarge {
-			holdLocalEdit(p, set.Name, CodeSetOversize, fmt.Sprintf("the local set has more than %d elements; remove some to sync it", MaxSetElements), false)
-		} else if h.Code == CodeSetOversize {
+			holdLocalEdit(p, set.Name, model.CodeSetOversize, fmt.Sprintf("the local set has more than %d elements; remove some to sync it", MaxSetElements), false)
+		} else if h.Code == model.CodeSetOversize {
 			p.closeHold(set.Name)
 		}
 	}
@@ -205,33 +145,33 @@ func closeIncomingHold(p *planner, f crdt.Field) {
 	if p.field(f, FactPass).Pass != nil {
 		p.do(SetPass{Field: f})
 	}
-	if h, _ := p.hold(f); !h.Outgoing && h.Code != CodeRefOverwritten {
+	if h, _ := p.hold(f); !h.Outgoing && h.Code != model.CodeRefOverwritten {
 		p.closeHold(f)
 	}
 }
 
 // awaitsKey reports whether a problem, which may be nil, ends when an encryption key arrives.
-func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == CodeKeyMissing }
+func awaitsKey(p *model.Problem) bool { return p != nil && p.Code == model.CodeKeyMissing }
 
 // applyOutgoingBrake counts a local edit, and holds it if the brake stops it.
 func applyOutgoingBrake(p *planner, f crdt.Field) (stopped bool) {
-	h := Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the brake's hourly limit"}
+	h := model.Hold{Field: f, Key: p.Shadow.Key, Outgoing: true, Message: "local edits exceeded the brake's hourly limit"}
 	return applyBrake(p, model.BrakeChangeOut, h, &p.record(FactAllowedOut).AllowedOut)
 }
 
 // applyIncomingBrake counts the write of a version of f, and holds it if the brake stops it.
 func applyIncomingBrake(p *planner, f crdt.Field, version crdt.OpID) (stopped bool) {
-	h := Hold{Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the brake's hourly limit"}
+	h := model.Hold{Field: f, Key: p.Shadow.Key, Version: version, Message: "incoming edits exceeded the brake's hourly limit"}
 	return applyBrake(p, model.BrakeChangeIn, h, &p.record(FactAllowedIn).AllowedIn)
 }
 
 // applyBrake subtracts the change that h describes from allowed, or opens h if nothing is left. It is waits.ApplyBrake
 // for a field.
-func applyBrake(p *planner, kind model.BrakeKind, h Hold, allowed *uint64) (stopped bool) {
+func applyBrake(p *planner, kind model.BrakeKind, h model.Hold, allowed *uint64) (stopped bool) {
 	h.Code = kind.Code()
 	pass := p.field(h.Field, FactPass).Pass
 	switch old, _ := p.hold(h.Field); {
-	case pass != nil && *pass == Pass{kind, h.Version}:
+	case pass != nil && pass.Approves(&h):
 		if h.Outgoing { // the pass of a write stays until that has succeeded
 			p.do(SetPass{Field: h.Field})
 		}
@@ -239,7 +179,7 @@ func applyBrake(p *planner, kind model.BrakeKind, h Hold, allowed *uint64) (stop
 	case old.Code == h.Code && old.Version == h.Version:
 		p.openHold(h)
 		return true
-	case old.Refused && old.Version == h.Version:
+	case old.IsRefusal() && old.Version == h.Version:
 		return false // the first attempt was counted
 	}
 	if stopped = *allowed == 0; stopped {

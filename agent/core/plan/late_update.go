@@ -211,7 +211,7 @@ func holdLateValue(p *planner, f crdt.Field, late *Intent) {
 	next := *late
 	next.Revision, next.SinceMillis = "", p.Agent.NowMillis
 	replaceUnconfirmed(p, late, &next)
-	holdLocalEdit(p, f, CodeUnrecognized,
+	holdLocalEdit(p, f, model.CodeUnrecognized,
 		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
 }
 

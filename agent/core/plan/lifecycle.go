@@ -42,7 +42,7 @@ func (scalar) share(p *planner, f crdt.Field, observed model.Tuple) {
 		return // partly shared before the store was restored; Capture compares it
 	case problem != nil:
 		emitClipped(p, f, observed, when)
-		if problem.Code == CodeRefUnresolved {
+		if problem.Code == model.CodeRefUnresolved {
 			markAsUnbasedEdit(p, f, observed)
 		}
 		holdProblem(p, f, problem)
@@ -122,7 +122,7 @@ func (scalar) create(p *planner, f crdt.Field) (wait bool) {
 	}
 	r := p.register(f)
 	h, held := p.hold(f)
-	if h.Code == CodeDeferred {
+	if h.Code == model.CodeDeferred {
 		return false
 	}
 	required := field.Required && !field.Type.IsRef() // refs.DeferCreate waits for references
@@ -144,12 +144,12 @@ func (scalar) create(p *planner, f crdt.Field) (wait bool) {
 		planFallbackInCreate(p, f, r, &h, problem)
 		return false
 	}
-	if problem == nil && held && h.Version == r.Op.ID() && !h.Refused && blocksVersion(p, &h, h.Version) {
+	if problem == nil && held && h.Version == r.Op.ID() && !h.IsRefusal() && blocksVersion(p, &h, h.Version) {
 		problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
 	}
 	if problem != nil {
 		// Without an exact value, its column would get a default or an empty value.
-		p.openHold(Hold{
+		p.openHold(model.Hold{
 			Field: f, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID(),
 		})
 		return required || field.Exact
@@ -214,9 +214,9 @@ func confirmUnsetFields(p *planner, in *Intent) {
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 			shareIfUnset(p, f, observed)
 			continue
-		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != CodeDeferred:
+		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != model.CodeDeferred:
 			val, problem := p.get(f, observed)
-			if problem != nil && problem.Code == CodeRefUnresolved {
+			if problem != nil && problem.Code == model.CodeRefUnresolved {
 				markAsUnbasedEdit(p, f, observed) // no system sets a reference by default; capture holds the edit
 				continue
 			}

@@ -81,7 +81,7 @@ func emit(p *planner, op *Op) (v shadow.Version, ok bool) {
 		return v, false
 	}
 	if problem := cmp.Or(op.SetStamp(&p.Agent, p.Pact), CheckSize(op.Value), state.Unsealable); problem != nil {
-		p.openHold(Hold{Field: f, Code: problem.Code, Message: problem.Message, Outgoing: true})
+		p.openHold(model.Hold{Field: f, Code: problem.Code, Message: problem.Message, Outgoing: true})
 		return v, false
 	}
 	op.ID = crdt.OpID{Author: p.Agent.Author, Seq: p.NextSeq}

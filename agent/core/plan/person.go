@@ -39,8 +39,8 @@ func isUnidentified(p *planner, f crdt.Field, local model.Tuple) bool {
 }
 
 // isUnknownPerson reports whether h says that the system does not know the person of a version.
-func isUnknownPerson(h *Hold, version crdt.OpID) bool {
-	return h.Code == CodePersonUnknown && h.Version == version
+func isUnknownPerson(h *model.Hold, version crdt.OpID) bool {
+	return h.Code == model.CodePersonUnknown && h.Version == version
 }
 
 // personPolicy returns the policy of a person field in a system.
@@ -71,13 +71,13 @@ func setPersonState(p *planner, f crdt.Field, state shadow.PersonState, partnerH
 // reportUnknownPerson opens h as a hold with CodePersonUnknown. If the failed write was already that of
 // a substitute, it opens one that alerts, and that is not retried, since a retry would begin with the unknown
 // person again. It opens none, and returns false, if the binding wants an ordinary hold.
-func reportUnknownPerson(p *planner, h Hold) (opened bool) {
+func reportUnknownPerson(p *planner, h model.Hold) (opened bool) {
 	if personPolicy(p, h.Field).Hold {
 		return false
 	}
 	old, _ := p.hold(h.Field)
-	if h.Code, h.Quiet = CodePersonUnknown, true; isUnknownPerson(&old, h.Version) {
-		h.Code, h.Quiet, h.Value = CodeInvalid, false, ""
+	if h.Code, h.Quiet = model.CodePersonUnknown, true; isUnknownPerson(&old, h.Version) {
+		h.Code, h.Quiet, h.Value = model.CodeInvalid, false, ""
 		h.Message = "the system does not know the received person, and refused the substitute; check the binding's fallback: " + h.Message
 	}
 	p.openHold(h)
@@ -96,7 +96,7 @@ func RejectPerson(s *State, in *Intent, fault *model.Fault) (handled bool, _ Pla
 		if _, named := w.Writes[fault.Field]; !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
 			continue
 		}
-		if reportUnknownPerson(p, Hold{Field: f, Key: in.Key, Version: w.Version.ID, Message: fault.Message}) {
+		if reportUnknownPerson(p, model.Hold{Field: f, Key: in.Key, Version: w.Version.ID, Message: fault.Message}) {
 			return true, p.finish()
 		}
 	}
@@ -119,7 +119,7 @@ func planPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, pro
 		if problem == nil || !problem.UnknownPerson {
 			return w, false, false
 		}
-		h = Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID(), Message: problem.Message}
+		h = model.Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID(), Message: problem.Message}
 		reportUnknownPerson(p, h)
 	}
 	var writes model.Tuple
@@ -205,13 +205,13 @@ func keepPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, unk
 
 // planFallbackInCreate adds the fallback user, if there is one, to a create whose person is unknown.
 // h is the field's hold, and problem the result of converting the version in r.
-func planFallbackInCreate(p *planner, f crdt.Field, r *Register, h *Hold, problem *model.Problem) {
+func planFallbackInCreate(p *planner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) {
 	user := personPolicy(p, f).Fallback
-	if user == "" || h.Version == r.Op.ID() && h.Code == CodeInvalid { // the system has rejected that user too
+	if user == "" || h.Version == r.Op.ID() && h.Code == model.CodeInvalid { // the system has rejected that user too
 		return
 	}
 	if !isUnknownPerson(h, r.Op.ID()) {
-		reportUnknownPerson(p, Hold{Field: f, Version: r.Op.ID(), Message: problem.Message})
+		reportUnknownPerson(p, model.Hold{Field: f, Version: r.Op.ID(), Message: problem.Message})
 	}
 	writes := putUser(p, f, user, nil)
 	if len(writes) == 0 {
@@ -288,8 +288,8 @@ func holdDroppedPerson(p *planner, in *Intent, f crdt.Field, observed model.Tupl
 	if in.Kind == connectors.WriteCreate {
 		return
 	}
-	h := Hold{
-		Field: f, Key: p.Shadow.Key, Code: CodeInvalid, Version: w.Version.ID,
+	h := model.Hold{
+		Field: f, Key: p.Shadow.Key, Code: model.CodeInvalid, Version: w.Version.ID,
 		Message: "the system accepted the write but did not store the person; check that the account exists",
 	}
 	unknown := h

@@ -30,9 +30,9 @@ type (
 	// Emit appends an op to the outbox.
 	Emit struct{ *Op }
 	// OpenHold opens a hold, and replaces any on the same field.
-	OpenHold struct{ Hold }
+	OpenHold struct{ model.Hold }
 	// RefuseWrite opens a hold that the agent retries by itself.
-	RefuseWrite struct{ Hold }
+	RefuseWrite struct{ model.Hold }
 	// CloseHold closes the hold of a field. With Retry, it keeps its opening time if it opens again.
 	CloseHold struct {
 		Field crdt.Field
@@ -43,7 +43,7 @@ type (
 	// SetPass stores the pass of a field, or deletes it if Pass is nil.
 	SetPass struct {
 		Field crdt.Field
-		Pass  *Pass
+		Pass  *model.Decision
 	}
 	// SetLoop stores the count of the loop detector, or deletes it if Loop is nil.
 	SetLoop struct {

@@ -116,7 +116,7 @@ func edited(f string, v value.Value) func(*State) { return func(s *State) { s.Re
 
 func bound(b sameNames) func(*State) { return func(s *State) { s.Sys.Binding = b } }
 
-func held(h Hold) func(*State) { return func(s *State) { s.Fields[h.Field].Hold = &h } }
+func held(h model.Hold) func(*State) { return func(s *State) { s.Fields[h.Field].Hold = &h } }
 
 func show(v value.Value) string {
 	if v.Kind() == value.KindText {
@@ -233,13 +233,13 @@ func TestCapturePlan(t *testing.T) {
 		{"an edit to the pact's value", given{edited("title", scanner), received("title", scanner)}, ""},
 		{"a field that the system did not return", given{func(s *State) { delete(s.Rec.Fields, "title") }}, ""},
 		{"a value without a mapping", given{edited("title", value.Text("bad"))}, "hold title value.unmapped"},
-		{"a held edit that was undone", given{held(Hold{Field: "title", Outgoing: true})}, "close title"},
+		{"a held edit that was undone", given{held(model.Hold{Field: "title", Outgoing: true})}, "close title"},
 		{"a debounced edit", given{edited("title", scanner), bound(sameNames{debounce: time.Minute})}, "reread"},
 		{"a field that is not sent", given{edited("title", scanner), bound(sameNames{oneWay: true})}, ""},
 		{"an erased record", given{edited("title", scanner), func(s *State) { s.Erased = true }}, ""},
 		{"no encryption key", given{edited("title", scanner), func(s *State) {
-			s.Fields["title"].Unsealable = &model.Problem{Code: CodeKeyMissing}
-		}}, "hold title " + CodeKeyMissing},
+			s.Fields["title"].Unsealable = &model.Problem{Code: model.CodeKeyMissing}
+		}}, "hold title " + model.CodeKeyMissing},
 
 		{
 			"the brake stops the second edit",
@@ -247,7 +247,7 @@ func TestCapturePlan(t *testing.T) {
 			"emit stock=2; hold title " + model.BrakeChangeOut.Code(),
 		},
 		{"a released edit passes the brake", given{edited("stock", value.Int(7)), edited("title", scanner), oneLeft, func(s *State) {
-			s.Fields["title"].Pass = &Pass{Kind: model.BrakeChangeOut}
+			s.Fields["title"].Pass = &model.Decision{Kind: model.Approved, Code: model.BrakeChangeOut.Code()}
 		}}, "emit stock=2; emit title=scanner"},
 		{"the tenth reaction to a write", given{edited("title", scanner), func(s *State) {
 			sh := s.Shadow.Fields.Get("title")
@@ -269,8 +269,8 @@ func TestUpdatePlan(t *testing.T) {
 		{"a newer version", given{newer}, "write title=scanner"},
 		{"a newer version with the local value", given{received("title", value.Text("printer"))}, ""},
 		{"a value without a mapping", given{received("title", value.Text("bad"))}, "hold title value.unmapped"},
-		{"a held edit is not overwritten", given{newer, held(Hold{Field: "title", Outgoing: true})}, ""},
-		{"a value whose key is missing", given{newer, func(s *State) { s.Fields["title"].Register.Problem = &model.Problem{Code: CodeKeyMissing} }}, ""},
+		{"a held edit is not overwritten", given{newer, held(model.Hold{Field: "title", Outgoing: true})}, ""},
+		{"a value whose key is missing", given{newer, func(s *State) { s.Fields["title"].Register.Problem = &model.Problem{Code: model.CodeKeyMissing} }}, ""},
 		{"the brake is engaged", given{newer, func(s *State) { s.AllowedIn = 0 }}, "hold title " + model.BrakeChangeIn.Code()},
 		{"an edit that the hub lacks", given{newer, func(s *State) {
 			s.Pending = []*outbox.Entry{{Op: crdt.Op{Author: acme, Seq: 1}}}
@@ -310,9 +310,9 @@ func TestResolveConflictsPlan(t *testing.T) {
 		{"equal values are no conflict", lost("title", pact.PolicyNewest, scanner, scanner), "emit title=scanner"},
 		{"this site is preferred", lost("title", pact.Prefer("acme"), scanner, theirs), "emit title=scanner"},
 		{"the other site is preferred", lost("title", pact.Prefer("globex"), mine, theirs), ""},
-		{"an operator decides", lost("title", pact.PolicyAsk, mine, theirs), "hold title " + CodeConflictAsk},
+		{"an operator decides", lost("title", pact.PolicyAsk, mine, theirs), "hold title " + model.CodeConflictAsk},
 		{"separate changes are merged", lost("title", pact.PolicyMerge, mine, theirs), "emit title=x\nb\ny"},
-		{"overlapping changes are held", lost("title", pact.PolicyMerge, mine, value.Text("z\nb\nc")), "hold title " + CodeConflictMerge},
+		{"overlapping changes are held", lost("title", pact.PolicyMerge, mine, value.Text("z\nb\nc")), "hold title " + model.CodeConflictMerge},
 		{"an unsubscribe is sent again", lost("consent", "", unsubscribed, value.Text(pact.Subscribed)), "emit consent=" + pact.Unsubscribed},
 		{"no policy replaces an unsubscribe", lost("consent", pact.Prefer("acme"), value.Text(pact.Subscribed), unsubscribed), ""},
 	}.run(t, ResolveConflicts)
@@ -365,7 +365,7 @@ func TestCompare(t *testing.T) {
 	} {
 		got, p := Compare(new(syncedRecord(row.changes...)), nil)
 		for i := range got {
-			got[i].Code, got[i].Hold = got[i].Code+got[i].Hold.Code, Hold{}
+			got[i].Code, got[i].Hold = got[i].Code+got[i].Hold.Code, model.Hold{}
 		}
 		if !slices.Equal(got, row.want) || len(p.Actions) > 0 || p.Shadow != nil {
 			t.Errorf("%s: got %v and %+v, want %v and an empty plan", row.name, got, p, row.want)

@@ -92,11 +92,11 @@ func remapField(p *planner, f crdt.Field, newRule bool) {
 	if problem != nil && problem.UnknownPerson || sh.Person != shadow.PersonShared && (problem != nil || val.IsNull()) {
 		return // it concerns only this site, or is a person that the agent wrote and whose address is hidden
 	}
-	if problem != nil && problem.Code == CodeRefUnresolved {
+	if problem != nil && problem.Code == model.CodeRefUnresolved {
 		return // not caused by the binding
 	}
 	if problem != nil {
-		p.openHold(Hold{ // with the version, since there is no local edit to revert
+		p.openHold(model.Hold{ // with the version, since there is no local edit to revert
 			Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message,
 			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID, Value: problem.Value,
 		})

@@ -52,12 +52,12 @@ func planRevert(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 	if _, held := p.hold(f); held {
 		return w, false
 	}
-	hold := Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID()}
+	hold := model.Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID()}
 	// Other reverts end by themselves; see inspectAutomated.
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
 		p.setShadow(f, sh)
-		hold.Code, hold.Message = CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
+		hold.Code, hold.Message = model.CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
 		p.openHold(hold)
 		return w, false
 	}
@@ -115,7 +115,7 @@ func resetReverts(p *planner) {
 }
 
 // closeRevertHold closes the hold of a failed revert once a user has set the field back.
-func closeRevertHold(p *planner, h *Hold) {
+func closeRevertHold(p *planner, h *model.Hold) {
 	sh := p.Shadow.Fields.Get(h.Field)
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.unsettled.Reverts[h.Field] != nil {
 		return
@@ -134,7 +134,7 @@ func holdReplaced(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) 
 // holdOverridden holds the version that w wrote, and records that f has the values observed instead.
 func holdOverridden(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple, message string) {
 	setSynced(p, f, observed, versionBefore(p, f, w))
-	p.openHold(Hold{Field: f, Key: p.Shadow.Key, Code: CodeOverridden, Version: w.Version.ID, Message: message})
+	p.openHold(model.Hold{Field: f, Key: p.Shadow.Key, Code: model.CodeOverridden, Version: w.Version.ID, Message: message})
 }
 
 // versionBefore returns the version that f has if the write w had no effect.

@@ -67,15 +67,15 @@ type State struct {
 type FieldState struct {
 	Loaded Fact // those of State.Unloaded that are loaded for this field
 
-	Register  *Register      // FactRegister: the newest of the received version and this agent's pending ops
-	Delivered shadow.Version // FactDelivered: the received version
-	Received  *Register      // FactReceived: the same, with its value
-	Parts     []*Register    // FactParts: the baseline and the shares of a counter
-	Hold      *Hold          // FactHold
-	Skip      *Skip          // FactHold
-	Pass      *Pass          // FactPass
-	Loop      *Loop          // FactLoop
-	Element   Element        // FactElement
+	Register  *Register       // FactRegister: the newest of the received version and this agent's pending ops
+	Delivered shadow.Version  // FactDelivered: the received version
+	Received  *Register       // FactReceived: the same, with its value
+	Parts     []*Register     // FactParts: the baseline and the shares of a counter
+	Hold      *model.Hold     // FactHold
+	Skip      *model.Decision // FactHold
+	Pass      *model.Decision // FactPass
+	Loop      *Loop           // FactLoop
+	Element   Element         // FactElement
 
 	Unsealable *model.Problem // FactSeal: why this agent cannot encrypt a value of the field
 

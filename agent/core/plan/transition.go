@@ -86,8 +86,8 @@ func holdStuckTransition(p *planner, f crdt.Field, w FieldWrite, observed model.
 	sh := p.Shadow.Fields.Get(f)
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
 	p.setShadow(f, sh)
-	p.openHold(Hold{
-		Field: f, Key: p.Shadow.Key, Code: CodeStuck, Version: w.Version.ID,
+	p.openHold(model.Hold{
+		Field: f, Key: p.Shadow.Key, Code: model.CodeStuck, Version: w.Version.ID,
 		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",
 	})
 }

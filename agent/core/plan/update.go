@@ -137,7 +137,7 @@ func inspectPending(p *planner, f crdt.Field, r *Register) (facts Pending, await
 	}
 	h, held := p.hold(f)
 	awaited = undecidedEdit(p, f, r)
-	facts.Held, facts.AwaitsHub = held && h.Code != CodeDeferred && blocksVersion(p, &h, r.Op.ID()), awaited != nil
+	facts.Held, facts.AwaitsHub = held && h.Code != model.CodeDeferred && blocksVersion(p, &h, r.Op.ID()), awaited != nil
 	return facts, awaited
 }
 
@@ -236,7 +236,7 @@ func admitWrite(p *planner, f crdt.Field, observed, changed model.Tuple, r *Regi
 	}
 	changed, problem := nextTransition(p, f, r.Op.ID(), changed)
 	if problem != nil { // the system may offer a transition later, as when a subtask is closed
-		h := Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID()}
+		h := model.Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID()}
 		p.refuseWrite(h)
 		return w, false
 	}

@@ -46,7 +46,7 @@ func EmitOp(t *txn.Txn, spec OpSpec) (v shadow.Version, ok bool, err error) {
 	op := plan.Op{Key: spec.Key, Value: spec.Value, Base: spec.Base, Above: spec.Above, When: spec.When, Ahead: spec.Ahead, Code: spec.Code}
 	agent := t.Agent()
 	if problem := cmp.Or(op.SetStamp(&agent, t.Config.Pacts[spec.Key.Pact]), checkSeal(t, spec.Key, spec.Value, spec.Private)); problem != nil {
-		return v, false, waits.OpenHold(t, waits.Hold{
+		return v, false, waits.OpenHold(t, model.Hold{
 			System: spec.System, Record: spec.Key.Record, Field: spec.Key.Field, Code: problem.Code, Message: problem.Message, Outgoing: true,
 		})
 	}

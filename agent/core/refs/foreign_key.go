@@ -4,7 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -71,8 +71,8 @@ func keyPlace(t *txn.Txn, rc *record.Context) (p place, ok bool) {
 }
 
 // Await stores that referrer, an item of referrerSystem, waits for [WakeByID] of id in system. An unlinked referrer
-// is woken only if it has the hold waits.CodeRefWaiting or that of a refusal.
-func Await(t *txn.Txn, system string, id crdt.RecordID, referrerSystem string, referrer waits.Item) error {
-	_, err := addPending(t, sharedPlace(system, id), untilLinked, place{referrerSystem, referrer})
+// is woken only if it has the hold model.CodeRefWaiting or that of a refusal.
+func Await(t *txn.Txn, system string, id crdt.RecordID, referrerSystem string, referrer model.Item) error {
+	_, err := addPending(t, sharedPlace(system, id), wait.Linked, place{referrerSystem, referrer})
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -51,7 +52,7 @@ func isUnderway(t *txn.Txn, p place) (bool, error) {
 		}
 	}
 	h, _, err := waits.LoadHold(t, p.system, p.holdID(t), "")
-	return (h.Code == waits.CodeRefWaiting || h.IsRefusedCreate()) && h.Quiet, err
+	return (h.Code == model.CodeRefWaiting || h.IsRefusedCreate()) && h.Quiet, err
 }
 
 // DeferSharing reports whether the unlinked local record in rc must not be shared yet, because it
@@ -67,7 +68,7 @@ func DeferSharing(t *txn.Txn, rc *record.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	h := waits.Hold{System: rc.System, Record: referrer.holdID(t), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: waits.CodeRefWaiting, Outgoing: true}
+	h := model.Hold{System: rc.System, Record: referrer.holdID(t), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRefWaiting, Outgoing: true}
 	for _, d := range missing {
 		underway, err := isUnderway(t, d.target)
 		if err != nil {
@@ -117,8 +118,8 @@ func unsharedTargets(t *txn.Txn, rc *record.Context, referrer place) (missing []
 	return missing, nil
 }
 
-func holdUntilStalled(t *txn.Txn, h waits.Hold, target, referrer place) error {
-	if _, err := addPending(t, target, untilStalled, referrer); err != nil {
+func holdUntilStalled(t *txn.Txn, h model.Hold, target, referrer place) error {
+	if _, err := addPending(t, target, wait.Stalled, referrer); err != nil {
 		return err
 	}
 	return waits.OpenHold(t, h)
@@ -135,13 +136,13 @@ func DeferCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpI
 		return false, err
 	}
 	if d == nil {
-		return false, waits.CloseHoldWithCode(t, rc.System, id, waits.CodeRefWaiting)
+		return false, waits.CloseHoldWithCode(t, rc.System, id, model.CodeRefWaiting)
 	}
-	h := waits.Hold{System: rc.System, Record: id, Code: waits.CodeRefWaiting, Version: life}
+	h := model.Hold{System: rc.System, Record: id, Code: model.CodeRefWaiting, Version: life}
 	if d.target == (place{}) {
 		return true, awaitValue(t, h, d.field.Name)
 	}
-	if _, err := addPending(t, d.target, untilLinked, referrer); err != nil {
+	if _, err := addPending(t, d.target, wait.Linked, referrer); err != nil {
 		return true, err
 	}
 	reason, err := whyStalled(t, referrer, d.target)
@@ -158,7 +159,7 @@ func DeferCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpI
 }
 
 // awaitValue opens the hold h of a record whose required reference f has no value.
-func awaitValue(t *txn.Txn, h waits.Hold, f crdt.Field) error {
+func awaitValue(t *txn.Txn, h model.Hold, f crdt.Field) error {
 	old, _, err := waits.LoadHold(t, h.System, h.Record, "")
 	if err != nil {
 		return err
@@ -169,7 +170,7 @@ func awaitValue(t *txn.Txn, h waits.Hold, f crdt.Field) error {
 	}
 	h.Message = fmt.Sprintf("not created yet: the required field %s has no value; the site that shared the record may not share the one that it refers to", f)
 	if h.Quiet = t.Now < alertMillis; h.Quiet {
-		if err := waits.EnqueueAt(t, h.System, waits.RecordItem(h.Record), alertMillis); err != nil {
+		if err := waits.EnqueueAt(t, h.System, model.RecordItem(h.Record), alertMillis); err != nil {
 			return err
 		}
 	}
@@ -352,13 +353,13 @@ func CloseHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	for _, h := range all {
-		if h.Code == waits.CodeReferenced {
+		if h.Code == model.CodeReferenced {
 			if err := withdrawUniqueValues(t, system, id); err != nil {
 				return err
 			}
 		}
 		field, _ := t.PactOf(system).Field(h.PactField())
-		if h.Code == waits.CodeRefWaiting || h.Code == waits.CodeReferenced || field != nil && len(field.Dependencies()) > 0 && (h.Code == waits.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal()) {
+		if h.Code == model.CodeRefWaiting || h.Code == model.CodeReferenced || field != nil && len(field.Dependencies()) > 0 && (h.Code == model.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal()) {
 			if err := waits.CloseHold(t, system, id, h.Field); err != nil {
 				return err
 			}

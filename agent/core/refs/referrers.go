@@ -24,14 +24,14 @@ import (
 func IndexTargets(t *txn.Txn, rc *record.Context) error {
 	for _, r := range mappedRefs(t, rc.Pact, rc.System) {
 		for _, target := range orderedTargets(t, rc.System, r, rc.Rec.Fields) {
-			if _, err := addPending(t, target, untilDeleted, sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
+			if err := addReferrer(t, target, sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
 				return err
 			}
 		}
 	}
 	for _, k := range ForeignKeys(t, rc.System) {
 		if natural, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields); ok {
-			if _, err := addPending(t, sharedPlace(k.System, natural), untilDeleted, sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
+			if err := addReferrer(t, sharedPlace(k.System, natural), sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
 				return err
 			}
 		}
@@ -67,7 +67,8 @@ func FindReferrer(t *txn.Txn, rc *record.Context) (description string, more bool
 
 func findReferrerOf(t *txn.Txn, target place) (description string, more bool, err error) {
 	dropped := 0
-	err = pendingKeys(t, target, untilDeleted, func(row table.Key, referrer place) error {
+	err = table.Referrers.Range(target.system, target.item.String()).Keys(t.Tx, func(row table.Key) error {
+		referrer := sharedPlace(row.Text(2), row.ID(3))
 		if more = dropped == maxRefWakeups; more {
 			return store.ErrStop
 		}
@@ -119,4 +120,13 @@ func findReference(t *txn.Txn, referrer, target place) (none place, err error) {
 		}
 	}
 	return none, nil
+}
+
+// addReferrer indexes that a shared record has or had a reference to target.
+func addReferrer(t *txn.Txn, target, referrer place) error {
+	row := table.Referrers.At(target.system, target.item.String(), referrer.system, referrer.item.Name)
+	if known, err := row.Exists(t.Tx); err != nil || known {
+		return err
+	}
+	return row.Put(t.Tx, nil)
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -127,13 +128,13 @@ func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 			return value.Null(), sharedPlace(system, id), err
 		}
 		if isOrdered(b.pact, ref) { // the write may take effect before a read shows it
-			_, err = addPending(b.txn, localPlace(system, key), untilDeleted, b.referrer)
+			err = addReferrer(b.txn, localPlace(system, key), b.referrer)
 		}
 		return value.Text(string(key)), place{}, err
 	})
 	if missing != nil {
 		// Only the first is stored: the field needs them all, and a partner can name any number.
-		_, err := addPending(b.txn, missing.target, untilLinked, b.referrer)
+		_, err := addPending(b.txn, missing.target, wait.Linked, b.referrer)
 		b.txn.Fail(err)
 		return nil, b.unresolved(missing, "the field refers to a shared record that does not exist in this system, or is no longer shared here")
 	}
@@ -160,15 +161,15 @@ func (b *refBinding) unresolved(d *dependency, message string) *model.Problem {
 	ambiguity, err := whyAmbiguous(b.txn, d.target)
 	b.txn.Fail(err)
 	if ambiguity != "" {
-		return &model.Problem{Code: waits.CodeRefUnresolved, Message: "the field refers to " + d.target.describe(b.pact.Target(d.ref)) + ", which " + ambiguity}
+		return &model.Problem{Code: model.CodeRefUnresolved, Message: "the field refers to " + d.target.describe(b.pact.Target(d.ref)) + ", which " + ambiguity}
 	}
-	problem := &model.Problem{Code: waits.CodeRefUnresolved, Message: message, Keep: true}
+	problem := &model.Problem{Code: model.CodeRefUnresolved, Message: message, Keep: true}
 	if d.target.system == b.referrer.system {
 		return problem
 	}
 	underway, err := isUnderway(b.txn, d.target)
 	if err == nil && underway {
-		_, err = addPending(b.txn, d.target, untilStalled, b.referrer)
+		_, err = addPending(b.txn, d.target, wait.Stalled, b.referrer)
 	}
 	b.txn.Fail(err)
 	problem.Keep, problem.Transient = underway || !d.isEssential(), underway
@@ -251,11 +252,11 @@ func resolveKey(t *txn.Txn, system string, key connectors.Key, referrer place) (
 		if rival, err := rivalOf(t, system, id); err != nil || rival == "" {
 			return id, err
 		}
-		_, err := addPending(t, localPlace(system, key), untilLinked, referrer) // a read of the target would wake it again
+		_, err := addPending(t, localPlace(system, key), wait.Linked, referrer) // a read of the target would wake it again
 		return none, err
 	}
 	target := localPlace(system, key)
-	if added, err := addPending(t, target, untilLinked, referrer); err != nil || !added || system == referrer.system {
+	if added, err := addPending(t, target, wait.Linked, referrer); err != nil || !added || system == referrer.system {
 		return none, err
 	}
 	state, queued, err := waits.LoadWork(t, system, target.item)
@@ -320,7 +321,7 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 // IsLocalRecordGone reports whether a linked local record is known to be deleted or missing.
 func IsLocalRecordGone(t *txn.Txn, system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := waits.LoadHold(t, system, sh.ID, "")
-	return sh.State().IsDetached() || ok && (h.Code == waits.CodeNotFound || h.Code == waits.CodeMaybeMoved), err
+	return sh.State().IsDetached() || ok && (h.Code == model.CodeNotFound || h.Code == model.CodeMaybeMoved), err
 }
 
 // pausedAsRestricted reports whether a local record is linked, but not synced because it is

@@ -3,6 +3,7 @@ package refs
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -30,7 +31,7 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string) (
 		if err != nil {
 			return cause, err
 		}
-		if r.field.Type != pact.TypeRef || in.Fields.Has(r.field.Name) || h.Code == waits.CodeDeferred {
+		if r.field.Type != pact.TypeRef || in.Fields.Has(r.field.Name) || h.Code == model.CodeDeferred {
 			continue
 		}
 		if slices.Contains(b.Locals(r.field.Name), blamed) {
@@ -40,7 +41,7 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, blamed string) (
 		if err != nil {
 			return cause, err
 		}
-		if len(ids) == 0 || h.Code != waits.CodeRefUnresolved {
+		if len(ids) == 0 || h.Code != model.CodeRefUnresolved {
 			continue
 		}
 		switch state, err := targetState(t, targetSystem(t, p, system, r.ref), ids[0]); {

@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -57,13 +57,13 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 func OfferUniqueValues(t *txn.Txn, rc *record.Context) (claimed [][]crdt.Field, err error) {
 	holder := localPlace(rc.System, rc.Shadow.Key)
 	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
-		wanted, err := pendingRow(u.place, untilFreed, holder).Remove(t.Tx)
+		wanted, err := u.place.until(wait.Freed).At(0, holder.subject()).Remove(t.Tx)
 		if err != nil {
 			return nil, err
 		}
 		if wanted {
 			claimed = append(claimed, u.fields)
-		} else if _, err := addPending(t, u.place, untilClaimed, holder); err != nil {
+		} else if _, err := addPending(t, u.place, wait.Claimed, holder); err != nil {
 			return nil, err
 		}
 	}
@@ -73,16 +73,21 @@ func OfferUniqueValues(t *txn.Txn, rc *record.Context) (claimed [][]crdt.Field, 
 // ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
 func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes }) {
-		if err := pendingKeys(t, u.place, untilClaimed, func(row table.Key, holder place) error {
-			if err := t.Tx.Delete(row); err != nil {
-				return err
-			}
-			if _, err := addPending(t, u.place, untilFreed, holder); err != nil {
-				return err
-			}
-			return waits.ResetBackoff(t, system, holder.item)
-		}); err != nil {
+		offers, _, err := u.place.until(wait.Claimed).End(t.Tx, maxRefWakeups)
+		if err != nil {
 			return err
+		}
+		for _, w := range offers {
+			holder, err := placeOf(w)
+			if err != nil {
+				return err
+			}
+			if _, err := addPending(t, u.place, wait.Freed, holder); err != nil {
+				return err
+			}
+			if err := waits.ResetBackoff(t, system, holder.item); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -95,8 +100,8 @@ func withdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
 		return err
 	}
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple() }) {
-		for _, until := range []wait{untilClaimed, untilFreed} {
-			if _, err := pendingRow(u.place, until, localPlace(system, sh.Key)).Remove(t.Tx); err != nil {
+		for _, until := range []wait.Event{wait.Claimed, wait.Freed} {
+			if _, err := u.place.until(until).At(0, localPlace(system, sh.Key).subject()).Remove(t.Tx); err != nil {
 				return err
 			}
 		}

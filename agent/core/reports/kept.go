@@ -68,7 +68,7 @@ func UpdateKept(t *txn.Txn, rc *record.Context) error {
 	}
 	old, _ := t.Open(&r.Op) // an unreadable report is replaced
 	report := partsOf(old)
-	h := waits.Hold{System: rc.System, Record: rc.Shadow.ID, Field: register, Key: rc.Shadow.Key}
+	h := model.Hold{System: rc.System, Record: rc.Shadow.ID, Field: register, Key: rc.Shadow.Key}
 	for _, f := range texts {
 		version, err := keptVersion(t, rc, f, reportedKept(old, f))
 		if err != nil {
@@ -77,11 +77,11 @@ func UpdateKept(t *txn.Txn, rc *record.Context) error {
 		delete(report, keptPrefix+string(f))
 		if !version.IsZero() {
 			report[keptPrefix+string(f)] = value.Text(version.String())
-			h.Code, h.Subject, h.Version = waits.CodeEntryNotRemoved, f, version
+			h.Code, h.Subject, h.Version = model.CodeEntryNotRemoved, f, version
 			h.Message = fmt.Sprintf("%s redacted text in the field %s, but the agent cannot remove it from this record or its history; "+
 				"have an administrator remove it, and acknowledge this hold if it stays open", version.Author.Site, f)
 		} else if h.Code == "" && hasUnsentRedaction(rc, f) {
-			h.Code, h.Subject = waits.CodeEntryKeptElsewhere, f
+			h.Code, h.Subject = model.CodeEntryKeptElsewhere, f
 			h.Message = fmt.Sprintf("text in the field %s was redacted here, but the record is no longer shared, so its copies keep that text; "+
 				"ask the other sites to remove it, or erase the record", f)
 		}
@@ -197,9 +197,9 @@ func ReceiveKept(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 		case sh == nil || len(names) == 0:
 			err = waits.CloseHold(t, system, key.Record, key.Field)
 		default:
-			err = waits.OpenHold(t, waits.Hold{
+			err = waits.OpenHold(t, model.Hold{
 				System: system, Record: key.Record, Field: key.Field, Subject: crdt.Field(names[0]), Key: sh.Key,
-				Code: waits.CodeEntryKeptElsewhere, Version: version,
+				Code: model.CodeEntryKeptElsewhere, Version: version,
 				Message: fmt.Sprintf("text in the field %s was redacted here, but the copy at %s (system %s) or its history still has it; ask that site to remove it",
 					strings.Join(names, ", "), site, remote),
 			})

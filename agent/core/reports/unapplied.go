@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -27,9 +28,9 @@ const (
 
 // UnappliedHolds returns the holds of the received values that the system or the binding cannot
 // accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
-func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]waits.Hold, error) {
+func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]model.Hold, error) {
 	all, err := waits.HoldsOfRecord(tx, system, sh.ID)
-	var held []waits.Hold
+	var held []model.Hold
 	for _, h := range all {
 		// If the shadow has the version, the value arrived, and the hold is about a later change by an automation.
 		if _, known := p.Field(h.Field); known && h.IsUnapplied() && plan.KindOf(p, h.Field).Versioned() && sh.Fields.Get(h.Field).Version.ID != h.Version {
@@ -88,7 +89,7 @@ func heldRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, err
 	}
 	var all []held
 	read := 0
-	err = waits.EachHold(t.Tx, system, nil, func(h waits.Hold) error {
+	err = waits.EachHold(t.Tx, system, nil, func(h model.Hold) error {
 		if read++; read > maxHoldsRead {
 			return store.ErrStop
 		}
@@ -128,12 +129,12 @@ func queuedRecords(t *txn.Txn, system string) (ids []crdt.RecordID, more bool, e
 
 // reasonOf returns what a hold means for the sender of a change that it blocks, or 0 if that is not reported.
 // Most quiet holds are part of ordinary syncing.
-func reasonOf(h *waits.Hold) Reason {
-	_, braked := waits.BrakeKindOf(h)
+func reasonOf(h *model.Hold) Reason {
+	_, braked := h.Brake()
 	switch {
 	case h.Quiet && h.Refusal.AlertMillis != 0:
 		return ReasonWritesFailing
-	case h.Quiet && !h.Outgoing && (braked || h.Code == waits.CodeFileSize):
+	case h.Quiet && !h.Outgoing && (braked || h.Code == model.CodeFileSize):
 		return ReasonDeclined
 	case h.IsWait() && !h.Outgoing:
 		return ReasonQueued
@@ -151,9 +152,9 @@ func workReason(t *txn.Txn, system string, id crdt.RecordID) (Reason, error) {
 	if err != nil {
 		return 0, err
 	}
-	item := waits.RecordItem(id)
+	item := model.RecordItem(id)
 	if linked {
-		item = waits.KeyItem(sh.Key)
+		item = model.KeyItem(sh.Key)
 	}
 	state, queued, err := waits.LoadWork(t, system, item)
 	if err != nil {
@@ -215,7 +216,8 @@ func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c 
 		if !held {
 			continue
 		}
-		_, resolved, err := waits.ResolutionOf(t.Tx, &h)
+		decision, err := waits.DecisionOn(t.Tx, &h)
+		resolved := decision.Resolves(&h)
 		if c.Reason, c.SinceMillis = reasonOf(&h), h.SinceMillis; resolved && c.Reason != 0 {
 			c.Reason = ReasonDeclined
 		}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -164,7 +165,7 @@ func (c check) revisitUnread(s verified.Subject, found *verified.Finding, progre
 	if err != nil {
 		return err
 	}
-	state, _, err := waits.LoadWork(c.t, c.system, waits.KeyItem(s.Key))
+	state, _, err := waits.LoadWork(c.t, c.system, model.KeyItem(s.Key))
 	switch {
 	case err != nil:
 		return err

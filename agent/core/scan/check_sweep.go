@@ -140,12 +140,12 @@ func (c check) noteHolds() error {
 		return nil
 	}
 	visited := 0
-	return waits.EachHold(c.t.Tx, c.system, c.Position, func(h waits.Hold) error {
+	return waits.EachHold(c.t.Tx, c.system, c.Position, func(h model.Hold) error {
 		if visited++; visited > maxRows {
 			c.LastPage = false
 			return store.ErrStop
 		}
-		c.Position = h.Cursor()
+		c.Position = waits.Cursor(&h)
 		d, err := waits.ExplainHold(c.t.Tx, verified.Difference{}, &h)
 		if err != nil || h.Key == "" || h.IsAboutPartner() || d.Reason.Outcome() == verified.Intended {
 			return err

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -47,7 +48,7 @@ func collectPlannedActions(t *txn.Txn, system string, out *PreviewResult) error 
 			if err != nil {
 				return err
 			}
-			action.Outgoing, action.Internal = h.Outgoing, !open || h.Code == waits.CodePersonUnknown
+			action.Outgoing, action.Internal = h.Outgoing, !open || h.Code == model.CodePersonUnknown
 		default:
 			continue
 		}

@@ -130,14 +130,14 @@ func explainDelay(t *txn.Txn, system string, s verified.Subject, v *Verdict, syn
 }
 
 // blockingHold returns the hold that stops a whole record. idle means that the agent has no work for the record.
-func blockingHold(t *txn.Txn, system string, s verified.Subject, id crdt.RecordID, idle bool) (waits.Hold, bool, error) {
+func blockingHold(t *txn.Txn, system string, s verified.Subject, id crdt.RecordID, idle bool) (model.Hold, bool, error) {
 	linked := s.Key != "" && !id.IsZero()
 	if id.IsZero() {
 		id = t.RecordID(system, s.Key)
 	}
 	all, err := waits.HoldsOfRecord(t.Tx, system, id)
 	if err != nil {
-		return waits.Hold{}, false, err
+		return model.Hold{}, false, err
 	}
 	for _, h := range all { // a create also waits for its required fields
 		if !h.IsAboutPartner() && (h.Field == "" || s.Key == "" && idle && !h.Quiet) {
@@ -145,7 +145,7 @@ func blockingHold(t *txn.Txn, system string, s verified.Subject, id crdt.RecordI
 		}
 	}
 	if linked || !idle {
-		return waits.Hold{}, false, nil
+		return model.Hold{}, false, nil
 	}
 	return links.DecisionHold(t, system)
 }

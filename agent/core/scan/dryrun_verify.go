@@ -208,7 +208,7 @@ func verifyLinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
 	case deleted && sh.State().IsDeletedElsewhere():
 		v.add(verified.KindExtraRecord, verified.DeletedKept)
 	case admission.Verdict == links.MatchFailed:
-		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: waits.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
+		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: model.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
 	case admission.Verdict != links.Admitted:
 		v.add(verified.KindRecord, verified.OutOfScope)
 	case deleted && sh.State().IsDetached(): // a user has restored it
@@ -320,7 +320,8 @@ func describeField(t *txn.Txn, rc *record.Context, from *plan.Difference) (verif
 		return d, err
 	}
 	if !open || h.Code != from.Hold.Code {
-		h = waits.HoldFromPlan(rc.System, rc.Shadow.ID, &from.Hold)
+		h = from.Hold
+		h.System, h.Record = rc.System, rc.Shadow.ID
 	}
 	return waits.ExplainHold(t.Tx, d, &h)
 }
@@ -347,9 +348,9 @@ func ChangedSince(t *txn.Txn, system string, id crdt.RecordID, sinceMillis int64
 }
 
 // workItem returns the item that syncs s.
-func workItem(s verified.Subject) waits.Item {
+func workItem(s verified.Subject) model.Item {
 	if s.Key == "" {
-		return waits.RecordItem(s.ID)
+		return model.RecordItem(s.ID)
 	}
-	return waits.KeyItem(s.Key)
+	return model.KeyItem(s.Key)
 }

@@ -186,7 +186,7 @@ func (j job) offer(id crdt.RecordID) error {
 		return err
 	}
 	j.t.SpendRow()
-	return waits.EnqueueNow(j.t, j.system, waits.RecordItem(id))
+	return waits.EnqueueNow(j.t, j.system, model.RecordItem(id))
 }
 
 // advanceBackfillTime makes the records that a job shares count as a backfill, except those

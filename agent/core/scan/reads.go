@@ -157,7 +157,7 @@ func (r *run) enqueue(keys []connectors.Key) error {
 
 // enqueueRead makes sure that the work queue reads a record, and reports whether it first waits after a failure.
 func (r *run) enqueueRead(key connectors.Key) (backsOff bool, err error) {
-	it, cause := waits.KeyItem(key), waits.CauseJob
+	it, cause := model.KeyItem(key), waits.CauseJob
 	if r.slot == model.SweepSlot {
 		cause = waits.CauseSweep
 	}
@@ -269,7 +269,7 @@ func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
 
 // dropUnawaited ends the retries of an unlinked record that was read only for a job that no longer waits for it.
 func dropUnawaited(t *txn.Txn, e *event.ReadFailed) error {
-	it := waits.KeyItem(e.Key)
+	it := model.KeyItem(e.Key)
 	state, _, err := waits.LoadWork(t, e.System, it)
 	if err != nil || state.Cause != waits.CauseJob || state.Issued {
 		return err
@@ -312,7 +312,7 @@ func (r *run) failRead(e *event.ReadFailed, item *agentv1.ScanItem) error {
 
 // isHopeless reports whether the reads of a record keep failing although polls succeed.
 func (r *run) isHopeless(key connectors.Key, item *agentv1.ScanItem) (bool, error) {
-	state, _, err := waits.LoadWork(r.t, r.system, waits.KeyItem(key))
+	state, _, err := waits.LoadWork(r.t, r.system, model.KeyItem(key))
 	if err != nil || item.FailedMillis == 0 || state.Attempts < waits.MaxUnlinkedReads {
 		return false, err
 	}

@@ -21,7 +21,7 @@ import (
 
 // Codes of received values that cannot be opened.
 const (
-	CodeKeyMissing = plan.CodeKeyMissing
+	CodeKeyMissing = model.CodeKeyMissing
 	CodeForged     = "value.forged"
 	CodeUnreadable = "value.unreadable"
 )

@@ -30,7 +30,7 @@ const hourMillis = int64(60 * 60 * 1000)
 // ApplyBrake counts the change that h describes against a brake. If the brake stops the change,
 // Apply opens the hold and returns true. The hold stays until an operator resolves it: a brake
 // that reset itself would only spread the damage over the day.
-func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h Hold) (bool, error) {
+func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h model.Hold) (bool, error) {
 	h.Code = kind.Code()
 	if passed, err := UsePass(t, kind, &h); err != nil || passed {
 		return false, err

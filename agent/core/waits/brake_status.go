@@ -17,16 +17,16 @@ type Brake struct {
 	// those in Discarded, which stay open after an operator discarded the change.
 	SinceMillis        int64
 	Waiting, Discarded int
-	Example            Hold // the oldest hold; zero if there is none
+	Example            model.Hold // the oldest hold; zero if there is none
 }
 
 // ListBrakes returns the brakes of the given systems that are engaged or have holds. It reads every
 // hold, unless no brake has ever stopped a change.
 func ListBrakes(tx store.Tx, systems []string) ([]Brake, error) {
-	var groups []RefusalGroup
+	var groups []HoldGroup
 	braked, err := HasEverAlerted(tx, model.BrakePrefix)
 	if braked {
-		groups, err = RefusalGroups(tx)
+		groups, err = HoldGroups(tx)
 	}
 	if err != nil {
 		return nil, err
@@ -74,7 +74,7 @@ func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
 type Contents struct {
 	Digest string // identifies this exact set of holds and versions
 	Count  int
-	Sample []Hold // the first holds in key order
+	Sample []model.Hold // the first holds in key order
 	// NewestMillis is when the newest hold was opened.
 	NewestMillis int64
 }
@@ -83,15 +83,15 @@ type Contents struct {
 func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (out Contents, err error) {
 	sum := sha256.New()
 	code := kind.Code()
-	err = EachResolved(tx, system, func(h Hold, r *Resolution) error {
-		if h.Code != code || r != nil && r.Skip {
+	err = eachDecided(tx, system, nil, func(h model.Hold, d model.Decision) error {
+		if h.Code != code || d.Skips(&h) {
 			return nil
 		}
 		if out.Count++; out.Count <= sample {
 			out.Sample = append(out.Sample, h)
 		}
 		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
-		sum.Write(table.Join(0, string(h.Cursor()), h.Version.String()))
+		sum.Write(table.Join(0, string(Cursor(&h)), h.Version.String()))
 		return nil
 	})
 	out.Digest = hex.EncodeToString(sum.Sum(nil)[:6])

@@ -24,7 +24,7 @@
 //
 // A write that the system refused is held with [Refuse], and [AdvanceRefusals] retries it.
 //
-// The package owns the tables Holds, Resolutions, AlertCounts, RetriedHolds, RefusalIndex, RefusalGroups
+// The package owns the tables Holds, Resolutions, AlertCounts, RetriedHolds, RefusalIndex, HoldGroups
 // and RefusedRecords.
 //
 // # Brakes

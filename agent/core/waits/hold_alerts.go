@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
@@ -65,23 +65,8 @@ func HasEverAlerted(tx store.Tx, prefix string) (found bool, err error) {
 	return found, err
 }
 
-// adjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
-// the hold or its resolution, and 1 afterwards.
-func adjustAlertCount(t *txn.Txn, h *Hold, n int64) error {
-	if _, resolved, err := ResolutionOf(t.Tx, h); err != nil || resolved || h.Quiet {
-		return err
-	}
-	row := table.AlertCounts.At(h.System, h.Code, h.Cause())
-	count, err := row.Load(t.Tx)
-	if err != nil {
-		return err
-	}
-	count.Holds += n
-	return row.Put(t.Tx, count)
-}
-
-// RefusalGroup summarizes the holds that have one cause.
-type RefusalGroup struct {
+// HoldGroup summarizes the holds that have one cause.
+type HoldGroup struct {
 	Cause    string // see Hold.Cause
 	System   string
 	Field    crdt.Field // see Hold.PactField; "" for whole records and brakes
@@ -93,52 +78,15 @@ type RefusalGroup struct {
 	Quiet    int // of all holds, quiet
 	// OldestMillis is when the oldest hold was opened. Example is that hold.
 	OldestMillis int64
-	Example      Hold
+	Example      model.Hold
 	NewestMillis int64 // when the newest hold was opened
 	// Pending counts the quiet holds that are neither intended nor resolved. OldestPending is one of them.
 	Pending       int
-	OldestPending Hold
+	OldestPending model.Hold
 }
 
-// RefusalGroups reads all holds and returns their groups, sorted by system, field, code, direction and cause.
-func RefusalGroups(tx store.Tx) ([]RefusalGroup, error) {
-	index := map[string]int{}
-	var out []RefusalGroup
-	err := EachResolved(tx, "", func(h Hold, res *Resolution) error {
-		cause := h.Cause()
-		i, ok := index[cause]
-		if !ok {
-			i = len(out)
-			index[cause] = i
-			out = append(out, RefusalGroup{Cause: cause, System: h.System, Field: h.causeField(), Code: h.Code, Outgoing: h.Outgoing})
-		}
-		c := &out[i]
-		if c.Holds == 0 || h.SinceMillis < c.OldestMillis {
-			c.OldestMillis, c.Example = h.SinceMillis, h
-		}
-		c.NewestMillis = max(c.NewestMillis, h.SinceMillis)
-		c.Holds++
-		if h.Quiet {
-			c.Quiet++
-			if res == nil && !h.IsIntended() {
-				if c.Pending++; c.Pending == 1 || h.SinceMillis < c.OldestPending.SinceMillis {
-					c.OldestPending = h
-				}
-			}
-		} else if res != nil {
-			c.Resolved++
-			if res.Skip {
-				c.Skipped++
-			}
-		}
-		return nil
-	})
-	sortGroups(out)
-	return out, err
-}
-
-func sortGroups(all []RefusalGroup) {
-	slices.SortFunc(all, func(a, b RefusalGroup) int {
+func sortGroups(all []HoldGroup) {
+	slices.SortFunc(all, func(a, b HoldGroup) int {
 		outgoing := 0
 		switch {
 		case a.Outgoing && !b.Outgoing:
@@ -149,4 +97,44 @@ func sortGroups(all []RefusalGroup) {
 		return cmp.Or(strings.Compare(a.System, b.System), strings.Compare(string(a.Field), string(b.Field)),
 			strings.Compare(a.Code, b.Code), outgoing, strings.Compare(a.Cause, b.Cause))
 	})
+}
+
+// HoldGroups reads all holds and returns their groups, sorted by system, field, code, direction and cause.
+func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
+	index := map[string]int{}
+	var out []HoldGroup
+	err := eachDecided(tx, "", nil, func(h model.Hold, d model.Decision) error {
+		cause := h.Cause()
+		i, ok := index[cause]
+		if !ok {
+			i = len(out)
+			index[cause] = i
+			out = append(out, HoldGroup{Cause: cause, System: h.System, Field: h.CauseField(), Code: h.Code, Outgoing: h.Outgoing})
+		}
+		out[i].add(&h, d)
+		return nil
+	})
+	sortGroups(out)
+	return out, err
+}
+
+func (g *HoldGroup) add(h *model.Hold, d model.Decision) {
+	if g.Holds == 0 || h.SinceMillis < g.OldestMillis {
+		g.OldestMillis, g.Example = h.SinceMillis, *h
+	}
+	g.NewestMillis = max(g.NewestMillis, h.SinceMillis)
+	g.Holds++
+	switch resolved := d.Resolves(h); {
+	case h.Quiet:
+		if g.Quiet++; resolved || h.IsIntended() {
+			break
+		}
+		if g.Pending++; g.Pending == 1 || h.SinceMillis < g.OldestPending.SinceMillis {
+			g.OldestPending = *h
+		}
+	case resolved:
+		if g.Resolved++; d.Kind == model.Skipped {
+			g.Skipped++
+		}
+	}
 }

@@ -1,13 +1,15 @@
 package waits
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -31,7 +33,7 @@ const (
 
 const deniedPrefix, invalidPrefix, blockedPrefix = "denied ", "invalid ", "blocked "
 
-func groupOf(c RefusalCause) string {
+func groupOf(c model.RefusalCause) string {
 	if c.Denied {
 		return deniedPrefix + c.Subject
 	}
@@ -50,35 +52,28 @@ func probeDelay(group string, ageMillis int64) int64 {
 }
 
 // joinGroup schedules the next probe of the group of h, and the timer of h.
-func joinGroup(t *txn.Txn, h *Hold) error {
-	r := &h.Refusal
-	row := table.RefusalGroups.At(h.System, r.Group)
-	g, known, err := row.Get(t.Tx)
-	if err != nil {
-		return err
-	}
-	g.NewestMillis = min(max(g.NewestMillis, r.FirstMillis), t.Now)
-	if next := t.Now + probeDelay(r.Group, t.Now-g.NewestMillis); !known || next < g.ProbeMillis {
-		g.ProbeMillis = next
-	}
-	if err := row.Put(t.Tx, g); err != nil {
-		return err
-	}
-	if at := r.timerMillis(); at != 0 {
-		if err := advanceAt(t, h.System, at); err != nil {
-			return err
+func joinGroup(t *txn.Txn, h *model.Hold) error {
+	return UpdateSystemState(t, h.System, func(st *SystemState) {
+		r := &h.Refusal
+		i, known := slices.BinarySearchFunc(st.Groups, r.Group, func(g *agentv1.RefusalGroup, name string) int { return strings.Compare(g.Name, name) })
+		if !known {
+			st.Groups = slices.Insert(st.Groups, i, &agentv1.RefusalGroup{Name: r.Group})
 		}
-	}
-	return advanceAt(t, h.System, g.ProbeMillis)
+		g := st.Groups[i]
+		g.NewestMillis = min(max(g.NewestMillis, r.FirstMillis), t.Now)
+		if next := t.Now + probeDelay(r.Group, t.Now-g.NewestMillis); !known || next < g.ProbeMillis {
+			g.ProbeMillis = next
+		}
+		advanceAt(st, g.ProbeMillis)
+		advanceAt(st, timerMillis(r))
+	})
 }
 
-// advanceAt makes [AdvanceRefusals] do its work at atMillis, or earlier.
-func advanceAt(t *txn.Txn, system string, atMillis int64) error {
-	return UpdateSystemState(t, system, func(st *SystemState) {
-		if st.RetryMillis == 0 || atMillis < st.RetryMillis {
-			st.RetryMillis = atMillis
-		}
-	})
+// advanceAt makes [AdvanceRefusals] do its work at atMillis, or earlier, unless that is 0.
+func advanceAt(st *SystemState, atMillis int64) {
+	if atMillis != 0 && (st.RetryMillis == 0 || atMillis < st.RetryMillis) {
+		st.RetryMillis = atMillis
+	}
 }
 
 // HasRefusals reports whether a system may have refused writes.
@@ -87,62 +82,66 @@ func HasRefusals(t *txn.Txn, system string) (bool, error) {
 	return err == nil && st.RetryMillis != 0, err
 }
 
-// updateGroups calls change for each group of a system. It stores the group if change returns true.
-func updateGroups(t *txn.Txn, system string, change func(name string, g *agentv1.RefusalGroup) (bool, error)) error {
+// updateGroups calls change for each group of a system. If that returns true, the group is advanced at once.
+func updateGroups(t *txn.Txn, system string, change func(g *agentv1.RefusalGroup) bool) error {
 	if found, err := HasRefusals(t, system); err != nil || !found {
 		return err
 	}
-	return table.RefusalGroups.Range(system).Scan(t.Tx, func(key table.Key, g *agentv1.RefusalGroup) error {
-		if changed, err := change(key.Text(1), g); err != nil || !changed {
-			return err
+	return UpdateSystemState(t, system, func(st *SystemState) {
+		for _, g := range st.Groups {
+			if change(g) {
+				advanceAt(st, t.Now)
+			}
 		}
-		if err := table.RefusalGroups.At(system, key.Text(1)).Put(t.Tx, g); err != nil {
-			return err
-		}
-		return advanceAt(t, system, t.Now)
 	})
 }
 
 // noteSuccess releases further holds of the group of h, whose retry has succeeded.
-func noteSuccess(t *txn.Txn, h *Hold) error {
-	return updateGroups(t, h.System, func(name string, g *agentv1.RefusalGroup) (bool, error) {
-		g.Releases += releasesPerSuccess
-		return name == h.Refusal.Group, nil
+func noteSuccess(t *txn.Txn, h *model.Hold) error {
+	return updateGroups(t, h.System, func(g *agentv1.RefusalGroup) bool {
+		if g.Name == h.Refusal.Group {
+			g.Releases += releasesPerSuccess
+		}
+		return g.Name == h.Refusal.Group
 	})
 }
 
 // HintRefusals probes the groups whose cause may be gone because one of subjects has changed in some record; see
 // Cause.Subject. wrote means that the agent made that change, which also tests the account's rights.
 func HintRefusals(t *txn.Txn, system string, wrote bool, subjects ...string) error {
-	return updateGroups(t, system, func(name string, g *agentv1.RefusalGroup) (bool, error) {
-		_, subject, _ := strings.Cut(name, " ")
-		concerned := slices.Contains(subjects, subject) || wrote && strings.HasPrefix(name, deniedPrefix)
-		if !IsNotYetDue(t, g.HintedMillis) {
-			g.HintedMillis = t.Now
+	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
+		_, subject, _ := strings.Cut(g.Name, " ")
+		concerned := slices.Contains(subjects, subject) || wrote && strings.HasPrefix(g.Name, deniedPrefix)
+		hinted := t.Now
+		if IsNotYetDue(t, g.HintedMillis) {
+			hinted = g.HintedMillis
 		}
-		if !concerned || g.Releases > 0 || g.HintedMillis-t.Now > (hintBurst-1)*hintIntervalMillis {
-			return false, nil
+		if !concerned || g.Releases > 0 || hinted-t.Now > (hintBurst-1)*hintIntervalMillis {
+			return false
 		}
-		waiting, err := listIndex(t, system, groupIndex(name), 1)
-		g.Releases, g.HintedMillis = 1, g.HintedMillis+hintIntervalMillis
-		return len(waiting) > 0, err
+		waiting, err := untilProbed(system, g.Name).IsAwaited(t.Tx)
+		if t.Fail(err); waiting {
+			g.Releases, g.HintedMillis = 1, hinted+hintIntervalMillis
+		}
+		return waiting
 	})
 }
 
 // ProbeAll retries some holds of each group at once. It is for a start, a reload and the end of an outage.
 func ProbeAll(t *txn.Txn, system string) error {
-	return updateGroups(t, system, func(_ string, g *agentv1.RefusalGroup) (bool, error) {
+	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
 		g.Releases = max(g.Releases, restartProbes)
-		return true, nil
+		return true
 	})
 }
 
 // ReleaseAll retries every refused write of a system once.
 func ReleaseAll(t *txn.Txn, system string) error {
-	return updateGroups(t, system, func(name string, g *agentv1.RefusalGroup) (bool, error) {
-		n, err := table.RefusalIndex.Range(system, groupIndex(name)).Count(t.Tx)
-		g.Releases = uint64(n)
-		return true, err
+	return updateGroups(t, system, func(g *agentv1.RefusalGroup) bool {
+		waiting, err := untilProbed(system, g.Name).First(t.Tx, math.MaxInt)
+		t.Fail(err)
+		g.Releases = uint64(len(waiting))
+		return true
 	})
 }
 
@@ -165,42 +164,58 @@ func AdvanceRefusals(t *txn.Txn, system string) error {
 }
 
 func advanceNow(t *txn.Txn, system string) error {
-	if err := UpdateSystemState(t, system, func(st *SystemState) { st.RetryMillis = 0 }); err != nil {
+	var groups []*agentv1.RefusalGroup
+	if err := UpdateSystemState(t, system, func(st *SystemState) { st.RetryMillis, groups = 0, slices.Clone(st.Groups) }); err != nil {
 		return err
 	}
-	if err := fireTimers(t, system); err != nil {
+	next, err := fireTimers(t, system)
+	if err != nil {
 		return err
 	}
 	t.RenewBudget()
-	return table.RefusalGroups.Range(system).Scan(t.Tx, func(key table.Key, g *agentv1.RefusalGroup) error {
-		return advanceGroup(t, system, key.Text(1), g)
+	var needed []*agentv1.RefusalGroup
+	for _, g := range groups {
+		if keep, err := advanceGroup(t, system, g); err != nil {
+			return err
+		} else if keep {
+			needed = append(needed, g)
+		}
+	}
+	return UpdateSystemState(t, system, func(st *SystemState) {
+		st.Groups = needed
+		advanceAt(st, next)
+		for _, g := range needed {
+			if advanceAt(st, g.ProbeMillis); g.Releases > 0 {
+				advanceAt(st, t.Now)
+			}
+		}
 	})
 }
 
-// fireTimers handles the first holds whose timer has expired.
-func fireTimers(t *txn.Txn, system string) error {
+// fireTimers handles the first holds whose timer has expired, and returns when the next one does, or 0.
+func fireTimers(t *txn.Txn, system string) (nextMillis int64, err error) {
 	for range maxReleases {
-		first, err := listIndex(t, system, timerIndex, 1)
+		first, err := listWaiting(t, wait.Until{Owner: system, Event: wait.Timer}, 1)
 		if err != nil || len(first) == 0 {
-			return err
+			return 0, err
 		}
-		if at := first[0].Refusal.timerMillis(); at > t.Now {
-			return advanceAt(t, system, at)
+		if at := timerMillis(&first[0].Refusal); at > t.Now {
+			return at, nil
 		}
 		if err := fireTimer(t, first[0]); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	return advanceAt(t, system, t.Now)
+	return t.Now, nil
 }
 
-func fireTimer(t *txn.Txn, h Hold) error {
-	if r := &h.Refusal; !r.Due && r.RetryMillis == r.timerMillis() {
+func fireTimer(t *txn.Txn, h model.Hold) error {
+	if r := &h.Refusal; !r.Due && r.RetryMillis == timerMillis(r) {
 		r.RetryMillis = 0
 		_, err := Release(t, h)
 		return err
 	}
-	if h.Refusal.isBlocked() && t.Now-h.Refusal.FirstMillis < maxBlockedWaitMillis {
+	if isBlocked(&h.Refusal) && t.Now-h.Refusal.FirstMillis < maxBlockedWaitMillis {
 		switch busy, err := HasBacklog(t); {
 		case err != nil:
 			return err
@@ -213,46 +228,35 @@ func fireTimer(t *txn.Txn, h Hold) error {
 	if err := OpenHold(t, h); err != nil {
 		return err
 	}
-	if h.IsRefusedCreate() || h.isRefusedEntry() {
+	if h.IsRefusedCreate() || h.IsRefusedEntry() {
 		return enqueueParent(t, &h) // to alert the records that wait for this one, or to write the comments that do
 	}
 	return nil
 }
 
-// advanceGroup releases the holds that are due in a group, and deletes a group that is no longer needed.
-func advanceGroup(t *txn.Txn, system, name string, g *agentv1.RefusalGroup) error {
-	row, probing := table.RefusalGroups.At(system, name), !IsNotYetDue(t, g.ProbeMillis)
+// advanceGroup releases the holds that are due in a group, and reports whether the group is still needed.
+func advanceGroup(t *txn.Txn, system string, g *agentv1.RefusalGroup) (needed bool, err error) {
+	probing := !IsNotYetDue(t, g.ProbeMillis)
 	if probing {
-		g.Releases, g.ProbeMillis = max(g.Releases, 1), t.Now+probeDelay(name, t.Now-g.NewestMillis)
+		g.Releases, g.ProbeMillis = max(g.Releases, 1), t.Now+probeDelay(g.Name, t.Now-g.NewestMillis)
 	}
-	if g.Releases == 0 {
-		return advanceAt(t, system, g.ProbeMillis)
+	if g.Releases == 0 || t.BudgetExhausted() {
+		return true, nil
 	}
-	if !t.BudgetExhausted() {
-		n := int(min(g.Releases, maxReleases))
-		waiting, err := listIndex(t, system, groupIndex(name), n)
-		if err != nil {
-			return err
-		}
-		if len(waiting) == 0 && probing && !IsNotYetDue(t, g.HintedMillis) {
-			return row.Delete(t.Tx)
-		}
-		for _, h := range waiting {
-			if released, err := Release(t, h); err != nil {
-				return err
-			} else if released {
-				g.Releases--
-			}
-		}
-		if len(waiting) < n {
-			g.Releases = 0
+	n := int(min(g.Releases, maxReleases))
+	waiting, err := listWaiting(t, untilProbed(system, g.Name), n)
+	if err != nil {
+		return false, err
+	}
+	for _, h := range waiting {
+		if released, err := Release(t, h); err != nil {
+			return false, err
+		} else if released {
+			g.Releases--
 		}
 	}
-	if err := row.Put(t.Tx, g); err != nil {
-		return err
+	if len(waiting) < n {
+		g.Releases = 0
 	}
-	if g.Releases > 0 {
-		return advanceAt(t, system, t.Now)
-	}
-	return advanceAt(t, system, g.ProbeMillis)
+	return len(waiting) > 0 || !probing || IsNotYetDue(t, g.HintedMillis), nil
 }

@@ -4,9 +4,10 @@ import (
 	"math"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -29,63 +30,23 @@ const (
 	maxReleases = 64
 )
 
-// Refusal is the retry state of a refused write. It is zero in all other holds. Times are Unix
-// milliseconds.
-type Refusal struct {
-	Group string // see groupOf
-	// Parent is the record that was written. It is Hold.Record, except for an entry.
-	Parent crdt.RecordID
-	// FirstMillis and LastMillis are the first and the latest refusal of this version.
-	FirstMillis, LastMillis int64
-	// AlertMillis is when the quiet hold starts to alert, or 0.
-	AlertMillis int64
-	// RetryMillis is when the hold is retried regardless of its group, or 0.
-	RetryMillis int64
-	// Retries counts the refusals since the hold began to alert.
-	Retries uint64
-	// Due means that the hold no longer blocks the write.
-	Due bool
-}
-
-// RefusalCause describes a refused write for [Refuse].
-type RefusalCause struct {
-	// Parent is as in Refusal.
-	Parent crdt.RecordID
-	// Subject is the pact's field or the collection that was written, or "" for a create.
-	Subject string
-	// Denied means that the system refused the account and not the content. That often ends within seconds.
-	Denied bool
-	// Blocked means that a change of another record may remove the cause; see model.Fault.IsBlocked.
-	Blocked bool
-	// NotBeforeMillis is the earliest retry of a write that may still take effect, with CodeFailed.
-	NotBeforeMillis int64
-	// Urgent makes the hold alert at once.
-	Urgent bool
-	// Unverified means that the write had other fields, so the system may have named the wrong one.
-	Unverified bool
-}
-
-// IsRefusal reports whether the agent retries the held write by itself.
-func (h *Hold) IsRefusal() bool { return h.Refusal.Group != "" }
-
 // Refuse opens or renews the hold of a refused write, and schedules its retry. The hold is quiet for
 // the system's RefusalGrace, or forever if h.Quiet is set.
-func Refuse(t *txn.Txn, h Hold, c RefusalCause) error {
-	old, _, err := LoadHold(t, h.System, h.Record, h.Field)
+func Refuse(t *txn.Txn, h model.Hold, c model.RefusalCause) error {
+	s, err := LoadHolds(t.Tx, h.System, h.Record)
 	if err != nil {
 		return err
 	}
+	old, _ := s.Hold(h.Field)
 	if c.Blocked && old.Version != h.Version { // another value has its own wait
 		if err := CloseHold(t, h.System, h.Record, h.Field); err != nil {
 			return err
 		}
-		old = Hold{}
+		old = model.Hold{}
 	}
 	since := old.SinceMillis
 	if !old.IsRefusal() {
-		if since, err = peekOpeningTime(t, &h); err != nil {
-			return err
-		}
+		since = s.Without(h.Field).OpeningTime(&h, t.Now)
 	}
 	h.Refusal = nextRefusal(&old, &h, c, t.Now)
 	if !h.Quiet && !c.Urgent && !t.IsPreview() && (old.Quiet || !old.IsRefusal()) {
@@ -102,8 +63,8 @@ func Refuse(t *txn.Txn, h Hold, c RefusalCause) error {
 }
 
 // nextRefusal returns the state of h, which replaces the hold old, without AlertMillis. old may be zero.
-func nextRefusal(old, h *Hold, c RefusalCause, nowMillis int64) Refusal {
-	r := Refusal{Group: groupOf(c), Parent: c.Parent, FirstMillis: nowMillis, LastMillis: nowMillis}
+func nextRefusal(old, h *model.Hold, c model.RefusalCause, nowMillis int64) model.Refusal {
+	r := model.Refusal{Group: groupOf(c), Parent: c.Parent, FirstMillis: nowMillis, LastMillis: nowMillis}
 	if old.IsRefusal() && old.Version == h.Version {
 		r.FirstMillis, r.RetryMillis = min(old.Refusal.FirstMillis, nowMillis), old.Refusal.RetryMillis
 		if old.Refusal.AlertMillis == 0 {
@@ -129,14 +90,14 @@ func blockedRetryTime(ageMillis, nowMillis int64) int64 {
 	return (nowMillis/delay + 1) * delay
 }
 
-func (r *Refusal) isBlocked() bool { return strings.HasPrefix(r.Group, blockedPrefix) }
+func isBlocked(r *model.Refusal) bool { return strings.HasPrefix(r.Group, blockedPrefix) }
 
 // alertTime returns when h, which has been open since sinceMillis, starts to alert. It returns 0 if that
 // is now. A hold with a retry of its own is quiet until the first one has failed.
-func alertTime(old, h *Hold, sinceMillis, graceMillis, nowMillis int64) int64 {
+func alertTime(old, h *model.Hold, sinceMillis, graceMillis, nowMillis int64) int64 {
 	at := min(sinceMillis, nowMillis) + graceMillis
 	retried := old.IsRefusal() && old.Version == h.Version && old.Refusal.RetryMillis == 0
-	if h.Refusal.isBlocked() {
+	if isBlocked(&h.Refusal) {
 		at = max(at, old.Refusal.AlertMillis, h.Refusal.FirstMillis+blockedWaitMillis)
 	} else if h.Refusal.RetryMillis != 0 && !retried {
 		at = max(at, h.Refusal.RetryMillis+retryDurationMillis)
@@ -149,8 +110,8 @@ func alertTime(old, h *Hold, sinceMillis, graceMillis, nowMillis int64) int64 {
 
 // Release retries the write of a refusal's hold, which stays open. It reports false if the write is due
 // already, was skipped by an operator, or must still wait for the effect of its last attempt.
-func Release(t *txn.Txn, h Hold) (bool, error) {
-	if !h.IsRefusal() || h.Refusal.Due || h.Code == CodeFailed && h.Refusal.RetryMillis > t.Now {
+func Release(t *txn.Txn, h model.Hold) (bool, error) {
+	if !h.IsRefusal() || h.Refusal.Due || h.Code == model.CodeFailed && h.Refusal.RetryMillis > t.Now {
 		return false, nil
 	}
 	h.Refusal.Due = true
@@ -163,20 +124,20 @@ func Release(t *txn.Txn, h Hold) (bool, error) {
 	return true, enqueueParent(t, &h)
 }
 
-func enqueueParent(t *txn.Txn, h *Hold) error {
+func enqueueParent(t *txn.Txn, h *model.Hold) error {
 	sh, err := t.LoadShadow(h.System, h.Refusal.Parent)
 	if err != nil {
 		return err
 	}
 	if sh == nil {
-		return EnqueueNow(t, h.System, RecordItem(h.Refusal.Parent))
+		return EnqueueNow(t, h.System, model.RecordItem(h.Refusal.Parent))
 	}
-	return EnqueueNow(t, h.System, KeyItem(sh.Key))
+	return EnqueueNow(t, h.System, model.KeyItem(sh.Key))
 }
 
 // ReleaseRecord retries the refused writes of a record and its entries, at most 64 of them.
 func ReleaseRecord(t *txn.Txn, system string, record crdt.RecordID) error {
-	waiting, err := listIndex(t, system, parentIndex(record), maxReleases)
+	waiting, err := listWaiting(t, untilChanged(system, record), maxReleases)
 	if err != nil {
 		return err
 	}
@@ -189,73 +150,52 @@ func ReleaseRecord(t *txn.Txn, system string, record crdt.RecordID) error {
 }
 
 // WaitingRefusals returns the refused writes of a record and its entries that are not due, at most 64 of them.
-func WaitingRefusals(t *txn.Txn, system string, record crdt.RecordID) ([]Hold, error) {
-	if table.RefusedRecords.IsKnownEmpty(t.Tx) {
-		return nil, nil
+func WaitingRefusals(t *txn.Txn, system string, record crdt.RecordID) ([]model.Hold, error) {
+	if s, err := LoadHolds(t.Tx, system, record); err != nil || !s.Watched {
+		return nil, err
 	}
-	return listIndex(t, system, parentIndex(record), maxReleases)
+	return listWaiting(t, untilChanged(system, record), maxReleases)
 }
-
-// unverifiedState equals no state of a record.
-const unverifiedState = "?"
 
 // watchRecord prepares [ReleaseIfChanged] for the record of h. A failed retry forgets the record's
 // state, because the attempt itself may have changed it.
-func watchRecord(t *txn.Txn, h *Hold, retried, unverified bool) error {
-	row := table.RefusedRecords.At(h.System, table.ID(h.Refusal.Parent))
-	watched, err := row.Load(t.Tx)
+func watchRecord(t *txn.Txn, h *model.Hold, retried, unverified bool) error {
+	return changeHolds(t, h.System, h.Refusal.Parent, "", func(s model.Holds) model.Holds {
+		if s.Watched = true; retried {
+			s.State = ""
+		} else if unverified {
+			s.State = "?" // equals no state of a record
+		}
+		return s
+	})
+}
+
+// ReleaseIfChanged must be called after each read of a linked record that is watched. It retries the record's refused
+// writes if its state differs from that after the last attempt. busy means that the record has an open write, which goes first.
+func ReleaseIfChanged(t *txn.Txn, system string, record crdt.RecordID, state string, busy bool) error {
+	before, err := LoadHolds(t.Tx, system, record)
+	if err != nil || !before.Watched || before.State == state || before.State != "" && busy {
+		return err
+	}
+	waiting, err := untilChanged(system, record).IsAwaited(t.Tx)
 	if err != nil {
 		return err
 	}
-	if retried {
-		watched.State = ""
-	} else if unverified {
-		watched.State = unverifiedState
+	if !waiting {
+		state = ""
 	}
-	return row.Put(t.Tx, watched)
-}
-
-// ReleaseIfChanged must be called after each read of a linked record. It retries the record's refused
-// writes if its state differs from that after the last attempt. busy means that the record has
-// an open write, which goes first.
-func ReleaseIfChanged(t *txn.Txn, system string, record crdt.RecordID, inspect func() (state string, busy bool, err error)) error {
-	if table.RefusedRecords.IsKnownEmpty(t.Tx) {
+	if err := changeHolds(t, system, record, "", func(s model.Holds) model.Holds { s.Watched, s.State = waiting, state; return s }); err != nil {
+		return err
+	}
+	if before.State == "" {
 		return nil
-	}
-	row := table.RefusedRecords.At(system, table.ID(record))
-	watched, ok, err := row.Get(t.Tx)
-	if err != nil || !ok {
-		return err
-	}
-	before := watched.State
-	now, busy, err := inspect()
-	if err != nil || before == now || before != "" && busy {
-		return err
-	}
-	if waiting, err := listIndex(t, system, parentIndex(record), 1); err != nil {
-		return err
-	} else if len(waiting) == 0 {
-		return row.Delete(t.Tx)
-	}
-	watched.State = now
-	if err := row.Put(t.Tx, watched); err != nil || before == "" {
-		return err
 	}
 	return ReleaseRecord(t, system, record)
 }
 
-// The table RefusalIndex has these orderings of the refusals. Open and Close maintain it.
-const timerIndex = "t" // by the next of AlertMillis and RetryMillis
-
-// parentIndex has the holds of a record that wait, those that were tried longest ago first.
-func parentIndex(record crdt.RecordID) string { return "p" + table.ID(record) }
-
-// groupIndex has the holds of a group that wait; see Refusal.rank.
-func groupIndex(group string) string { return "g" + group }
-
 // rank orders the probes of a group. Holds that do not alert yet go first, in turn. The others follow by
 // their number of retries, the newest first, so that old holds cannot hide the end of an outage.
-func (r *Refusal) rank() uint64 {
+func rank(r *model.Refusal) uint64 {
 	const timeBits = 44
 	last := uint64(max(r.LastMillis, 0)) % (1 << timeBits)
 	if r.AlertMillis != 0 {
@@ -265,63 +205,54 @@ func (r *Refusal) rank() uint64 {
 }
 
 // timerMillis returns when the hold needs attention, or 0.
-func (r *Refusal) timerMillis() int64 {
+func timerMillis(r *model.Refusal) int64 {
 	if r.Due || r.RetryMillis == 0 || r.AlertMillis != 0 && r.AlertMillis < r.RetryMillis {
 		return r.AlertMillis
 	}
 	return r.RetryMillis
 }
 
-// indexKeys returns the rows of h in RefusalIndex.
-func indexKeys(h *Hold) (keys []table.Row[*agentv1.Marker]) {
-	add := func(index string, order uint64) {
-		keys = append(keys, table.RefusalIndex.At(h.System, index, table.Number(order), table.ID(h.Record), string(h.Field)))
-	}
-	r := &h.Refusal
-	if at := r.timerMillis(); at != 0 {
-		add(timerIndex, uint64(max(at, 0)))
+// waitsOfRefusal returns the rows of the waits of h, if that is a refusal: for its timer, for a change of its record, and for its
+// turn in its group. Those that were tried longest ago come first in the second.
+func waitsOfRefusal(h *model.Hold) (rows []table.Row[*agentv1.Wait]) {
+	r, subject := &h.Refusal, subjectOf(h.Record, h.Field)
+	if at := timerMillis(r); at != 0 {
+		rows = append(rows, wait.Until{Owner: h.System, Event: wait.Timer}.At(uint64(max(at, 0)), subject))
 	}
 	if h.IsRefusal() && !r.Due {
-		add(parentIndex(r.Parent), uint64(max(r.LastMillis, 0)))
-		if r.RetryMillis == 0 || r.isBlocked() {
-			add(groupIndex(r.Group), r.rank())
+		rows = append(rows, untilChanged(h.System, r.Parent).At(uint64(max(r.LastMillis, 0)), subject))
+		if r.RetryMillis == 0 || isBlocked(r) {
+			rows = append(rows, untilProbed(h.System, r.Group).At(rank(r), subject))
 		}
 	}
-	return keys
+	return rows
 }
 
-// reindex replaces the index rows of old with those of h. Either may be zero.
-func reindex(t *txn.Txn, old, h *Hold) error {
-	if old.Refusal == h.Refusal {
-		return nil
+// listWaiting returns the first n refusals that wait for an event.
+func listWaiting(t *txn.Txn, until wait.Until, n int) (all []model.Hold, err error) {
+	first, err := until.First(t.Tx, n)
+	if err != nil {
+		return nil, err
 	}
-	for _, row := range indexKeys(old) {
-		if err := row.Delete(t.Tx); err != nil {
-			return err
+	for _, w := range first {
+		record, f := parseSubject(w.Subject)
+		h, _, err := LoadHold(t, until.Owner, record, f)
+		if err == nil && !h.IsRefusal() { // its row was erased
+			err = until.At(w.Order, w.Subject).Delete(t.Tx)
+		} else {
+			all = append(all, h)
 		}
-	}
-	for _, row := range indexKeys(h) {
-		if err := row.Put(t.Tx, nil); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// listIndex returns the first n holds of an index.
-func listIndex(t *txn.Txn, system, index string, n int) (all []Hold, err error) {
-	err = table.RefusalIndex.Range(system, index).Keys(t.Tx, func(key table.Key) error {
-		h, ok, err := LoadHold(t, system, key.ID(3), crdt.Field(key.Text(4)))
 		if err != nil {
-			return err
+			return nil, err
 		}
-		if !ok || !h.IsRefusal() {
-			return t.Tx.Delete(key)
-		}
-		if all = append(all, h); len(all) >= n {
-			return store.ErrStop
-		}
-		return nil
-	})
-	return all, err
+	}
+	return all, nil
+}
+
+func untilChanged(system string, record crdt.RecordID) wait.Until {
+	return wait.Until{Owner: system, Event: wait.Changed, Target: table.ID(record)}
+}
+
+func untilProbed(system, group string) wait.Until {
+	return wait.Until{Owner: system, Event: wait.Probed, Target: group}
 }

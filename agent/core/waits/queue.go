@@ -2,6 +2,7 @@ package waits
 
 import (
 	"bytes"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -9,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -85,7 +87,7 @@ func AddInFlight(t *txn.Txn, system string, n int) error {
 }
 
 // LoadWork returns the state of an item, and whether it is queued.
-func LoadWork(t *txn.Txn, system string, it Item) (WorkState, bool, error) {
+func LoadWork(t *txn.Txn, system string, it model.Item) (WorkState, bool, error) {
 	return work.At(system, it.String()).Get(t.Tx)
 }
 
@@ -98,20 +100,20 @@ const (
 	Backlog Lane = true
 )
 
-func (l Lane) table() *table.Table[*agentv1.Marker] {
+func (l Lane) until(system string) wait.Until {
 	if l == Backlog {
-		return table.BacklogQueue
+		return wait.Until{Owner: system, Event: wait.BacklogDue}
 	}
-	return table.LiveQueue
+	return wait.Until{Owner: system, Event: wait.Due}
 }
 
-func dueRow(system string, state *WorkState, it Item) table.Row[*agentv1.Marker] {
-	return Lane(state.InBacklog).table().At(system, table.Number(uint64(max(state.DueMillis, 0))), it.String())
+func dueRow(system string, state *WorkState, it model.Item) table.Row[*agentv1.Wait] {
+	return Lane(state.InBacklog).until(system).At(uint64(max(state.DueMillis, 0)), it.String())
 }
 
 // put stores state as the state of an item, or deletes the item if state is nil. old is its
 // previous state, or nil.
-func put(t *txn.Txn, system string, it Item, old, state *WorkState) error {
+func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error {
 	requestScheduling(t, system)
 	if old != nil && !old.Issued {
 		if err := dueRow(system, old, it).Delete(t.Tx); err != nil {
@@ -148,12 +150,12 @@ func put(t *txn.Txn, system string, it Item, old, state *WorkState) error {
 }
 
 // RemoveWork deletes a queued item, whose current state is old.
-func RemoveWork(t *txn.Txn, system string, it Item, old WorkState) error {
+func RemoveWork(t *txn.Txn, system string, it model.Item, old WorkState) error {
 	return put(t, system, it, &old, nil)
 }
 
 // Postpone moves a queued item, whose current state is old, to after the minimum retry delay.
-func Postpone(t *txn.Txn, system string, it Item, old WorkState) error {
+func Postpone(t *txn.Txn, system string, it model.Item, old WorkState) error {
 	state := old
 	state.DueMillis = t.Now + model.MinRetryDelay.Milliseconds()
 	return put(t, system, it, &old, &state)
@@ -161,7 +163,7 @@ func Postpone(t *txn.Txn, system string, it Item, old WorkState) error {
 
 // StartRead marks an item as issued and counts its call as in flight, until FinishRead. old is the
 // item's current state, or nil if it is not queued.
-func StartRead(t *txn.Txn, system string, it Item, old *WorkState) error {
+func StartRead(t *txn.Txn, system string, it model.Item, old *WorkState) error {
 	var state WorkState
 	if old != nil {
 		state = *old
@@ -175,7 +177,7 @@ func StartRead(t *txn.Txn, system string, it Item, old *WorkState) error {
 
 // FinishRead removes an item whose Read has returned, or makes it due now if it is stale or was
 // enqueued again. It returns the item's previous state.
-func FinishRead(t *txn.Txn, system string, it Item) (WorkState, error) {
+func FinishRead(t *txn.Txn, system string, it model.Item) (WorkState, error) {
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil || !ok || !state.Issued {
 		return state, err
@@ -195,13 +197,13 @@ func FinishRead(t *txn.Txn, system string, it Item) (WorkState, error) {
 
 // InvalidateRead marks a record's Read in flight as stale, because newer data was ingested.
 func InvalidateRead(t *txn.Txn, system string, key connectors.Key) error {
-	state, ok, err := LoadWork(t, system, KeyItem(key))
+	state, ok, err := LoadWork(t, system, model.KeyItem(key))
 	if err != nil || !ok || !state.Issued {
 		return err
 	}
 	old := state
 	state.Stale = true
-	return put(t, system, KeyItem(key), &old, &state)
+	return put(t, system, model.KeyItem(key), &old, &state)
 }
 
 // latestDueTime returns the latest time for which an item is scheduled; see maxDelay.
@@ -214,27 +216,23 @@ func IsNotYetDue(t *txn.Txn, dueMillis int64) bool {
 
 // NextItem returns a due item of a lane, or else the one that is due next. Items beyond
 // latestDueTime sort last but are due, and earlier items may depend on them.
-func NextItem(t *txn.Txn, lane Lane, system string) (it Item, due int64, ok bool, err error) {
-	rows := lane.table().Range(system)
-	if it, due, ok, err = firstItem(t, rows); err != nil || !ok || !IsNotYetDue(t, due) {
+func NextItem(t *txn.Txn, lane Lane, system string) (it model.Item, due int64, ok bool, err error) {
+	if it, due, ok, err = firstItem(t, lane.until(system), 0); err != nil || !ok || !IsNotYetDue(t, due) {
 		return it, due, ok, err
 	}
-	beyond := lane.table().At(system, table.Number(uint64(latestDueTime(t)+1))).Key()
-	if late, lateDue, found, err := firstItem(t, rows.From(beyond)); err != nil || found {
+	if late, lateDue, found, err := firstItem(t, lane.until(system), latestDueTime(t)+1); err != nil || found {
 		return late, lateDue, found, err
 	}
 	return it, due, true, nil
 }
 
-func firstItem(t *txn.Txn, rows table.Range[*agentv1.Marker]) (it Item, due int64, ok bool, err error) {
-	err = rows.Keys(t.Tx, func(key table.Key) (err error) {
-		if it, err = ParseItem(key.Text(2)); err != nil {
-			return err
-		}
-		due, ok = int64(key.Number(1)), true
-		return store.ErrStop
-	})
-	return it, due, ok, err
+func firstItem(t *txn.Txn, until wait.Until, fromMillis int64) (it model.Item, due int64, ok bool, err error) {
+	first, err := until.From(t.Tx, uint64(fromMillis), 1)
+	if err != nil || len(first) == 0 {
+		return it, 0, false, err
+	}
+	it, err = model.ParseItem(first[0].Subject)
+	return it, int64(first[0].Order), true, err
 }
 
 // Priority returns the priority of an item's call. A fresh item in the backlog, recognized by its
@@ -252,7 +250,7 @@ func (state *WorkState) Priority(nowMillis int64) connectors.Priority {
 // RequeueIssued makes all items that were in flight due again, and recounts the queue.
 func RequeueIssued(t *txn.Txn, system string) error {
 	all := 0
-	issued, err := listWorkItems(t, system, func(_ Item, state WorkState) bool { all++; return state.Issued })
+	issued, err := listWorkItems(t, system, func(_ model.Item, state WorkState) bool { all++; return state.Issued })
 	if err != nil {
 		return err
 	}
@@ -269,10 +267,10 @@ func RequeueIssued(t *txn.Txn, system string) error {
 }
 
 // listWorkItems returns a system's items for which wanted returns true.
-func listWorkItems(t *txn.Txn, system string, wanted func(Item, WorkState) bool) ([]Item, error) {
-	var out []Item
+func listWorkItems(t *txn.Txn, system string, wanted func(model.Item, WorkState) bool) ([]model.Item, error) {
+	var out []model.Item
 	err := work.Range(system).Scan(t.Tx, func(key table.Key, state WorkState) error {
-		it, err := ParseItem(key.Text(1))
+		it, err := model.ParseItem(key.Text(1))
 		if err == nil && wanted(it, state) {
 			out = append(out, it)
 		}
@@ -283,7 +281,7 @@ func listWorkItems(t *txn.Txn, system string, wanted func(Item, WorkState) bool)
 
 // ReadPending reports whether a read of a local record is queued or in progress.
 func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
-	return work.At(system, KeyItem(key).String()).Exists(tx)
+	return work.At(system, model.KeyItem(key).String()).Exists(tx)
 }
 
 // Unqueued returns those of keys for which no read is pending.
@@ -310,12 +308,12 @@ func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, 
 			return store.ErrStop
 		}
 		limit--
-		switch it, err := ParseItem(key.Text(1)); {
+		switch it, err := model.ParseItem(key.Text(1)); {
 		case err != nil:
 			return err
-		case it.Kind == ItemRecord:
+		case it.Kind == model.ItemRecord:
 			ids = append(ids, crdt.RecordID([]byte(it.Name)))
-		case it.Kind == itemKey && state.Cause != CauseSweep:
+		case it.Kind == model.ItemKey && state.Cause != CauseSweep:
 			keys = append(keys, connectors.Key(it.Name))
 		}
 		return nil
@@ -350,7 +348,7 @@ func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
 		if _, linked, err := t.RecordByKey(system, key); err != nil || !linked {
 			return err
 		}
-		state, _, err := LoadWork(t, system, KeyItem(key))
+		state, _, err := LoadWork(t, system, model.KeyItem(key))
 		if err != nil {
 			return err
 		}
@@ -368,13 +366,13 @@ func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
 func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) error {
 	atRecords := false
 	visit := func(key table.Key) error {
-		switch it, err := ParseItem(key.Text(1)); {
+		switch it, err := model.ParseItem(key.Text(1)); {
 		case err != nil:
 			return err
-		case it.Kind == ItemRecord:
+		case it.Kind == model.ItemRecord:
 			atRecords = true
 			return store.ErrStop
-		case it.Kind == itemKey:
+		case it.Kind == model.ItemKey:
 			return f(connectors.Key(it.Name))
 		}
 		return nil
@@ -382,7 +380,7 @@ func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) err
 	if err := work.Range(system).Keys(t.Tx, visit); err != nil || !atRecords {
 		return err
 	}
-	last := RecordItem(crdt.RecordID(bytes.Repeat([]byte{0xff}, len(crdt.RecordID{}))))
+	last := model.RecordItem(crdt.RecordID(bytes.Repeat([]byte{0xff}, len(crdt.RecordID{}))))
 	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
 }
 
@@ -412,19 +410,26 @@ func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
 
 // IsWaiting reports whether an item is in progress, due, or backing off after a failure of the
 // system. An item that is only scheduled for later is not waiting.
-func IsWaiting(tx store.Tx, system string, it Item, nowMillis int64) (bool, error) {
+func IsWaiting(tx store.Tx, system string, it model.Item, nowMillis int64) (bool, error) {
 	state, ok, err := work.At(system, it.String()).Get(tx)
 	return ok && !state.Missing && state.Cause != CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
 }
 
 // FirstLiveItems returns at most n items from the front of a system's live lane.
-func FirstLiveItems(tx store.Tx, system string, n int) (items []Item, err error) {
-	err = Live.table().Range(system).Keys(tx, func(key table.Key) error {
-		it, err := ParseItem(key.Text(2))
-		if items = append(items, it); err == nil && len(items) >= n {
-			return store.ErrStop
-		}
-		return err
-	})
+func FirstLiveItems(tx store.Tx, system string, n int) ([]model.Item, error) {
+	return itemsOf(Live.until(system).First(tx, n))
+}
+
+// requestScheduling requests it for the system that owns a work queue or a queue of transfers.
+func requestScheduling(t *txn.Txn, queue string) {
+	t.RequestScheduling(strings.TrimSuffix(queue, table.TransferSuffix))
+}
+
+// itemsOf returns the subjects of waits in a lane.
+func itemsOf(all []wait.Wait, err error) ([]model.Item, error) {
+	items := make([]model.Item, len(all))
+	for i := 0; err == nil && i < len(all); i++ {
+		items[i], err = model.ParseItem(all[i].Subject)
+	}
 	return items, err
 }

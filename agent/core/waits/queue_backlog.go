@@ -3,6 +3,7 @@ package waits
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -39,18 +40,18 @@ func PriorityOfCreate(fresh bool, n int) connectors.Priority {
 // Unpark returns a due item with CauseParked to the backlog, ahead of the items that have not had a
 // turn yet. The backlog is ordered by due time alone, so an item that waited there would come after all
 // fresh ones, and after any bulk load. old is the item's current state.
-func Unpark(t *txn.Txn, system string, it Item, old WorkState) error {
+func Unpark(t *txn.Txn, system string, it model.Item, old WorkState) error {
 	return put(t, system, it, &old, &WorkState{DueMillis: t.Now - (freshHeadStart + MaxFreshAge).Milliseconds(), Attempts: old.Attempts})
 }
 
 // belongsInBacklog reports whether an item that is enqueued now goes to the backlog.
-func belongsInBacklog(t *txn.Txn, system string, it Item) (bool, error) {
+func belongsInBacklog(t *txn.Txn, system string, it model.Item) (bool, error) {
 	st, err := LoadSystemState(t.Tx, system)
 	if err != nil || st.Items <= backlogMin {
 		return false, err
 	}
-	if it.Kind != itemKey {
-		return it.Kind == ItemRecord, nil
+	if it.Kind != model.ItemKey {
+		return it.Kind == model.ItemRecord, nil
 	}
 	_, linked, err := t.RecordByKey(system, connectors.Key(it.Name))
 	return !linked, err

@@ -16,7 +16,7 @@ const MaxUnlinkedReads = 10
 
 // RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
 // the number of its earlier failures.
-func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.Duration) error {
+func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait time.Duration) error {
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -31,7 +31,7 @@ func RetryLater(t *txn.Txn, system string, it Item, attempts uint64, wait time.D
 }
 
 // ResetBackoff forgets the failed attempts of a queued item and makes it due now.
-func ResetBackoff(t *txn.Txn, system string, it Item) error {
+func ResetBackoff(t *txn.Txn, system string, it model.Item) error {
 	state, queued, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -54,15 +54,8 @@ const maxEndedBackoffs = 500
 // EndBackoffs makes up to limit items due now that wait after a failed call. It keeps their count of attempts.
 func EndBackoffs(t *txn.Txn, system string, limit int) error {
 	for _, lane := range []Lane{Live, Backlog} {
-		var waiting []Item
-		future := lane.table().At(system, table.Number(uint64(max(t.Now+1, 0)))).Key()
-		if err := lane.table().Range(system).From(future).Keys(t.Tx, func(key table.Key) error {
-			it, err := ParseItem(key.Text(2))
-			if waiting = append(waiting, it); err == nil && len(waiting) == maxEndedBackoffs {
-				return store.ErrStop
-			}
-			return err
-		}); err != nil {
+		waiting, err := itemsOf(lane.until(system).From(t.Tx, uint64(max(t.Now+1, 0)), maxEndedBackoffs))
+		if err != nil {
 			return err
 		}
 		for _, it := range waiting {
@@ -88,7 +81,7 @@ func EndBackoffs(t *txn.Txn, system string, limit int) error {
 
 // BackOffMissing schedules the next read of a record that the system did not return. before is the
 // work state of the failed read.
-func BackOffMissing(t *txn.Txn, system string, it Item, before WorkState, wait time.Duration) error {
+func BackOffMissing(t *txn.Txn, system string, it model.Item, before WorkState, wait time.Duration) error {
 	if before.Requeue { // the record may have come back while it was read
 		wait = 0
 	}
@@ -106,7 +99,7 @@ func BackOffMissing(t *txn.Txn, system string, it Item, before WorkState, wait t
 // WakeMissing makes the read of a missing record due now, because a listing or a webhook
 // suggests that it is back. Reads that back off for another reason keep waiting.
 func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
-	state, _, err := LoadWork(t, system, KeyItem(key))
+	state, _, err := LoadWork(t, system, model.KeyItem(key))
 	if err != nil {
 		return err
 	}
@@ -115,11 +108,11 @@ func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
 	}
 	old := state
 	state.Missing, state.DueMillis = false, t.Now
-	return put(t, system, KeyItem(key), &old, &state)
+	return put(t, system, model.KeyItem(key), &old, &state)
 }
 
 // RetryNow makes an item due at once, and counts one failed attempt.
-func RetryNow(t *txn.Txn, system string, it Item) error {
+func RetryNow(t *txn.Txn, system string, it model.Item) error {
 	if err := EnqueueNow(t, system, it); err != nil {
 		return err
 	}
@@ -134,7 +127,7 @@ func RetryNow(t *txn.Txn, system string, it Item) error {
 
 // RetryRead schedules the next attempt of a read whose failure leaves open whether the record
 // exists. before is the work state of that read.
-func RetryRead(t *txn.Txn, system string, it Item, before WorkState, wait time.Duration) error {
+func RetryRead(t *txn.Txn, system string, it model.Item, before WorkState, wait time.Duration) error {
 	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
 		return err
 	}
@@ -148,13 +141,13 @@ func RetryRead(t *txn.Txn, system string, it Item, before WorkState, wait time.D
 
 // Unfinished returns those of the first limit items of a queue that are in flight, or wait for another attempt although
 // their record is not missing.
-func Unfinished(tx store.Tx, system string, limit int) (map[Item]WorkState, error) {
-	found := map[Item]WorkState{}
+func Unfinished(tx store.Tx, system string, limit int) (map[model.Item]WorkState, error) {
+	found := map[model.Item]WorkState{}
 	return found, work.Range(system).Scan(tx, func(key table.Key, state WorkState) error {
 		if limit--; limit < 0 {
 			return store.ErrStop
 		}
-		it, err := ParseItem(key.Text(1))
+		it, err := model.ParseItem(key.Text(1))
 		if !state.Missing && (state.Issued || state.Attempts > 0) {
 			found[it] = state
 		}

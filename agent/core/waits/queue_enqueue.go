@@ -9,22 +9,24 @@ import (
 )
 
 // EnqueueNow queues an item as due now, unless it is backing off.
-func EnqueueNow(t *txn.Txn, system string, it Item) error { return EnqueueAt(t, system, it, t.Now) }
+func EnqueueNow(t *txn.Txn, system string, it model.Item) error {
+	return EnqueueAt(t, system, it, t.Now)
+}
 
 // EnqueueSoon queues an item for after the minimum retry delay. It does not count as an attempt.
-func EnqueueSoon(t *txn.Txn, system string, it Item) error {
+func EnqueueSoon(t *txn.Txn, system string, it model.Item) error {
 	return EnqueueAt(t, system, it, t.Now+model.MinRetryDelay.Milliseconds())
 }
 
 // EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
-func EnqueueAt(t *txn.Txn, system string, it Item, dueMillis int64) error {
+func EnqueueAt(t *txn.Txn, system string, it model.Item, dueMillis int64) error {
 	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
 }
 
 // EnqueueItem is EnqueueAt with the fresh flag and the cause of [WorkState]. An item that is queued
 // already loses its Revision, and also its Cause if that differs, because it now has several
 // reasons.
-func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool, cause WorkCause) error {
+func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fresh bool, cause WorkCause) error {
 	dueMillis = min(dueMillis, latestDueTime(t))
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil {
@@ -46,7 +48,7 @@ func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool
 		state.Requeue = true
 		return put(t, system, it, &old, &state)
 	case state.Attempts > 0 || state.DueMillis <= dueMillis:
-		if !state.InBacklog || it.Kind != itemKey && !fresh {
+		if !state.InBacklog || it.Kind != model.ItemKey && !fresh {
 			return nil
 		}
 		dueMillis = state.DueMillis // keep the time, but store it again: it may have been linked, and then leaves the backlog
@@ -60,7 +62,7 @@ func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool
 // is dropped when a read or a write in progress returns the revision first. An empty
 // revision is always read.
 func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause WorkCause) error {
-	it := KeyItem(key)
+	it := model.KeyItem(key)
 	before, queued, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -98,9 +100,9 @@ func EnqueueInOtherSystems(t *txn.Txn, from string, p *pact.Pact, record crdt.Re
 		if err != nil {
 			return err
 		}
-		it := RecordItem(record)
+		it := model.RecordItem(record)
 		if sh != nil {
-			it = KeyItem(sh.Key)
+			it = model.KeyItem(sh.Key)
 		}
 		if err := EnqueueNow(t, system, it); err != nil {
 			return err
@@ -114,7 +116,7 @@ func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		sh, err := t.LoadShadow(system, key.Record)
 		if err == nil && sh != nil {
-			err = EnqueueNow(t, system, KeyItem(sh.Key))
+			err = EnqueueNow(t, system, model.KeyItem(sh.Key))
 		}
 		if err != nil {
 			return err

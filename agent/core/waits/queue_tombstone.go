@@ -26,7 +26,7 @@ func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
 	if err := table.Tombstones.At(system, string(listed.Key)).Put(t.Tx, tombstone); err != nil {
 		return err
 	}
-	it := KeyItem(listed.Key)
+	it := model.KeyItem(listed.Key)
 	state, queued, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -68,7 +68,7 @@ func ExpireTombstone(t *txn.Txn, system string, key connectors.Key) error {
 	if err != nil || !ok || t.Now-tombstone.AtMillis < unlinkedTombstoneTTL.Milliseconds() {
 		return err
 	}
-	if _, queued, err := LoadWork(t, system, KeyItem(key)); err != nil || queued {
+	if _, queued, err := LoadWork(t, system, model.KeyItem(key)); err != nil || queued {
 		return err
 	}
 	return DropTombstone(t, system, key)

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -191,14 +192,14 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 	return p.ifPending(tx, t)
 }
 
-func (p *planner) heldFieldNote(h *waits.Hold, f crdt.Field, why explanation, rec *connectors.Record) *note {
+func (p *planner) heldFieldNote(h *model.Hold, f crdt.Field, why explanation, rec *connectors.Record) *note {
 	if _, problem := p.binding.Get(f, p.binding.WithNumberAndURL(rec).Fields); problem == nil && strings.HasPrefix(h.Code, "value.") {
 		return nil // the user has corrected it
 	}
 	return heldNote(string(f), "The change to "+p.label(f), p.showLocal(f, rec.Fields), why)
 }
 
-func (p *planner) heldEntryNote(h *waits.Hold, parent crdt.RecordID, collection connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
+func (p *planner) heldEntryNote(h *model.Hold, parent crdt.RecordID, collection connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
 	i, core := -1, p.config.Core()
 	err := p.config.Store.View(func(tx store.Tx) (err error) {
 		i, err = entries.HeldEntry(tx, core, h, parent, collection, rec.Children[collection])

@@ -379,10 +379,10 @@ func (w *Writer) scanRemoteHolds(tx store.Tx) error {
 
 // scanEdits enqueues the holds and conflicts of one record, or of all for the zero id.
 func (w *Writer) scanEdits(tx store.Tx, only crdt.RecordID) error {
-	err := waits.EachHold(tx, w.config.System, nil, func(h waits.Hold) error {
+	err := waits.EachHold(tx, w.config.System, nil, func(h model.Hold) error {
 		switch {
 		case !only.IsZero() && h.Record != only:
-		case h.Code == waits.CodeRestricted:
+		case h.Code == model.CodeRestricted:
 			w.enqueue(item{kind: kindRestricted, record: h.Record})
 		case h.Field == "":
 		case h.Outgoing:

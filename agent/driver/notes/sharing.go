@@ -117,7 +117,7 @@ func (p *planner) planRestricted(tx store.Tx, it item) (*task, error) {
 	if err != nil {
 		return nil, err
 	}
-	if h.Code != waits.CodeRestricted || !h.Quiet || p.binding.Match() == "" || !p.notesEdits() || !p.caps.Collections[connectors.Comments].Internal {
+	if h.Code != model.CodeRestricted || !h.Quiet || p.binding.Match() == "" || !p.notesEdits() || !p.caps.Collections[connectors.Comments].Internal {
 		return nil, nil
 	}
 	return p.ifPending(tx, &task{

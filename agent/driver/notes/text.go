@@ -10,7 +10,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
@@ -228,7 +227,7 @@ const codeFileSize = "attachment.size"
 // explain returns the explanation of a hold, or false if the hold gets no note. Quiet holds get
 // none, because the binding intends them. The exception is a file that is too large, which the user
 // would not otherwise notice.
-func explain(h *waits.Hold) (explanation, bool) {
+func explain(h *model.Hold) (explanation, bool) {
 	why, ok := explanations[h.Code]
 	return why, ok && h.Outgoing && (!h.Quiet || h.Code == codeFileSize)
 }

@@ -5,9 +5,9 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/reports"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 )
@@ -84,7 +84,7 @@ func FuzzPartnerText(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		text = strings.ToValidUTF8(text, "?") // as in every value.Text
 		notes := []*note{conflictNote(conflictInfo{field: "Title", partner: "globex", ours: "ours", theirs: text})}
-		notes = append(notes, unappliedNote(&waits.Hold{Code: "system.invalid", Message: text}, "Title", "globex", text))
+		notes = append(notes, unappliedNote(&model.Hold{Code: "system.invalid", Message: text}, "Title", "globex", text))
 		if link, ok := LinkOf("acme", reports.Number{Site: "globex", System: "jira", Number: text, URL: "https://x.example/" + text}); ok {
 			notes = append(notes, linkNote([]connectors.Link{link}))
 		}

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -166,7 +166,7 @@ func (p *planner) planRemoteEntry(tx store.Tx, sh *shadow.Record, h *remoteHold,
 	})
 }
 
-func unappliedNote(h *waits.Hold, field, from, text string) *note {
+func unappliedNote(h *model.Hold, field, from, text string) *note {
 	reason, action := misconfigured.reason, "enter the value here by hand, or ask your administrator to check the sync."
 	var message []block
 	switch {

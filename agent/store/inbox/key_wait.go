@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -63,8 +64,12 @@ func CountKeyWaits(tx store.Tx, pact crdt.Pact) (KeyWaitCounts, error) {
 	return keyWaitCounts.At(string(pact)).Load(tx)
 }
 
-func keyWaitRow(register crdt.Key, keyID string) table.Row[*agentv1.KeyWait] {
-	return table.KeyWaits.At(string(register.Pact), keyID, string(register.Type), table.ID(register.Record), string(register.Field))
+func untilKey(pact crdt.Pact, keyID string) wait.Until {
+	return wait.Until{Owner: table.PactOwner(string(pact)), Event: wait.KeyArrived, Target: keyID}
+}
+
+func keyWaitRow(register crdt.Key, keyID string) table.Row[*agentv1.Wait] {
+	return untilKey(register.Pact, keyID).At(0, wait.Register(register))
 }
 
 // AddKeyWait stores w, unless its register waits for that key already.
@@ -77,7 +82,7 @@ func AddKeyWait(tx store.Tx, w KeyWait) error {
 	if exists {
 		return nil
 	}
-	if err := row.Put(tx, &agentv1.KeyWait{SinceMillis: w.SinceMillis, Kind: uint32(w.Kind)}); err != nil {
+	if err := row.Put(tx, &agentv1.Wait{SinceMillis: w.SinceMillis, Kind: uint32(w.Kind)}); err != nil {
 		return err
 	}
 	return countKeyWait(tx, w, 1)
@@ -123,22 +128,15 @@ func countKeyWait(tx store.Tx, w KeyWait, n int64) error {
 
 // ListKeyWaits returns at most limit waits of a pact for the given key, or for any key if keyID is
 // "". The waits of one record for one key are adjacent.
-func ListKeyWaits(tx store.Tx, pact crdt.Pact, keyID string, limit int) (out []KeyWait, err error) {
-	rows := table.KeyWaits.Range(string(pact))
-	if keyID != "" {
-		rows = table.KeyWaits.Range(string(pact), keyID)
+func ListKeyWaits(tx store.Tx, pact crdt.Pact, keyID string, limit int) ([]KeyWait, error) {
+	list := untilKey(pact, keyID).First
+	if keyID == "" {
+		list = untilKey(pact, "").FirstOfAnyTarget
 	}
-	err = rows.Scan(tx, func(k table.Key, m *agentv1.KeyWait) error {
-		if len(out) >= limit {
-			return store.ErrStop
-		}
-		out = append(out, KeyWait{
-			Register: crdt.Key{Pact: pact, Type: crdt.Type(k.Text(2)), Record: k.ID(3), Field: crdt.Field(k.Text(4))},
-			KeyID:    k.Text(1), Kind: WaitKind(m.Kind), SinceMillis: m.SinceMillis,
-		})
-		return nil
-	})
-	return out, err
+	found, err := list(tx, limit)
+	return table.Map(found, func(w wait.Wait) KeyWait {
+		return KeyWait{Register: w.Register(pact), KeyID: w.Target, Kind: WaitKind(w.Kind), SinceMillis: w.SinceMillis}
+	}), err
 }
 
 // SetHiddenScopes stores the fields of a pact that this site may not read, and reports whether one

@@ -5,10 +5,17 @@ import (
 )
 
 // PactPrefixes returns the key prefix of a pact's rows in each table whose keys begin with a pact.
-func PactPrefixes(name string) []Key { return prefixes(pact, name) }
+func PactPrefixes(name string) []Key {
+	return append(prefixes(pact, name), Waits.At(PactOwner(name)).Key())
+}
 
 // SystemPrefixes is like [PactPrefixes] for the tables whose keys begin with a system.
-func SystemPrefixes(name string) []Key { return prefixes(system, name) }
+func SystemPrefixes(name string) (keys []Key) {
+	for _, owner := range []string{name, TransferQueue(name)} {
+		keys = append(append(keys, prefixes(system, owner)...), Waits.At(owner).Key())
+	}
+	return keys
+}
 
 func prefixes(first keyPart, name string) (keys []Key) {
 	for _, t := range registry {
@@ -51,3 +58,12 @@ func PactFilters(name string) []Filter {
 		}},
 	}
 }
+
+// PactOwner returns the owner of a pact's rows in Waits. It differs from the name of any system.
+func PactOwner(name string) string { return "\x00" + name }
+
+// TransferQueue returns the name under which a system's transfers of files are queued, as if they were another system's work.
+func TransferQueue(system string) string { return system + TransferSuffix }
+
+// TransferSuffix ends the name of a [TransferQueue].
+const TransferSuffix = "\x00files"

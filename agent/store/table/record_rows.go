@@ -12,8 +12,8 @@ import (
 // keptAtErasure has the prefixes of the tables that RecordFilters leaves out, because their rows are
 // counted, are needed after an erasure, or are removed by their owners. A new table is thus erased by default.
 var keptAtErasure = []byte{
-	Records.prefix, Registers.prefix, KeyWaits.prefix, Shadows.prefix, Links.prefix, UnlinkedRecords.prefix,
-	NaturalIDs.prefix, Holds.prefix, Intents.prefix, Erasures.prefix, DueErasures.prefix, DuePurges.prefix, ErasedKeys.prefix,
+	Records.prefix, Registers.prefix, Shadows.prefix, Links.prefix, UnlinkedRecords.prefix,
+	NaturalIDs.prefix, Intents.prefix, Erasures.prefix, ErasedKeys.prefix,
 }
 
 // RecordFilters selects the rows of a pact and of its systems whose keys have one of the IDs. keys has

@@ -25,8 +25,10 @@ var (
 	SharedNumbers = define[agentv1.Marker]('.', "shared numbers", pact, text("number"), text("type"), record)
 	KeyFields     = define[agentv1.KeyFields]('M', "key fields", pact)
 	HiddenScopes  = define[agentv1.HiddenScopes]('*', "hidden scopes", pact)
-	KeyWaits      = define[agentv1.KeyWait]('!', "key waits", pact, text("key ID"), text("type"), record, field)
 	KeyWaitCounts = define[agentv1.KeyWaitCounts]('$', "key wait counts", pact)
+
+	// agent/store/wait
+	Waits = define[agentv1.Wait]('q', "waits", text("owner"), text("event"), text("target"), number("order"), text("subject"))
 
 	// agent/store/outbox
 	OutboxStates = define[agentv1.OutboxState]('O', "outbox states", pact)
@@ -72,19 +74,10 @@ var (
 	// agent/core/waits
 	SystemStates = define[agentv1.SystemState]('s', "system states", system)
 	Work         = define[agentv1.WorkState]('w', "work", system, text("item"))
-	LiveQueue    = define[agentv1.Marker]('q', "live queue", system, number("due time"), text("item"))
-	BacklogQueue = define[agentv1.Marker]('Q', "backlog queue", system, number("due time"), text("item"))
 	Tombstones   = define[agentv1.Tombstone]('t', "tombstones", system, localKey)
-	Holds        = define[agentv1.Hold]('h', "holds", system, record, field)
-	Resolutions  = define[agentv1.Resolution]('y', "resolutions", system, record, field)
+	Holds        = define[agentv1.Holds]('h', "holds", system, record)
 	AlertCounts  = define[agentv1.AlertCount]('?', "alert counts", system, text("code"), text("cause"))
-	RetriedHolds = define[agentv1.RetriedHold](';', "retried holds", system, record, field)
 	Brakes       = define[agentv1.Brake]('z', "brakes", system, text("kind"))
-	BrakePasses  = define[agentv1.BrakePass]('P', "brake passes", system, record, field)
-
-	RefusalIndex   = define[agentv1.Marker]('/', "refusal index", system, text("index"), number("order"), record, field)
-	RefusalGroups  = define[agentv1.RefusalGroup]('\\', "refusal groups", system, text("group"))
-	RefusedRecords = define[agentv1.RefusedRecord]('"', "refused records", system, record)
 
 	// agent/core/intents
 	Intents            = define[agentv1.Intent]('i', "intents", system, record)
@@ -96,7 +89,7 @@ var (
 	TableRecoveries = define[agentv1.TableRecovery]('3', "table recoveries", system)
 
 	// agent/core/refs
-	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), text("referring system"), text("referring record"))
+	Referrers   = define[agentv1.Marker]('L', "referrers", system, text("target"), text("referring system"), record)
 	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)
 
 	// agent/core/fields
@@ -105,25 +98,18 @@ var (
 	SyncLoops         = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
 
 	// agent/core/links
-	RefRewrites     = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)
-	Survivors       = defineRefs('>', "merge survivors", system, id("merged record"))
-	MergedRecords   = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
-	ExistingRecords = define[agentv1.Marker]('T', "existing records", system, text("kind"), text("item"))
+	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
+	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
 
 	// agent/core/entries
 	FileSums     = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
 	FetchedFiles = define[agentv1.Marker]('G', "fetched files", system, id("child"))
-	Rechecks     = define[agentv1.Recheck]('|', "rechecks", system)
 
 	// agent/core/erasure
-	Erasures    = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
-	DueErasures = define[agentv1.Marker]('6', "due erasures", pact, number("due time"), text("type"), record)
-	DuePurges   = define[agentv1.Marker]('7', "due purges", pact, text("type"), record)
-	Expiries    = define[agentv1.Marker]('0', "expiries", pact, number("time of the delete"), text("type"), record)
+	Erasures = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
 
 	// agent/core/lifecycle
-	Duplicates     = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
-	CreateSearches = define[agentv1.CreateSearch]('\'', "create searches", system, record)
+	Duplicates = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 
 	// agent/core/pipeline
 	Commands        = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
@@ -136,7 +122,6 @@ var (
 
 	// agent/core/feed
 	DisclosureScans = define[agentv1.DisclosureScan]('8', "disclosure scans", pact)
-	DueDisclosures  = define[agentv1.Marker]('9', "due disclosures", pact, text("type"), record)
 
 	// agent/core/reports
 	HeadStates   = define[agentv1.HeadState](')', "head states", pact)

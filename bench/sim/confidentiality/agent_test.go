@@ -265,8 +265,8 @@ func (a *agent) serveFile(entry crdt.Key, site crdt.Site) []byte {
 	})
 }
 
-func (a *agent) holds(p *partner) []waits.Hold {
-	return view(a, func(tx store.Tx) ([]waits.Hold, error) { return waits.ListHolds(tx, string(p.site)) })
+func (a *agent) holds(p *partner) []model.Hold {
+	return view(a, func(tx store.Tx) ([]model.Hold, error) { return waits.ListHolds(tx, string(p.site)) })
 }
 
 // resolveHold skips a hold of the hostile pact, as an operator who keeps a deleted record does. Skipping
@@ -287,7 +287,7 @@ func (a *agent) confirmNewRecords() {
 	}
 	for _, p := range a.w.partners() {
 		for _, h := range a.holds(p) {
-			if rec, _ := a.w.system.Get(h.Key); h.Code == waits.CodeLinkUnreadable && h.Outgoing && !rec.CreatedBy.Self {
+			if rec, _ := a.w.system.Get(h.Key); h.Code == model.CodeLinkUnreadable && h.Outgoing && !rec.CreatedBy.Self {
 				a.step(event.ReleaseHoldCommand{NowMillis: a.w.now, System: h.System, Record: h.Record})
 			}
 		}

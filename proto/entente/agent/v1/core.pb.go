@@ -133,13 +133,15 @@ type SystemState struct {
 	// Every record of the first listing has been read, so all unlinked records are indexed by natural
 	// key.
 	InitialScanDone  bool             `protobuf:"varint,4,opt,name=initial_scan_done,json=initialScanDone" json:"initial_scan_done,omitempty"`
-	LinksUnreadable  bool             `protobuf:"varint,5,opt,name=links_unreadable,json=linksUnreadable" json:"links_unreadable,omitempty"`         // the pact has links that this store cannot decrypt
-	ProcessedMillis  int64            `protobuf:"varint,6,opt,name=processed_millis,json=processedMillis" json:"processed_millis,omitempty"`         // latest listed_millis whose unlinked records have all been read
-	CheckedMillis    int64            `protobuf:"varint,7,opt,name=checked_millis,json=checkedMillis" json:"checked_millis,omitempty"`               // when processed_millis was last checked
-	Items            int64            `protobuf:"varint,8,opt,name=items" json:"items,omitempty"`                                                    // number of queued items
-	Overtaken        int64            `protobuf:"varint,9,opt,name=overtaken" json:"overtaken,omitempty"`                                            // items started since the backlog's last turn
-	OtherAgent       string           `protobuf:"bytes,10,opt,name=other_agent,json=otherAgent" json:"other_agent,omitempty"`                        // another agent of the site that has links under this system's name
-	RetryMillis      int64            `protobuf:"varint,20,opt,name=retry_millis,json=retryMillis" json:"retry_millis,omitempty"`                    // when the refused writes next need attention; 0 if there are none
+	LinksUnreadable  bool             `protobuf:"varint,5,opt,name=links_unreadable,json=linksUnreadable" json:"links_unreadable,omitempty"` // the pact has links that this store cannot decrypt
+	ProcessedMillis  int64            `protobuf:"varint,6,opt,name=processed_millis,json=processedMillis" json:"processed_millis,omitempty"` // latest listed_millis whose unlinked records have all been read
+	CheckedMillis    int64            `protobuf:"varint,7,opt,name=checked_millis,json=checkedMillis" json:"checked_millis,omitempty"`       // when processed_millis was last checked
+	Items            int64            `protobuf:"varint,8,opt,name=items" json:"items,omitempty"`                                            // number of queued items
+	Overtaken        int64            `protobuf:"varint,9,opt,name=overtaken" json:"overtaken,omitempty"`                                    // items started since the backlog's last turn
+	OtherAgent       string           `protobuf:"bytes,10,opt,name=other_agent,json=otherAgent" json:"other_agent,omitempty"`                // another agent of the site that has links under this system's name
+	RetryMillis      int64            `protobuf:"varint,20,opt,name=retry_millis,json=retryMillis" json:"retry_millis,omitempty"`            // when the refused writes next need attention; 0 if there are none
+	Groups           []*RefusalGroup  `protobuf:"bytes,22,rep,name=groups" json:"groups,omitempty"`                                          // sorted by name
+	Recheck          *Recheck         `protobuf:"bytes,23,opt,name=recheck" json:"recheck,omitempty"`
 	TakeoverMillis   int64            `protobuf:"varint,21,opt,name=takeover_millis,json=takeoverMillis" json:"takeover_millis,omitempty"`           // when this copy of an agent with failover became active
 	ClockAheadMillis int64            `protobuf:"zigzag64,12,opt,name=clock_ahead_millis,json=clockAheadMillis" json:"clock_ahead_millis,omitempty"` // how far the system's clock was ahead at the last page of the change stream
 	Past             *PastListing     `protobuf:"bytes,11,opt,name=past" json:"past,omitempty"`                                                      // unset if all records from before the cursor's start have been listed
@@ -260,6 +262,20 @@ func (x *SystemState) GetRetryMillis() int64 {
 		return x.RetryMillis
 	}
 	return 0
+}
+
+func (x *SystemState) GetGroups() []*RefusalGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *SystemState) GetRecheck() *Recheck {
+	if x != nil {
+		return x.Recheck
+	}
+	return nil
 }
 
 func (x *SystemState) GetTakeoverMillis() int64 {
@@ -490,6 +506,7 @@ type ExistingRecords struct {
 	Finished        bool                   `protobuf:"varint,5,opt,name=finished" json:"finished,omitempty"`                                // all were shared or linked
 	LinkBy          []string               `protobuf:"bytes,6,rep,name=link_by,json=linkBy" json:"link_by,omitempty"`                       // the fields by which they are linked; none for their numbers
 	WaitingOffset   uint64                 `protobuf:"varint,7,opt,name=waiting_offset,json=waitingOffset" json:"waiting_offset,omitempty"` // of the feed at waiting_millis
+	Listed          int64                  `protobuf:"varint,8,opt,name=listed" json:"listed,omitempty"`                                    // records that wait for the decision or follow it
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -573,6 +590,13 @@ func (x *ExistingRecords) GetWaitingOffset() uint64 {
 	return 0
 }
 
+func (x *ExistingRecords) GetListed() int64 {
+	if x != nil {
+		return x.Listed
+	}
+	return 0
+}
+
 // PastListing is the progress of listing the records that were last changed before a system's change
 // stream began. It goes back in periods; see package waits.
 type PastListing struct {
@@ -647,6 +671,7 @@ type WorkState struct {
 	Cause         uint64                 `protobuf:"varint,7,opt,name=cause" json:"cause,omitempty"`      // the only reason for the read, if it has just one; see package waits
 	Missing       bool                   `protobuf:"varint,8,opt,name=missing" json:"missing,omitempty"`  // backing off because the system did not return the record
 	Revision      string                 `protobuf:"bytes,9,opt,name=revision" json:"revision,omitempty"` // set if the next read is needed only to see this revision
+	Reason        string                 `protobuf:"bytes,10,opt,name=reason" json:"reason,omitempty"`    // why it is not due yet; contains no field value
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -744,6 +769,13 @@ func (x *WorkState) GetRevision() string {
 	return ""
 }
 
+func (x *WorkState) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Tombstone is a deletion that a listing reported.
 type Tombstone struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -789,11 +821,256 @@ func (x *Tombstone) GetAtMillis() int64 {
 	return 0
 }
 
+// Wait is a row of the table of waits. Most are empty, because the key has the subject and what it waits for.
+type Wait struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SinceMillis   int64                  `protobuf:"varint,1,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // for an encryption key
+	Kind          uint32                 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"`                                  // likewise; see package inbox
+	Cursor        []byte                 `protobuf:"bytes,3,opt,name=cursor" json:"cursor,omitempty"`                               // where a task that takes several steps continues
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Wait) Reset() {
+	*x = Wait{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Wait) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Wait) ProtoMessage() {}
+
+func (x *Wait) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Wait.ProtoReflect.Descriptor instead.
+func (*Wait) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Wait) GetSinceMillis() int64 {
+	if x != nil {
+		return x.SinceMillis
+	}
+	return 0
+}
+
+func (x *Wait) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *Wait) GetCursor() []byte {
+	if x != nil {
+		return x.Cursor
+	}
+	return nil
+}
+
+// Holds has the holds of one record or entry in a system, and what ends them.
+type Holds struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Open          []*Hold                `protobuf:"bytes,1,rep,name=open" json:"open,omitempty"`           // sorted by field
+	Decisions     []*Decision            `protobuf:"bytes,2,rep,name=decisions" json:"decisions,omitempty"` // likewise
+	Watched       bool                   `protobuf:"varint,3,opt,name=watched" json:"watched,omitempty"`    // it has had a refused write, which a change of the record retries
+	State         string                 `protobuf:"bytes,4,opt,name=state" json:"state,omitempty"`         // identifies its content after the last attempt; empty until it is read
+	Search        *CreateSearch          `protobuf:"bytes,5,opt,name=search" json:"search,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Holds) Reset() {
+	*x = Holds{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Holds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Holds) ProtoMessage() {}
+
+func (x *Holds) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Holds.ProtoReflect.Descriptor instead.
+func (*Holds) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Holds) GetOpen() []*Hold {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+func (x *Holds) GetDecisions() []*Decision {
+	if x != nil {
+		return x.Decisions
+	}
+	return nil
+}
+
+func (x *Holds) GetWatched() bool {
+	if x != nil {
+		return x.Watched
+	}
+	return false
+}
+
+func (x *Holds) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *Holds) GetSearch() *CreateSearch {
+	if x != nil {
+		return x.Search
+	}
+	return nil
+}
+
+// Decision is the last decision on the hold of a field, which had the given code and version.
+type Decision struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Field         string                 `protobuf:"bytes,1,opt,name=field" json:"field,omitempty"`
+	Kind          uint32                 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"` // see package model
+	Code          string                 `protobuf:"bytes,3,opt,name=code" json:"code,omitempty"`
+	Version       *OpID                  `protobuf:"bytes,4,opt,name=version" json:"version,omitempty"`
+	AtMillis      int64                  `protobuf:"varint,5,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
+	SinceMillis   int64                  `protobuf:"varint,6,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"` // when a released hold was opened
+	Choice        string                 `protobuf:"bytes,7,opt,name=choice" json:"choice,omitempty"`
+	By            string                 `protobuf:"bytes,8,opt,name=by" json:"by,omitempty"`
+	Reason        string                 `protobuf:"bytes,9,opt,name=reason" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Decision) Reset() {
+	*x = Decision{}
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Decision) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Decision) ProtoMessage() {}
+
+func (x *Decision) ProtoReflect() protoreflect.Message {
+	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Decision.ProtoReflect.Descriptor instead.
+func (*Decision) Descriptor() ([]byte, []int) {
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *Decision) GetField() string {
+	if x != nil {
+		return x.Field
+	}
+	return ""
+}
+
+func (x *Decision) GetKind() uint32 {
+	if x != nil {
+		return x.Kind
+	}
+	return 0
+}
+
+func (x *Decision) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Decision) GetVersion() *OpID {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+func (x *Decision) GetAtMillis() int64 {
+	if x != nil {
+		return x.AtMillis
+	}
+	return 0
+}
+
+func (x *Decision) GetSinceMillis() int64 {
+	if x != nil {
+		return x.SinceMillis
+	}
+	return 0
+}
+
+func (x *Decision) GetChoice() string {
+	if x != nil {
+		return x.Choice
+	}
+	return ""
+}
+
+func (x *Decision) GetBy() string {
+	if x != nil {
+		return x.By
+	}
+	return ""
+}
+
+func (x *Decision) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // Hold is a field, or a whole record if field is empty, whose syncing is stopped.
 type Hold struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	System        string                 `protobuf:"bytes,1,opt,name=system" json:"system,omitempty"`
-	Record        []byte                 `protobuf:"bytes,2,opt,name=record" json:"record,omitempty"`
 	Field         string                 `protobuf:"bytes,3,opt,name=field" json:"field,omitempty"`
 	Key           string                 `protobuf:"bytes,4,opt,name=key" json:"key,omitempty"`       // local key, if there is one yet
 	Number        string                 `protobuf:"bytes,5,opt,name=number" json:"number,omitempty"` // the number that users see, for an unlinked record
@@ -813,7 +1090,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +1102,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[8]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,21 +1115,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *Hold) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *Hold) GetRecord() []byte {
-	if x != nil {
-		return x.Record
-	}
-	return nil
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Hold) GetField() string {
@@ -963,7 +1226,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -975,7 +1238,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[9]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -988,7 +1251,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{9}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Refusal) GetGroup() string {
@@ -1050,6 +1313,7 @@ func (x *Refusal) GetDue() bool {
 // RefusalGroup paces the retries of one kind of refused write.
 type RefusalGroup struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,5,opt,name=name" json:"name,omitempty"`
 	ProbeMillis   int64                  `protobuf:"varint,1,opt,name=probe_millis,json=probeMillis" json:"probe_millis,omitempty"`    // when the next hold is retried
 	NewestMillis  int64                  `protobuf:"varint,2,opt,name=newest_millis,json=newestMillis" json:"newest_millis,omitempty"` // the first refusal of the newest hold
 	Releases      uint64                 `protobuf:"varint,3,opt,name=releases" json:"releases,omitempty"`                             // holds to retry at once
@@ -1060,7 +1324,7 @@ type RefusalGroup struct {
 
 func (x *RefusalGroup) Reset() {
 	*x = RefusalGroup{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1072,7 +1336,7 @@ func (x *RefusalGroup) String() string {
 func (*RefusalGroup) ProtoMessage() {}
 
 func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[10]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1085,7 +1349,14 @@ func (x *RefusalGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusalGroup.ProtoReflect.Descriptor instead.
 func (*RefusalGroup) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{10}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *RefusalGroup) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
 }
 
 func (x *RefusalGroup) GetProbeMillis() int64 {
@@ -1116,51 +1387,6 @@ func (x *RefusalGroup) GetHintedMillis() int64 {
 	return 0
 }
 
-// RefusedRecord is a record with refused writes.
-type RefusedRecord struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         string                 `protobuf:"bytes,1,opt,name=state" json:"state,omitempty"` // identifies its content after the last attempt; empty until it is read
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RefusedRecord) Reset() {
-	*x = RefusedRecord{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RefusedRecord) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RefusedRecord) ProtoMessage() {}
-
-func (x *RefusedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RefusedRecord.ProtoReflect.Descriptor instead.
-func (*RefusedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *RefusedRecord) GetState() string {
-	if x != nil {
-		return x.State
-	}
-	return ""
-}
-
 // CreateSearch is the progress of finding the fields without which a system accepts a create.
 type CreateSearch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1174,7 +1400,7 @@ type CreateSearch struct {
 
 func (x *CreateSearch) Reset() {
 	*x = CreateSearch{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1186,7 +1412,7 @@ func (x *CreateSearch) String() string {
 func (*CreateSearch) ProtoMessage() {}
 
 func (x *CreateSearch) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1199,7 +1425,7 @@ func (x *CreateSearch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSearch.ProtoReflect.Descriptor instead.
 func (*CreateSearch) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CreateSearch) GetStage() uint32 {
@@ -1230,75 +1456,6 @@ func (x *CreateSearch) GetMessage() string {
 	return ""
 }
 
-// RetriedHold is a hold that was closed for a retry.
-type RetriedHold struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          string                 `protobuf:"bytes,1,opt,name=code" json:"code,omitempty"`
-	Version       *OpID                  `protobuf:"bytes,2,opt,name=version" json:"version,omitempty"` // zero for an outgoing hold
-	SinceMillis   int64                  `protobuf:"varint,3,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`
-	RetriedMillis int64                  `protobuf:"varint,4,opt,name=retried_millis,json=retriedMillis" json:"retried_millis,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RetriedHold) Reset() {
-	*x = RetriedHold{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RetriedHold) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RetriedHold) ProtoMessage() {}
-
-func (x *RetriedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RetriedHold.ProtoReflect.Descriptor instead.
-func (*RetriedHold) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *RetriedHold) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *RetriedHold) GetVersion() *OpID {
-	if x != nil {
-		return x.Version
-	}
-	return nil
-}
-
-func (x *RetriedHold) GetSinceMillis() int64 {
-	if x != nil {
-		return x.SinceMillis
-	}
-	return 0
-}
-
-func (x *RetriedHold) GetRetriedMillis() int64 {
-	if x != nil {
-		return x.RetriedMillis
-	}
-	return 0
-}
-
 // OpenConflict summarizes an open conflict record. It is empty if that record is malformed.
 type OpenConflict struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1310,7 +1467,7 @@ type OpenConflict struct {
 
 func (x *OpenConflict) Reset() {
 	*x = OpenConflict{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1322,7 +1479,7 @@ func (x *OpenConflict) String() string {
 func (*OpenConflict) ProtoMessage() {}
 
 func (x *OpenConflict) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1335,7 +1492,7 @@ func (x *OpenConflict) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenConflict.ProtoReflect.Descriptor instead.
 func (*OpenConflict) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OpenConflict) GetLosingSite() string {
@@ -1350,91 +1507,6 @@ func (x *OpenConflict) GetSinceMillis() int64 {
 		return x.SinceMillis
 	}
 	return 0
-}
-
-// Resolution is an operator's decision on a hold with the given code and version.
-type Resolution struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Skip          bool                   `protobuf:"varint,1,opt,name=skip" json:"skip,omitempty"` // discard the held change; otherwise the hold is only acknowledged
-	AtMillis      int64                  `protobuf:"varint,2,opt,name=at_millis,json=atMillis" json:"at_millis,omitempty"`
-	By            string                 `protobuf:"bytes,3,opt,name=by" json:"by,omitempty"`
-	Reason        string                 `protobuf:"bytes,4,opt,name=reason" json:"reason,omitempty"`
-	Code          string                 `protobuf:"bytes,5,opt,name=code" json:"code,omitempty"`
-	Version       *OpID                  `protobuf:"bytes,6,opt,name=version" json:"version,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *Resolution) Reset() {
-	*x = Resolution{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *Resolution) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*Resolution) ProtoMessage() {}
-
-func (x *Resolution) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[15]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use Resolution.ProtoReflect.Descriptor instead.
-func (*Resolution) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{15}
-}
-
-func (x *Resolution) GetSkip() bool {
-	if x != nil {
-		return x.Skip
-	}
-	return false
-}
-
-func (x *Resolution) GetAtMillis() int64 {
-	if x != nil {
-		return x.AtMillis
-	}
-	return 0
-}
-
-func (x *Resolution) GetBy() string {
-	if x != nil {
-		return x.By
-	}
-	return ""
-}
-
-func (x *Resolution) GetReason() string {
-	if x != nil {
-		return x.Reason
-	}
-	return ""
-}
-
-func (x *Resolution) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *Resolution) GetVersion() *OpID {
-	if x != nil {
-		return x.Version
-	}
-	return nil
 }
 
 // AlertCount counts the holds with one code that are neither quiet nor resolved.
@@ -1559,59 +1631,6 @@ func (x *Brake) GetLimit() uint64 {
 	return 0
 }
 
-// BrakePass exempts a change that an operator released: it is neither counted nor stopped.
-type BrakePass struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Kind          string                 `protobuf:"bytes,1,opt,name=kind" json:"kind,omitempty"`       // of the brake
-	Version       *OpID                  `protobuf:"bytes,2,opt,name=version" json:"version,omitempty"` // of the hold
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *BrakePass) Reset() {
-	*x = BrakePass{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *BrakePass) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*BrakePass) ProtoMessage() {}
-
-func (x *BrakePass) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use BrakePass.ProtoReflect.Descriptor instead.
-func (*BrakePass) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
-}
-
-func (x *BrakePass) GetKind() string {
-	if x != nil {
-		return x.Kind
-	}
-	return ""
-}
-
-func (x *BrakePass) GetVersion() *OpID {
-	if x != nil {
-		return x.Version
-	}
-	return nil
-}
-
 // Intent is a write that is not confirmed yet.
 type Intent struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -1643,7 +1662,7 @@ type Intent struct {
 
 func (x *Intent) Reset() {
 	*x = Intent{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1674,7 @@ func (x *Intent) String() string {
 func (*Intent) ProtoMessage() {}
 
 func (x *Intent) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1687,7 @@ func (x *Intent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Intent.ProtoReflect.Descriptor instead.
 func (*Intent) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Intent) GetId() uint64 {
@@ -1843,7 +1862,7 @@ type IntentField struct {
 
 func (x *IntentField) Reset() {
 	*x = IntentField{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1855,7 +1874,7 @@ func (x *IntentField) String() string {
 func (*IntentField) ProtoMessage() {}
 
 func (x *IntentField) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1868,7 +1887,7 @@ func (x *IntentField) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IntentField.ProtoReflect.Descriptor instead.
 func (*IntentField) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *IntentField) GetName() string {
@@ -1943,7 +1962,7 @@ type EntryInput struct {
 
 func (x *EntryInput) Reset() {
 	*x = EntryInput{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1955,7 +1974,7 @@ func (x *EntryInput) String() string {
 func (*EntryInput) ProtoMessage() {}
 
 func (x *EntryInput) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1968,7 +1987,7 @@ func (x *EntryInput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryInput.ProtoReflect.Descriptor instead.
 func (*EntryInput) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EntryInput) GetKey() string {
@@ -2032,7 +2051,7 @@ type BackfillTimes struct {
 
 func (x *BackfillTimes) Reset() {
 	*x = BackfillTimes{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2044,7 +2063,7 @@ func (x *BackfillTimes) String() string {
 func (*BackfillTimes) ProtoMessage() {}
 
 func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2057,7 +2076,7 @@ func (x *BackfillTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackfillTimes.ProtoReflect.Descriptor instead.
 func (*BackfillTimes) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *BackfillTimes) GetConnectedMillis() int64 {
@@ -2093,7 +2112,7 @@ type Duplicate struct {
 
 func (x *Duplicate) Reset() {
 	*x = Duplicate{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2105,7 +2124,7 @@ func (x *Duplicate) String() string {
 func (*Duplicate) ProtoMessage() {}
 
 func (x *Duplicate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2118,7 +2137,7 @@ func (x *Duplicate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Duplicate.ProtoReflect.Descriptor instead.
 func (*Duplicate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Duplicate) GetCreate() *Intent {
@@ -2155,7 +2174,7 @@ type DefendedEdit struct {
 
 func (x *DefendedEdit) Reset() {
 	*x = DefendedEdit{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2167,7 +2186,7 @@ func (x *DefendedEdit) String() string {
 func (*DefendedEdit) ProtoMessage() {}
 
 func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2180,7 +2199,7 @@ func (x *DefendedEdit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DefendedEdit.ProtoReflect.Descriptor instead.
 func (*DefendedEdit) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DefendedEdit) GetOp() *OpID {
@@ -2223,7 +2242,7 @@ type Ancestor struct {
 
 func (x *Ancestor) Reset() {
 	*x = Ancestor{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2254,7 @@ func (x *Ancestor) String() string {
 func (*Ancestor) ProtoMessage() {}
 
 func (x *Ancestor) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2267,7 @@ func (x *Ancestor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ancestor.ProtoReflect.Descriptor instead.
 func (*Ancestor) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Ancestor) GetOp() *OpID {
@@ -2272,51 +2291,6 @@ func (x *Ancestor) GetValue() []byte {
 	return nil
 }
 
-// RefRewrite is the progress of a scan of a pact's registers for references to one record.
-type RefRewrite struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	From          string                 `protobuf:"bytes,1,opt,name=from" json:"from,omitempty"` // store key of the next register; empty at the start
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *RefRewrite) Reset() {
-	*x = RefRewrite{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *RefRewrite) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*RefRewrite) ProtoMessage() {}
-
-func (x *RefRewrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use RefRewrite.ProtoReflect.Descriptor instead.
-func (*RefRewrite) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
-}
-
-func (x *RefRewrite) GetFrom() string {
-	if x != nil {
-		return x.From
-	}
-	return ""
-}
-
 // FileSum describes the content of a local attachment that was read.
 type FileSum struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -2332,7 +2306,7 @@ type FileSum struct {
 
 func (x *FileSum) Reset() {
 	*x = FileSum{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2318,7 @@ func (x *FileSum) String() string {
 func (*FileSum) ProtoMessage() {}
 
 func (x *FileSum) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2331,7 @@ func (x *FileSum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileSum.ProtoReflect.Descriptor instead.
 func (*FileSum) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *FileSum) GetSha256() []byte {
@@ -2408,7 +2382,7 @@ type Recheck struct {
 
 func (x *Recheck) Reset() {
 	*x = Recheck{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2420,7 +2394,7 @@ func (x *Recheck) String() string {
 func (*Recheck) ProtoMessage() {}
 
 func (x *Recheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2433,7 +2407,7 @@ func (x *Recheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recheck.ProtoReflect.Descriptor instead.
 func (*Recheck) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Recheck) GetLastMillis() int64 {
@@ -2478,7 +2452,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2464,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2477,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Pause) GetSinceMillis() int64 {
@@ -2553,7 +2527,7 @@ type SyncLoop struct {
 
 func (x *SyncLoop) Reset() {
 	*x = SyncLoop{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2565,7 +2539,7 @@ func (x *SyncLoop) String() string {
 func (*SyncLoop) ProtoMessage() {}
 
 func (x *SyncLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2552,7 @@ func (x *SyncLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncLoop.ProtoReflect.Descriptor instead.
 func (*SyncLoop) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SyncLoop) GetCount() uint64 {
@@ -2620,7 +2594,7 @@ type HeadState struct {
 
 func (x *HeadState) Reset() {
 	*x = HeadState{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2632,7 +2606,7 @@ func (x *HeadState) String() string {
 func (*HeadState) ProtoMessage() {}
 
 func (x *HeadState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2645,7 +2619,7 @@ func (x *HeadState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HeadState.ProtoReflect.Descriptor instead.
 func (*HeadState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *HeadState) GetDelivered() []uint64 {
@@ -2728,7 +2702,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2740,7 +2714,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2753,7 +2727,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *PartnerHead) GetMatchedMillis() int64 {
@@ -2823,7 +2797,7 @@ type LostOp struct {
 
 func (x *LostOp) Reset() {
 	*x = LostOp{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2835,7 +2809,7 @@ func (x *LostOp) String() string {
 func (*LostOp) ProtoMessage() {}
 
 func (x *LostOp) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2848,7 +2822,7 @@ func (x *LostOp) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOp.ProtoReflect.Descriptor instead.
 func (*LostOp) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *LostOp) GetOp() *OpID {
@@ -2876,7 +2850,7 @@ type EarlyWrites struct {
 
 func (x *EarlyWrites) Reset() {
 	*x = EarlyWrites{}
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2888,7 +2862,7 @@ func (x *EarlyWrites) String() string {
 func (*EarlyWrites) ProtoMessage() {}
 
 func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_core_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_core_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2901,7 +2875,7 @@ func (x *EarlyWrites) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlyWrites.ProtoReflect.Descriptor instead.
 func (*EarlyWrites) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_core_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *EarlyWrites) GetSystems() []string {
@@ -2936,7 +2910,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\n" +
 	"superseded\x18\a \x01(\x04R\n" +
 	"superseded\x12#\n" +
-	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\x8f\x06\n" +
+	"\rlease_refused\x18\b \x01(\x04R\fleaseRefused\"\xfc\x06\n" +
 	"\vSystemState\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\fR\x06cursor\x12\x1b\n" +
 	"\tin_flight\x18\x02 \x01(\x03R\binFlight\x12#\n" +
@@ -2950,7 +2924,9 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\vother_agent\x18\n" +
 	" \x01(\tR\n" +
 	"otherAgent\x12!\n" +
-	"\fretry_millis\x18\x14 \x01(\x03R\vretryMillis\x12'\n" +
+	"\fretry_millis\x18\x14 \x01(\x03R\vretryMillis\x126\n" +
+	"\x06groups\x18\x16 \x03(\v2\x1e.entente.agent.v1.RefusalGroupR\x06groups\x123\n" +
+	"\arecheck\x18\x17 \x01(\v2\x19.entente.agent.v1.RecheckR\arecheck\x12'\n" +
 	"\x0ftakeover_millis\x18\x15 \x01(\x03R\x0etakeoverMillis\x12,\n" +
 	"\x12clock_ahead_millis\x18\f \x01(\x12R\x10clockAheadMillis\x121\n" +
 	"\x04past\x18\v \x01(\v2\x1d.entente.agent.v1.PastListingR\x04past\x12=\n" +
@@ -2975,7 +2951,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"generation\x18\x01 \x01(\x04R\n" +
 	"generation\x12;\n" +
 	"\bposition\x18\x02 \x01(\v2\x1f.entente.agent.v1.TablePositionR\bposition\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\fR\x05after\"\xed\x01\n" +
+	"\x05after\x18\x03 \x01(\fR\x05after\"\x85\x02\n" +
 	"\x0fExistingRecords\x12\x14\n" +
 	"\x05phase\x18\x01 \x01(\tR\x05phase\x12)\n" +
 	"\x10announced_millis\x18\x02 \x01(\x03R\x0fannouncedMillis\x12%\n" +
@@ -2983,11 +2959,12 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\x06parked\x18\x04 \x01(\bR\x06parked\x12\x1a\n" +
 	"\bfinished\x18\x05 \x01(\bR\bfinished\x12\x17\n" +
 	"\alink_by\x18\x06 \x03(\tR\x06linkBy\x12%\n" +
-	"\x0ewaiting_offset\x18\a \x01(\x04R\rwaitingOffset\"`\n" +
+	"\x0ewaiting_offset\x18\a \x01(\x04R\rwaitingOffset\x12\x16\n" +
+	"\x06listed\x18\b \x01(\x03R\x06listed\"`\n" +
 	"\vPastListing\x12!\n" +
 	"\fstart_millis\x18\x01 \x01(\x03R\vstartMillis\x12\x16\n" +
 	"\x06period\x18\x02 \x01(\rR\x06period\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"\xf9\x01\n" +
+	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"\x91\x02\n" +
 	"\tWorkState\x12\x1d\n" +
 	"\n" +
 	"due_millis\x18\x01 \x01(\x03R\tdueMillis\x12\x16\n" +
@@ -2999,12 +2976,32 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"in_backlog\x18\x06 \x01(\bR\tinBacklog\x12\x14\n" +
 	"\x05cause\x18\a \x01(\x04R\x05cause\x12\x18\n" +
 	"\amissing\x18\b \x01(\bR\amissing\x12\x1a\n" +
-	"\brevision\x18\t \x01(\tR\brevision\"(\n" +
+	"\brevision\x18\t \x01(\tR\brevision\x12\x16\n" +
+	"\x06reason\x18\n" +
+	" \x01(\tR\x06reason\"(\n" +
 	"\tTombstone\x12\x1b\n" +
-	"\tat_millis\x18\x01 \x01(\x03R\batMillis\"\xa6\x03\n" +
-	"\x04Hold\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12\x16\n" +
-	"\x06record\x18\x02 \x01(\fR\x06record\x12\x14\n" +
+	"\tat_millis\x18\x01 \x01(\x03R\batMillis\"U\n" +
+	"\x04Wait\x12!\n" +
+	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x16\n" +
+	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"\xd5\x01\n" +
+	"\x05Holds\x12*\n" +
+	"\x04open\x18\x01 \x03(\v2\x16.entente.agent.v1.HoldR\x04open\x128\n" +
+	"\tdecisions\x18\x02 \x03(\v2\x1a.entente.agent.v1.DecisionR\tdecisions\x12\x18\n" +
+	"\awatched\x18\x03 \x01(\bR\awatched\x12\x14\n" +
+	"\x05state\x18\x04 \x01(\tR\x05state\x126\n" +
+	"\x06search\x18\x05 \x01(\v2\x1e.entente.agent.v1.CreateSearchR\x06search\"\xfa\x01\n" +
+	"\bDecision\x12\x14\n" +
+	"\x05field\x18\x01 \x01(\tR\x05field\x12\x12\n" +
+	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x12\n" +
+	"\x04code\x18\x03 \x01(\tR\x04code\x120\n" +
+	"\aversion\x18\x04 \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\x12\x1b\n" +
+	"\tat_millis\x18\x05 \x01(\x03R\batMillis\x12!\n" +
+	"\fsince_millis\x18\x06 \x01(\x03R\vsinceMillis\x12\x16\n" +
+	"\x06choice\x18\a \x01(\tR\x06choice\x12\x0e\n" +
+	"\x02by\x18\b \x01(\tR\x02by\x12\x16\n" +
+	"\x06reason\x18\t \x01(\tR\x06reason\"\xf6\x02\n" +
+	"\x04Hold\x12\x14\n" +
 	"\x05field\x18\x03 \x01(\tR\x05field\x12\x10\n" +
 	"\x03key\x18\x04 \x01(\tR\x03key\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\tR\x06number\x12\x12\n" +
@@ -3028,36 +3025,22 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\falert_millis\x18\x05 \x01(\x03R\valertMillis\x12!\n" +
 	"\fretry_millis\x18\x06 \x01(\x03R\vretryMillis\x12\x18\n" +
 	"\aretries\x18\a \x01(\x04R\aretries\x12\x10\n" +
-	"\x03due\x18\b \x01(\bR\x03due\"\x97\x01\n" +
-	"\fRefusalGroup\x12!\n" +
+	"\x03due\x18\b \x01(\bR\x03due\"\xab\x01\n" +
+	"\fRefusalGroup\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\x12!\n" +
 	"\fprobe_millis\x18\x01 \x01(\x03R\vprobeMillis\x12#\n" +
 	"\rnewest_millis\x18\x02 \x01(\x03R\fnewestMillis\x12\x1a\n" +
 	"\breleases\x18\x03 \x01(\x04R\breleases\x12#\n" +
-	"\rhinted_millis\x18\x04 \x01(\x03R\fhintedMillis\"%\n" +
-	"\rRefusedRecord\x12\x14\n" +
-	"\x05state\x18\x01 \x01(\tR\x05state\"n\n" +
+	"\rhinted_millis\x18\x04 \x01(\x03R\fhintedMillis\"n\n" +
 	"\fCreateSearch\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\rR\x05stage\x12\x16\n" +
 	"\x06blamed\x18\x02 \x03(\tR\x06blamed\x12\x16\n" +
 	"\x06needed\x18\x03 \x03(\tR\x06needed\x12\x18\n" +
-	"\amessage\x18\x04 \x01(\tR\amessage\"\x9d\x01\n" +
-	"\vRetriedHold\x12\x12\n" +
-	"\x04code\x18\x01 \x01(\tR\x04code\x120\n" +
-	"\aversion\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\x12!\n" +
-	"\fsince_millis\x18\x03 \x01(\x03R\vsinceMillis\x12%\n" +
-	"\x0eretried_millis\x18\x04 \x01(\x03R\rretriedMillis\"R\n" +
+	"\amessage\x18\x04 \x01(\tR\amessage\"R\n" +
 	"\fOpenConflict\x12\x1f\n" +
 	"\vlosing_site\x18\x01 \x01(\tR\n" +
 	"losingSite\x12!\n" +
-	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\"\xab\x01\n" +
-	"\n" +
-	"Resolution\x12\x12\n" +
-	"\x04skip\x18\x01 \x01(\bR\x04skip\x12\x1b\n" +
-	"\tat_millis\x18\x02 \x01(\x03R\batMillis\x12\x0e\n" +
-	"\x02by\x18\x03 \x01(\tR\x02by\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x12\n" +
-	"\x04code\x18\x05 \x01(\tR\x04code\x120\n" +
-	"\aversion\x18\x06 \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\"\"\n" +
+	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\"\"\n" +
 	"\n" +
 	"AlertCount\x12\x14\n" +
 	"\x05holds\x18\x01 \x01(\x03R\x05holds\"\xa0\x01\n" +
@@ -3066,10 +3049,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\fsince_millis\x18\x02 \x01(\x03R\vsinceMillis\x12.\n" +
 	"\x13window_start_millis\x18\x03 \x01(\x03R\x11windowStartMillis\x12\x14\n" +
 	"\x05count\x18\x04 \x01(\x04R\x05count\x12\x14\n" +
-	"\x05limit\x18\x05 \x01(\x04R\x05limit\"Q\n" +
-	"\tBrakePass\x12\x12\n" +
-	"\x04kind\x18\x01 \x01(\tR\x04kind\x120\n" +
-	"\aversion\x18\x02 \x01(\v2\x16.entente.agent.v1.OpIDR\aversion\"\xcb\x05\n" +
+	"\x05limit\x18\x05 \x01(\x04R\x05limit\"\xcb\x05\n" +
 	"\x06Intent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x14\n" +
@@ -3131,10 +3111,7 @@ const file_entente_agent_v1_core_proto_rawDesc = "" +
 	"\bAncestor\x12&\n" +
 	"\x02op\x18\x01 \x01(\v2\x16.entente.agent.v1.OpIDR\x02op\x122\n" +
 	"\x06origin\x18\x02 \x01(\v2\x1a.entente.agent.v1.PositionR\x06origin\x12\x14\n" +
-	"\x05value\x18\x03 \x01(\fR\x05value\" \n" +
-	"\n" +
-	"RefRewrite\x12\x12\n" +
-	"\x04from\x18\x01 \x01(\tR\x04from\"\x99\x01\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"\x99\x01\n" +
 	"\aFileSum\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\fR\x06sha256\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
@@ -3197,7 +3174,7 @@ func file_entente_agent_v1_core_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_core_proto_rawDescData
 }
 
-var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_entente_agent_v1_core_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*Identity)(nil),        // 0: entente.agent.v1.Identity
 	(*SystemState)(nil),     // 1: entente.agent.v1.SystemState
@@ -3207,64 +3184,65 @@ var file_entente_agent_v1_core_proto_goTypes = []any{
 	(*PastListing)(nil),     // 5: entente.agent.v1.PastListing
 	(*WorkState)(nil),       // 6: entente.agent.v1.WorkState
 	(*Tombstone)(nil),       // 7: entente.agent.v1.Tombstone
-	(*Hold)(nil),            // 8: entente.agent.v1.Hold
-	(*Refusal)(nil),         // 9: entente.agent.v1.Refusal
-	(*RefusalGroup)(nil),    // 10: entente.agent.v1.RefusalGroup
-	(*RefusedRecord)(nil),   // 11: entente.agent.v1.RefusedRecord
-	(*CreateSearch)(nil),    // 12: entente.agent.v1.CreateSearch
-	(*RetriedHold)(nil),     // 13: entente.agent.v1.RetriedHold
-	(*OpenConflict)(nil),    // 14: entente.agent.v1.OpenConflict
-	(*Resolution)(nil),      // 15: entente.agent.v1.Resolution
+	(*Wait)(nil),            // 8: entente.agent.v1.Wait
+	(*Holds)(nil),           // 9: entente.agent.v1.Holds
+	(*Decision)(nil),        // 10: entente.agent.v1.Decision
+	(*Hold)(nil),            // 11: entente.agent.v1.Hold
+	(*Refusal)(nil),         // 12: entente.agent.v1.Refusal
+	(*RefusalGroup)(nil),    // 13: entente.agent.v1.RefusalGroup
+	(*CreateSearch)(nil),    // 14: entente.agent.v1.CreateSearch
+	(*OpenConflict)(nil),    // 15: entente.agent.v1.OpenConflict
 	(*AlertCount)(nil),      // 16: entente.agent.v1.AlertCount
 	(*Brake)(nil),           // 17: entente.agent.v1.Brake
-	(*BrakePass)(nil),       // 18: entente.agent.v1.BrakePass
-	(*Intent)(nil),          // 19: entente.agent.v1.Intent
-	(*IntentField)(nil),     // 20: entente.agent.v1.IntentField
-	(*EntryInput)(nil),      // 21: entente.agent.v1.EntryInput
-	(*BackfillTimes)(nil),   // 22: entente.agent.v1.BackfillTimes
-	(*Duplicate)(nil),       // 23: entente.agent.v1.Duplicate
-	(*DefendedEdit)(nil),    // 24: entente.agent.v1.DefendedEdit
-	(*Ancestor)(nil),        // 25: entente.agent.v1.Ancestor
-	(*RefRewrite)(nil),      // 26: entente.agent.v1.RefRewrite
-	(*FileSum)(nil),         // 27: entente.agent.v1.FileSum
-	(*Recheck)(nil),         // 28: entente.agent.v1.Recheck
-	(*Pause)(nil),           // 29: entente.agent.v1.Pause
-	(*SyncLoop)(nil),        // 30: entente.agent.v1.SyncLoop
-	(*HeadState)(nil),       // 31: entente.agent.v1.HeadState
-	(*PartnerHead)(nil),     // 32: entente.agent.v1.PartnerHead
-	(*LostOp)(nil),          // 33: entente.agent.v1.LostOp
-	(*EarlyWrites)(nil),     // 34: entente.agent.v1.EarlyWrites
-	(*Position)(nil),        // 35: entente.agent.v1.Position
-	(*OpID)(nil),            // 36: entente.agent.v1.OpID
-	(*Base)(nil),            // 37: entente.agent.v1.Base
+	(*Intent)(nil),          // 18: entente.agent.v1.Intent
+	(*IntentField)(nil),     // 19: entente.agent.v1.IntentField
+	(*EntryInput)(nil),      // 20: entente.agent.v1.EntryInput
+	(*BackfillTimes)(nil),   // 21: entente.agent.v1.BackfillTimes
+	(*Duplicate)(nil),       // 22: entente.agent.v1.Duplicate
+	(*DefendedEdit)(nil),    // 23: entente.agent.v1.DefendedEdit
+	(*Ancestor)(nil),        // 24: entente.agent.v1.Ancestor
+	(*FileSum)(nil),         // 25: entente.agent.v1.FileSum
+	(*Recheck)(nil),         // 26: entente.agent.v1.Recheck
+	(*Pause)(nil),           // 27: entente.agent.v1.Pause
+	(*SyncLoop)(nil),        // 28: entente.agent.v1.SyncLoop
+	(*HeadState)(nil),       // 29: entente.agent.v1.HeadState
+	(*PartnerHead)(nil),     // 30: entente.agent.v1.PartnerHead
+	(*LostOp)(nil),          // 31: entente.agent.v1.LostOp
+	(*EarlyWrites)(nil),     // 32: entente.agent.v1.EarlyWrites
+	(*Position)(nil),        // 33: entente.agent.v1.Position
+	(*OpID)(nil),            // 34: entente.agent.v1.OpID
+	(*Base)(nil),            // 35: entente.agent.v1.Base
 }
 var file_entente_agent_v1_core_proto_depIdxs = []int32{
-	5,  // 0: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
-	4,  // 1: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
-	35, // 2: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
-	2,  // 3: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
-	36, // 4: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
-	9,  // 5: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
-	36, // 6: entente.agent.v1.RetriedHold.version:type_name -> entente.agent.v1.OpID
-	36, // 7: entente.agent.v1.Resolution.version:type_name -> entente.agent.v1.OpID
-	36, // 8: entente.agent.v1.BrakePass.version:type_name -> entente.agent.v1.OpID
-	20, // 9: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
-	21, // 10: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
-	36, // 11: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
-	36, // 12: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
-	19, // 13: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
-	36, // 14: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
-	37, // 15: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
-	25, // 16: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
-	36, // 17: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
-	35, // 18: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
-	36, // 19: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
-	19, // 20: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
-	21, // [21:21] is the sub-list for method output_type
-	21, // [21:21] is the sub-list for method input_type
-	21, // [21:21] is the sub-list for extension type_name
-	21, // [21:21] is the sub-list for extension extendee
-	0,  // [0:21] is the sub-list for field type_name
+	13, // 0: entente.agent.v1.SystemState.groups:type_name -> entente.agent.v1.RefusalGroup
+	26, // 1: entente.agent.v1.SystemState.recheck:type_name -> entente.agent.v1.Recheck
+	5,  // 2: entente.agent.v1.SystemState.past:type_name -> entente.agent.v1.PastListing
+	4,  // 3: entente.agent.v1.SystemState.existing:type_name -> entente.agent.v1.ExistingRecords
+	33, // 4: entente.agent.v1.TablePosition.feed:type_name -> entente.agent.v1.Position
+	2,  // 5: entente.agent.v1.TableRecovery.position:type_name -> entente.agent.v1.TablePosition
+	11, // 6: entente.agent.v1.Holds.open:type_name -> entente.agent.v1.Hold
+	10, // 7: entente.agent.v1.Holds.decisions:type_name -> entente.agent.v1.Decision
+	14, // 8: entente.agent.v1.Holds.search:type_name -> entente.agent.v1.CreateSearch
+	34, // 9: entente.agent.v1.Decision.version:type_name -> entente.agent.v1.OpID
+	34, // 10: entente.agent.v1.Hold.version:type_name -> entente.agent.v1.OpID
+	12, // 11: entente.agent.v1.Hold.refusal:type_name -> entente.agent.v1.Refusal
+	19, // 12: entente.agent.v1.Intent.fields:type_name -> entente.agent.v1.IntentField
+	20, // 13: entente.agent.v1.Intent.entry:type_name -> entente.agent.v1.EntryInput
+	34, // 14: entente.agent.v1.Intent.entry_version:type_name -> entente.agent.v1.OpID
+	34, // 15: entente.agent.v1.IntentField.author:type_name -> entente.agent.v1.OpID
+	18, // 16: entente.agent.v1.Duplicate.create:type_name -> entente.agent.v1.Intent
+	34, // 17: entente.agent.v1.DefendedEdit.op:type_name -> entente.agent.v1.OpID
+	35, // 18: entente.agent.v1.DefendedEdit.restates:type_name -> entente.agent.v1.Base
+	24, // 19: entente.agent.v1.DefendedEdit.ancestors:type_name -> entente.agent.v1.Ancestor
+	34, // 20: entente.agent.v1.Ancestor.op:type_name -> entente.agent.v1.OpID
+	33, // 21: entente.agent.v1.Ancestor.origin:type_name -> entente.agent.v1.Position
+	34, // 22: entente.agent.v1.LostOp.op:type_name -> entente.agent.v1.OpID
+	18, // 23: entente.agent.v1.EarlyWrites.intents:type_name -> entente.agent.v1.Intent
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_entente_agent_v1_core_proto_init() }
@@ -3279,7 +3257,7 @@ func file_entente_agent_v1_core_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_core_proto_rawDesc), len(file_entente_agent_v1_core_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

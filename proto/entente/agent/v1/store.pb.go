@@ -798,60 +798,6 @@ func (x *DisclosureScan) GetSweeping() []string {
 	return nil
 }
 
-// KeyWait marks a register whose encryption key has not arrived.
-type KeyWait struct {
-	state       protoimpl.MessageState `protogen:"open.v1"`
-	SinceMillis int64                  `protobuf:"varint,1,opt,name=since_millis,json=sinceMillis" json:"since_millis,omitempty"`
-	// An inbox.WaitKind.
-	Kind          uint32 `protobuf:"varint,2,opt,name=kind" json:"kind,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *KeyWait) Reset() {
-	*x = KeyWait{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *KeyWait) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*KeyWait) ProtoMessage() {}
-
-func (x *KeyWait) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use KeyWait.ProtoReflect.Descriptor instead.
-func (*KeyWait) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *KeyWait) GetSinceMillis() int64 {
-	if x != nil {
-		return x.SinceMillis
-	}
-	return 0
-}
-
-func (x *KeyWait) GetKind() uint32 {
-	if x != nil {
-		return x.Kind
-	}
-	return 0
-}
-
 // KeyWaitCounts summarizes the KeyWait rows of a pact.
 type KeyWaitCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -866,7 +812,7 @@ type KeyWaitCounts struct {
 
 func (x *KeyWaitCounts) Reset() {
 	*x = KeyWaitCounts{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +824,7 @@ func (x *KeyWaitCounts) String() string {
 func (*KeyWaitCounts) ProtoMessage() {}
 
 func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +837,7 @@ func (x *KeyWaitCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyWaitCounts.ProtoReflect.Descriptor instead.
 func (*KeyWaitCounts) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *KeyWaitCounts) GetAll() int64 {
@@ -946,7 +892,7 @@ type OutboxState struct {
 
 func (x *OutboxState) Reset() {
 	*x = OutboxState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -958,7 +904,7 @@ func (x *OutboxState) String() string {
 func (*OutboxState) ProtoMessage() {}
 
 func (x *OutboxState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -971,7 +917,7 @@ func (x *OutboxState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxState.ProtoReflect.Descriptor instead.
 func (*OutboxState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *OutboxState) GetNext() uint64 {
@@ -1045,7 +991,7 @@ type OutboxPage struct {
 
 func (x *OutboxPage) Reset() {
 	*x = OutboxPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1057,7 +1003,7 @@ func (x *OutboxPage) String() string {
 func (*OutboxPage) ProtoMessage() {}
 
 func (x *OutboxPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1070,7 +1016,7 @@ func (x *OutboxPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage.ProtoReflect.Descriptor instead.
 func (*OutboxPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *OutboxPage) GetFirst() *OpID {
@@ -1134,7 +1080,7 @@ type ShadowFieldDetails struct {
 
 func (x *ShadowFieldDetails) Reset() {
 	*x = ShadowFieldDetails{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1092,7 @@ func (x *ShadowFieldDetails) String() string {
 func (*ShadowFieldDetails) ProtoMessage() {}
 
 func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1105,7 @@ func (x *ShadowFieldDetails) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShadowFieldDetails.ProtoReflect.Descriptor instead.
 func (*ShadowFieldDetails) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ShadowFieldDetails) GetEchoWritten() string {
@@ -1239,7 +1185,7 @@ type OverwrittenValue struct {
 
 func (x *OverwrittenValue) Reset() {
 	*x = OverwrittenValue{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1197,7 @@ func (x *OverwrittenValue) String() string {
 func (*OverwrittenValue) ProtoMessage() {}
 
 func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1210,7 @@ func (x *OverwrittenValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OverwrittenValue.ProtoReflect.Descriptor instead.
 func (*OverwrittenValue) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *OverwrittenValue) GetReason() string {
@@ -1315,7 +1261,7 @@ type Transition struct {
 
 func (x *Transition) Reset() {
 	*x = Transition{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1273,7 @@ func (x *Transition) String() string {
 func (*Transition) ProtoMessage() {}
 
 func (x *Transition) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1286,7 @@ func (x *Transition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transition.ProtoReflect.Descriptor instead.
 func (*Transition) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Transition) GetTarget() *OpID {
@@ -1377,7 +1323,7 @@ type Debounce struct {
 
 func (x *Debounce) Reset() {
 	*x = Debounce{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1335,7 @@ func (x *Debounce) String() string {
 func (*Debounce) ProtoMessage() {}
 
 func (x *Debounce) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1348,7 @@ func (x *Debounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Debounce.ProtoReflect.Descriptor instead.
 func (*Debounce) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Debounce) GetDigest() string {
@@ -1444,7 +1390,7 @@ type Link struct {
 
 func (x *Link) Reset() {
 	*x = Link{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1456,7 +1402,7 @@ func (x *Link) String() string {
 func (*Link) ProtoMessage() {}
 
 func (x *Link) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1469,7 +1415,7 @@ func (x *Link) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Link.ProtoReflect.Descriptor instead.
 func (*Link) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Link) GetRecord() []byte {
@@ -1500,7 +1446,7 @@ type LinkCount struct {
 
 func (x *LinkCount) Reset() {
 	*x = LinkCount{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1458,7 @@ func (x *LinkCount) String() string {
 func (*LinkCount) ProtoMessage() {}
 
 func (x *LinkCount) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1471,7 @@ func (x *LinkCount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkCount.ProtoReflect.Descriptor instead.
 func (*LinkCount) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *LinkCount) GetLinked() int64 {
@@ -1573,7 +1519,7 @@ type EntryLink struct {
 
 func (x *EntryLink) Reset() {
 	*x = EntryLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1531,7 @@ func (x *EntryLink) String() string {
 func (*EntryLink) ProtoMessage() {}
 
 func (x *EntryLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1544,7 @@ func (x *EntryLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EntryLink.ProtoReflect.Descriptor instead.
 func (*EntryLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EntryLink) GetChild() []byte {
@@ -1667,7 +1613,7 @@ type ChildLink struct {
 
 func (x *ChildLink) Reset() {
 	*x = ChildLink{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1679,7 +1625,7 @@ func (x *ChildLink) String() string {
 func (*ChildLink) ProtoMessage() {}
 
 func (x *ChildLink) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1692,7 +1638,7 @@ func (x *ChildLink) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChildLink.ProtoReflect.Descriptor instead.
 func (*ChildLink) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ChildLink) GetEntryPath() string {
@@ -1712,7 +1658,7 @@ type LeftoverEntries struct {
 
 func (x *LeftoverEntries) Reset() {
 	*x = LeftoverEntries{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1670,7 @@ func (x *LeftoverEntries) String() string {
 func (*LeftoverEntries) ProtoMessage() {}
 
 func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1683,7 @@ func (x *LeftoverEntries) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeftoverEntries.ProtoReflect.Descriptor instead.
 func (*LeftoverEntries) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *LeftoverEntries) GetKey() string {
@@ -1757,7 +1703,7 @@ type UnlinkedRecord struct {
 
 func (x *UnlinkedRecord) Reset() {
 	*x = UnlinkedRecord{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1769,7 +1715,7 @@ func (x *UnlinkedRecord) String() string {
 func (*UnlinkedRecord) ProtoMessage() {}
 
 func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1782,7 +1728,7 @@ func (x *UnlinkedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnlinkedRecord.ProtoReflect.Descriptor instead.
 func (*UnlinkedRecord) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *UnlinkedRecord) GetOutOfScope() bool {
@@ -1804,7 +1750,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1816,7 +1762,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1829,7 +1775,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JournalPage) GetAtMillis() int64 {
@@ -1867,7 +1813,7 @@ type JournalLines struct {
 
 func (x *JournalLines) Reset() {
 	*x = JournalLines{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1825,7 @@ func (x *JournalLines) String() string {
 func (*JournalLines) ProtoMessage() {}
 
 func (x *JournalLines) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1838,7 @@ func (x *JournalLines) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalLines.ProtoReflect.Descriptor instead.
 func (*JournalLines) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JournalLines) GetTemplates() []*JournalTemplate {
@@ -1920,7 +1866,7 @@ type JournalIndex struct {
 
 func (x *JournalIndex) Reset() {
 	*x = JournalIndex{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1932,7 +1878,7 @@ func (x *JournalIndex) String() string {
 func (*JournalIndex) ProtoMessage() {}
 
 func (x *JournalIndex) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1945,7 +1891,7 @@ func (x *JournalIndex) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalIndex.ProtoReflect.Descriptor instead.
 func (*JournalIndex) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JournalIndex) GetHashes() []uint32 {
@@ -1973,7 +1919,7 @@ type JournalPart struct {
 
 func (x *JournalPart) Reset() {
 	*x = JournalPart{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +1931,7 @@ func (x *JournalPart) String() string {
 func (*JournalPart) ProtoMessage() {}
 
 func (x *JournalPart) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +1944,7 @@ func (x *JournalPart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPart.ProtoReflect.Descriptor instead.
 func (*JournalPart) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalPart) GetBytes() int64 {
@@ -2028,7 +1974,7 @@ type JournalState struct {
 
 func (x *JournalState) Reset() {
 	*x = JournalState{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2040,7 +1986,7 @@ func (x *JournalState) String() string {
 func (*JournalState) ProtoMessage() {}
 
 func (x *JournalState) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2053,7 +1999,7 @@ func (x *JournalState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalState.ProtoReflect.Descriptor instead.
 func (*JournalState) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *JournalState) GetBytes() int64 {
@@ -2103,7 +2049,7 @@ type JournalTemplate struct {
 
 func (x *JournalTemplate) Reset() {
 	*x = JournalTemplate{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2115,7 +2061,7 @@ func (x *JournalTemplate) String() string {
 func (*JournalTemplate) ProtoMessage() {}
 
 func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2128,7 +2074,7 @@ func (x *JournalTemplate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalTemplate.ProtoReflect.Descriptor instead.
 func (*JournalTemplate) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *JournalTemplate) GetKind() string {
@@ -2218,7 +2164,7 @@ type BindingVersion struct {
 
 func (x *BindingVersion) Reset() {
 	*x = BindingVersion{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2230,7 +2176,7 @@ func (x *BindingVersion) String() string {
 func (*BindingVersion) ProtoMessage() {}
 
 func (x *BindingVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2243,7 +2189,7 @@ func (x *BindingVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BindingVersion.ProtoReflect.Descriptor instead.
 func (*BindingVersion) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BindingVersion) GetNumber() uint64 {
@@ -2315,7 +2261,7 @@ type ActiveBinding struct {
 
 func (x *ActiveBinding) Reset() {
 	*x = ActiveBinding{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2327,7 +2273,7 @@ func (x *ActiveBinding) String() string {
 func (*ActiveBinding) ProtoMessage() {}
 
 func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2340,7 +2286,7 @@ func (x *ActiveBinding) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActiveBinding.ProtoReflect.Descriptor instead.
 func (*ActiveBinding) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ActiveBinding) GetNumber() uint64 {
@@ -2367,7 +2313,7 @@ type PactOrigin struct {
 
 func (x *PactOrigin) Reset() {
 	*x = PactOrigin{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2325,7 @@ func (x *PactOrigin) String() string {
 func (*PactOrigin) ProtoMessage() {}
 
 func (x *PactOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2338,7 @@ func (x *PactOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactOrigin.ProtoReflect.Descriptor instead.
 func (*PactOrigin) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PactOrigin) GetId() []byte {
@@ -2413,7 +2359,7 @@ type BoundSystem struct {
 
 func (x *BoundSystem) Reset() {
 	*x = BoundSystem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2425,7 +2371,7 @@ func (x *BoundSystem) String() string {
 func (*BoundSystem) ProtoMessage() {}
 
 func (x *BoundSystem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2438,7 +2384,7 @@ func (x *BoundSystem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BoundSystem.ProtoReflect.Descriptor instead.
 func (*BoundSystem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BoundSystem) GetPact() string {
@@ -2471,7 +2417,7 @@ type Undo struct {
 
 func (x *Undo) Reset() {
 	*x = Undo{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2483,7 +2429,7 @@ func (x *Undo) String() string {
 func (*Undo) ProtoMessage() {}
 
 func (x *Undo) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2496,7 +2442,7 @@ func (x *Undo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Undo.ProtoReflect.Descriptor instead.
 func (*Undo) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Undo) GetNumber() uint64 {
@@ -2561,7 +2507,7 @@ type UndoItem struct {
 
 func (x *UndoItem) Reset() {
 	*x = UndoItem{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2573,7 +2519,7 @@ func (x *UndoItem) String() string {
 func (*UndoItem) ProtoMessage() {}
 
 func (x *UndoItem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2586,7 +2532,7 @@ func (x *UndoItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndoItem.ProtoReflect.Descriptor instead.
 func (*UndoItem) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{36}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *UndoItem) GetRecord() []byte {
@@ -2628,7 +2574,7 @@ type Usage_Site struct {
 
 func (x *Usage_Site) Reset() {
 	*x = Usage_Site{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2586,7 @@ func (x *Usage_Site) String() string {
 func (*Usage_Site) ProtoMessage() {}
 
 func (x *Usage_Site) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2689,7 +2635,7 @@ type OutboxPage_Exception struct {
 
 func (x *OutboxPage_Exception) Reset() {
 	*x = OutboxPage_Exception{}
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2701,7 +2647,7 @@ func (x *OutboxPage_Exception) String() string {
 func (*OutboxPage_Exception) ProtoMessage() {}
 
 func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_agent_v1_store_proto_msgTypes[38]
+	mi := &file_entente_agent_v1_store_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2714,7 +2660,7 @@ func (x *OutboxPage_Exception) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutboxPage_Exception.ProtoReflect.Descriptor instead.
 func (*OutboxPage_Exception) Descriptor() ([]byte, []int) {
-	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{14, 0}
+	return file_entente_agent_v1_store_proto_rawDescGZIP(), []int{13, 0}
 }
 
 func (x *OutboxPage_Exception) GetIndex() uint32 {
@@ -2809,10 +2755,7 @@ const file_entente_agent_v1_store_proto_rawDesc = "" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\fR\x04next\x12\x12\n" +
 	"\x04done\x18\x03 \x01(\bR\x04done\x12\x1a\n" +
-	"\bsweeping\x18\x04 \x03(\tR\bsweeping\"@\n" +
-	"\aKeyWait\x12!\n" +
-	"\fsince_millis\x18\x01 \x01(\x03R\vsinceMillis\x12\x12\n" +
-	"\x04kind\x18\x02 \x01(\rR\x04kind\"\xa1\x01\n" +
+	"\bsweeping\x18\x04 \x03(\tR\bsweeping\"\xa1\x01\n" +
 	"\rKeyWaitCounts\x12\x10\n" +
 	"\x03all\x18\x01 \x01(\x03R\x03all\x12\x19\n" +
 	"\bcatch_up\x18\x02 \x01(\x03R\acatchUp\x12!\n" +
@@ -2970,7 +2913,7 @@ func file_entente_agent_v1_store_proto_rawDescGZIP() []byte {
 	return file_entente_agent_v1_store_proto_rawDescData
 }
 
-var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_entente_agent_v1_store_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*Feed)(nil),                 // 0: entente.agent.v1.Feed
 	(*Buckets)(nil),              // 1: entente.agent.v1.Buckets
@@ -2983,65 +2926,64 @@ var file_entente_agent_v1_store_proto_goTypes = []any{
 	(*KeyFields)(nil),            // 8: entente.agent.v1.KeyFields
 	(*HiddenScopes)(nil),         // 9: entente.agent.v1.HiddenScopes
 	(*DisclosureScan)(nil),       // 10: entente.agent.v1.DisclosureScan
-	(*KeyWait)(nil),              // 11: entente.agent.v1.KeyWait
-	(*KeyWaitCounts)(nil),        // 12: entente.agent.v1.KeyWaitCounts
-	(*OutboxState)(nil),          // 13: entente.agent.v1.OutboxState
-	(*OutboxPage)(nil),           // 14: entente.agent.v1.OutboxPage
-	(*ShadowFieldDetails)(nil),   // 15: entente.agent.v1.ShadowFieldDetails
-	(*OverwrittenValue)(nil),     // 16: entente.agent.v1.OverwrittenValue
-	(*Transition)(nil),           // 17: entente.agent.v1.Transition
-	(*Debounce)(nil),             // 18: entente.agent.v1.Debounce
-	(*Link)(nil),                 // 19: entente.agent.v1.Link
-	(*LinkCount)(nil),            // 20: entente.agent.v1.LinkCount
-	(*EntryLink)(nil),            // 21: entente.agent.v1.EntryLink
-	(*ChildLink)(nil),            // 22: entente.agent.v1.ChildLink
-	(*LeftoverEntries)(nil),      // 23: entente.agent.v1.LeftoverEntries
-	(*UnlinkedRecord)(nil),       // 24: entente.agent.v1.UnlinkedRecord
-	(*JournalPage)(nil),          // 25: entente.agent.v1.JournalPage
-	(*JournalLines)(nil),         // 26: entente.agent.v1.JournalLines
-	(*JournalIndex)(nil),         // 27: entente.agent.v1.JournalIndex
-	(*JournalPart)(nil),          // 28: entente.agent.v1.JournalPart
-	(*JournalState)(nil),         // 29: entente.agent.v1.JournalState
-	(*JournalTemplate)(nil),      // 30: entente.agent.v1.JournalTemplate
-	(*BindingVersion)(nil),       // 31: entente.agent.v1.BindingVersion
-	(*ActiveBinding)(nil),        // 32: entente.agent.v1.ActiveBinding
-	(*PactOrigin)(nil),           // 33: entente.agent.v1.PactOrigin
-	(*BoundSystem)(nil),          // 34: entente.agent.v1.BoundSystem
-	(*Undo)(nil),                 // 35: entente.agent.v1.Undo
-	(*UndoItem)(nil),             // 36: entente.agent.v1.UndoItem
-	(*Usage_Site)(nil),           // 37: entente.agent.v1.Usage.Site
-	(*OutboxPage_Exception)(nil), // 38: entente.agent.v1.OutboxPage.Exception
-	(*Position)(nil),             // 39: entente.agent.v1.Position
-	(*OpID)(nil),                 // 40: entente.agent.v1.OpID
-	(*LocalValue)(nil),           // 41: entente.agent.v1.LocalValue
-	(*Base)(nil),                 // 42: entente.agent.v1.Base
+	(*KeyWaitCounts)(nil),        // 11: entente.agent.v1.KeyWaitCounts
+	(*OutboxState)(nil),          // 12: entente.agent.v1.OutboxState
+	(*OutboxPage)(nil),           // 13: entente.agent.v1.OutboxPage
+	(*ShadowFieldDetails)(nil),   // 14: entente.agent.v1.ShadowFieldDetails
+	(*OverwrittenValue)(nil),     // 15: entente.agent.v1.OverwrittenValue
+	(*Transition)(nil),           // 16: entente.agent.v1.Transition
+	(*Debounce)(nil),             // 17: entente.agent.v1.Debounce
+	(*Link)(nil),                 // 18: entente.agent.v1.Link
+	(*LinkCount)(nil),            // 19: entente.agent.v1.LinkCount
+	(*EntryLink)(nil),            // 20: entente.agent.v1.EntryLink
+	(*ChildLink)(nil),            // 21: entente.agent.v1.ChildLink
+	(*LeftoverEntries)(nil),      // 22: entente.agent.v1.LeftoverEntries
+	(*UnlinkedRecord)(nil),       // 23: entente.agent.v1.UnlinkedRecord
+	(*JournalPage)(nil),          // 24: entente.agent.v1.JournalPage
+	(*JournalLines)(nil),         // 25: entente.agent.v1.JournalLines
+	(*JournalIndex)(nil),         // 26: entente.agent.v1.JournalIndex
+	(*JournalPart)(nil),          // 27: entente.agent.v1.JournalPart
+	(*JournalState)(nil),         // 28: entente.agent.v1.JournalState
+	(*JournalTemplate)(nil),      // 29: entente.agent.v1.JournalTemplate
+	(*BindingVersion)(nil),       // 30: entente.agent.v1.BindingVersion
+	(*ActiveBinding)(nil),        // 31: entente.agent.v1.ActiveBinding
+	(*PactOrigin)(nil),           // 32: entente.agent.v1.PactOrigin
+	(*BoundSystem)(nil),          // 33: entente.agent.v1.BoundSystem
+	(*Undo)(nil),                 // 34: entente.agent.v1.Undo
+	(*UndoItem)(nil),             // 35: entente.agent.v1.UndoItem
+	(*Usage_Site)(nil),           // 36: entente.agent.v1.Usage.Site
+	(*OutboxPage_Exception)(nil), // 37: entente.agent.v1.OutboxPage.Exception
+	(*Position)(nil),             // 38: entente.agent.v1.Position
+	(*OpID)(nil),                 // 39: entente.agent.v1.OpID
+	(*LocalValue)(nil),           // 40: entente.agent.v1.LocalValue
+	(*Base)(nil),                 // 41: entente.agent.v1.Base
 }
 var file_entente_agent_v1_store_proto_depIdxs = []int32{
 	4,  // 0: entente.agent.v1.Feed.lineage:type_name -> entente.agent.v1.Fork
-	39, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
+	38, // 1: entente.agent.v1.Feed.past_epochs:type_name -> entente.agent.v1.Position
 	5,  // 2: entente.agent.v1.Feed.reseed:type_name -> entente.agent.v1.Reseed
 	2,  // 3: entente.agent.v1.Buckets.buckets:type_name -> entente.agent.v1.Bucket
-	37, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
+	36, // 4: entente.agent.v1.Usage.sites:type_name -> entente.agent.v1.Usage.Site
 	4,  // 5: entente.agent.v1.Reseed.prev_lineage:type_name -> entente.agent.v1.Fork
 	1,  // 6: entente.agent.v1.Echo.buckets:type_name -> entente.agent.v1.Buckets
 	3,  // 7: entente.agent.v1.Echo.usage:type_name -> entente.agent.v1.Usage
-	39, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
-	40, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
-	40, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
-	40, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
-	38, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
-	17, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
-	18, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
-	41, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
-	40, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
-	30, // 17: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
-	40, // 18: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
-	40, // 19: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
-	36, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
-	40, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
-	40, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
-	40, // 23: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
-	42, // 24: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
+	38, // 8: entente.agent.v1.Echo.origin:type_name -> entente.agent.v1.Position
+	39, // 9: entente.agent.v1.OutboxState.newest:type_name -> entente.agent.v1.OpID
+	39, // 10: entente.agent.v1.OutboxState.last:type_name -> entente.agent.v1.OpID
+	39, // 11: entente.agent.v1.OutboxPage.first:type_name -> entente.agent.v1.OpID
+	37, // 12: entente.agent.v1.OutboxPage.exceptions:type_name -> entente.agent.v1.OutboxPage.Exception
+	16, // 13: entente.agent.v1.ShadowFieldDetails.transition:type_name -> entente.agent.v1.Transition
+	17, // 14: entente.agent.v1.ShadowFieldDetails.debounce:type_name -> entente.agent.v1.Debounce
+	40, // 15: entente.agent.v1.OverwrittenValue.locals:type_name -> entente.agent.v1.LocalValue
+	39, // 16: entente.agent.v1.Transition.target:type_name -> entente.agent.v1.OpID
+	29, // 17: entente.agent.v1.JournalLines.templates:type_name -> entente.agent.v1.JournalTemplate
+	39, // 18: entente.agent.v1.JournalTemplate.op:type_name -> entente.agent.v1.OpID
+	39, // 19: entente.agent.v1.JournalTemplate.base:type_name -> entente.agent.v1.OpID
+	35, // 20: entente.agent.v1.Undo.items:type_name -> entente.agent.v1.UndoItem
+	39, // 21: entente.agent.v1.UndoItem.reverted:type_name -> entente.agent.v1.OpID
+	39, // 22: entente.agent.v1.UndoItem.op:type_name -> entente.agent.v1.OpID
+	39, // 23: entente.agent.v1.OutboxPage.Exception.after:type_name -> entente.agent.v1.OpID
+	41, // 24: entente.agent.v1.OutboxPage.Exception.rebase:type_name -> entente.agent.v1.Base
 	25, // [25:25] is the sub-list for method output_type
 	25, // [25:25] is the sub-list for method input_type
 	25, // [25:25] is the sub-list for extension type_name
@@ -3061,7 +3003,7 @@ func file_entente_agent_v1_store_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_agent_v1_store_proto_rawDesc), len(file_entente_agent_v1_store_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1,6 +1,4 @@
-package waits
-
-import "github.com/entente-sync/entente/agent/core/plan"
+package model
 
 // Codes of the holds of whole records.
 const (
@@ -41,23 +39,24 @@ const (
 	CodeMissingElsewhere = "record.missing_elsewhere" // another system no longer returns it
 )
 
-// Codes of the holds of fields. Package plan describes those that it opens.
+// Codes of the holds of fields.
 const (
-	CodeConflictAsk      = plan.CodeConflictAsk
-	CodeConflictMerge    = plan.CodeConflictMerge
-	CodeCounterAmbiguous = plan.CodeCounterAmbiguous
-	CodeCounterNegative  = plan.CodeCounterNegative
-	CodeDeferred         = plan.CodeDeferred
-	CodePersonUnknown    = plan.CodePersonUnknown
-	CodeInvalid          = plan.CodeInvalid
-	CodeFailed           = "system.failed" // the system keeps failing on the value, the entry or the create
-	CodeOverridden       = plan.CodeOverridden
-	CodeStuck            = plan.CodeStuck
-	CodeSetOversize      = plan.CodeSetOversize
-	CodeRefUnresolved    = plan.CodeRefUnresolved
-	CodeRefOverwritten   = plan.CodeRefOverwritten
-	codeUnmapped         = "value.unmapped"    // the binding has no mapping for the value
-	CodeTooComplex       = "value.too_complex" // the text exceeds the limits of conversion
+	CodeConflictAsk      = "conflict.ask"       // an operator must choose between concurrent edits
+	CodeConflictMerge    = "conflict.merge"     // concurrent edits of a text cannot be merged
+	CodeCounterAmbiguous = "counter.ambiguous"  // the deltas are unknown; a release makes the local number the baseline
+	CodeCounterNegative  = "counter.negative"   // a non-negative counter is below zero; blocks nothing
+	CodeDeferred         = "create.deferred"    // quiet: left out of a rejected create, and written afterwards
+	CodePersonUnknown    = "person.unknown"     // quiet: the system refused a person; closes as soon as the binding's policy is applied
+	CodeInvalid          = "system.invalid"     // the system rejected the value
+	CodeOverridden       = "value.overridden"   // the system does not keep the written value
+	CodeStuck            = "value.stuck"        // the system accepted a transition and then reverted it
+	CodeSetOversize      = "set.oversize"       // the set exceeds its size limit
+	CodeRefUnresolved    = "ref.unresolved"     // the target is not shared, or has no local record
+	CodeRefOverwritten   = "ref.overwritten"    // the agent overwrote an unresolved local reference; blocks nothing
+	CodeUnrecognized     = "write.unrecognized" // a change that is either a late write or a user's
+	CodeFailed           = "system.failed"      // the system keeps failing on the value, the entry or the create
+	codeUnmapped         = "value.unmapped"     // the binding has no mapping for the value
+	CodeTooComplex       = "value.too_complex"  // the text exceeds the limits of conversion
 )
 
 // Codes of the holds of child entries.
@@ -76,6 +75,9 @@ const (
 
 // Codes of the holds that late writes cause.
 const (
-	CodeDuplicate    = "write.duplicate" // a duplicate that the agent caused and cannot delete
-	CodeUnrecognized = plan.CodeUnrecognized
+	CodeDuplicate = "write.duplicate" // a duplicate that the agent caused and cannot delete
 )
+
+// CodeKeyMissing is the code of a value whose encryption key has not arrived. A received value is not held for that,
+// because it is processed again when its key arrives.
+const CodeKeyMissing = "key.missing"

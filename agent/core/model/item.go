@@ -1,10 +1,8 @@
-package waits
+package model
 
 import (
 	"fmt"
-	"strings"
 
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -19,14 +17,14 @@ type Item struct {
 
 // Values of Item.Kind.
 const (
-	itemKey       = 'K'
+	ItemKey       = 'K'
 	ItemRecord    = 'R'
 	ItemReadFile  = 'T'
 	itemFetchFile = 'C'
 )
 
 // KeyItem returns the item that reads and syncs a local record.
-func KeyItem(key connectors.Key) Item { return Item{Kind: itemKey, Name: string(key)} }
+func KeyItem(key connectors.Key) Item { return Item{Kind: ItemKey, Name: string(key)} }
 
 // RecordItem returns the item that links or creates a shared record.
 func RecordItem(id crdt.RecordID) Item { return Item{Kind: ItemRecord, Name: string(id[:])} }
@@ -48,22 +46,11 @@ func ParseItem(s string) (Item, error) {
 	const idBytes = len(crdt.RecordID{})
 	if s != "" {
 		switch it := (Item{Kind: s[0], Name: s[1:]}); {
-		case it.Kind == itemKey, it.Kind == ItemReadFile,
+		case it.Kind == ItemKey, it.Kind == ItemReadFile,
 			it.Kind == ItemRecord && len(it.Name) == idBytes,
 			it.Kind == itemFetchFile && len(it.Name) == 2*idBytes:
 			return it, nil
 		}
 	}
 	return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
-}
-
-// TransferQueue returns the name of a system's queue of transfers. It is stored like the work queue
-// of a separate system, and has its own concurrency limit.
-func TransferQueue(system string) string { return system + transferSuffix }
-
-const transferSuffix = "\x00files"
-
-// requestScheduling requests it for the system that owns a work queue or a queue of transfers.
-func requestScheduling(t *txn.Txn, queue string) {
-	t.RequestScheduling(strings.TrimSuffix(queue, transferSuffix))
 }

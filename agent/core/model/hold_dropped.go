@@ -1,4 +1,4 @@
-package waits
+package model
 
 import (
 	"bytes"
@@ -28,4 +28,6 @@ func DropReportID(name crdt.Pact, site crdt.Site, code string) (id crdt.RecordID
 }
 
 // IsDropReport reports whether h reports dropped ops, rather than holding a record.
-func (h *Hold) IsDropReport() bool { return bytes.HasPrefix(h.Record[:], []byte(dropReportPrefix)) }
+func (h *Hold) IsDropReport() bool {
+	return bytes.HasPrefix(h.Record[:], []byte(dropReportPrefix))
+}

@@ -1,0 +1,116 @@
+package waits
+
+import (
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/agent/store/wait"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// maxForgotten limits the decisions of a system that one ForgetRetries deletes.
+const maxForgotten = 256
+
+// DecisionOn returns the last decision on the field of h, or zero. It may be about an earlier hold.
+func DecisionOn(tx store.Tx, h *model.Hold) (model.Decision, error) {
+	s, err := LoadHolds(tx, h.System, h.Record)
+	return s.Decision(h.Field), err
+}
+
+// IsSkipped reports whether an operator discarded the held change.
+func IsSkipped(tx store.Tx, h *model.Hold) (bool, error) {
+	d, err := DecisionOn(tx, h)
+	return d.Skips(h), err
+}
+
+// ExplainHold returns the result of [model.Hold.Explain].
+func ExplainHold(tx store.Tx, d verified.Difference, h *model.Hold) (verified.Difference, error) {
+	decision, err := DecisionOn(tx, h)
+	return h.Explain(d, decision), err
+}
+
+// Decide stores a decision on a field of a record, whose hold need not be open. The kind model.Undecided deletes the last one.
+func Decide(t *txn.Txn, system string, record crdt.RecordID, d model.Decision) error {
+	return changeHolds(t, system, record, d.Field, func(s model.Holds) model.Holds { return s.WithDecision(d) })
+}
+
+// CloseForRetry closes h so that its change is tried again; see [model.Hold.Release].
+func CloseForRetry(t *txn.Txn, h *model.Hold) error {
+	if err := CloseHold(t, h.System, h.Record, h.Field); err != nil {
+		return err
+	}
+	return Decide(t, h.System, h.Record, h.Release(t.Now))
+}
+
+// ForgetRetries deletes the decisions of a system that have no more effect.
+func ForgetRetries(t *txn.Txn, system string) error {
+	until := wait.Until{Owner: system, Event: wait.Forgotten}
+	first, err := until.First(t.Tx, maxForgotten)
+	for i := 0; err == nil && i < len(first) && int64(first[i].Order) < t.Now; i++ {
+		record, f := parseSubject(first[i].Subject)
+		if err = until.At(first[i].Order, first[i].Subject).Delete(t.Tx); err == nil { // an erasure may have removed the decision
+			err = Decide(t, system, record, model.Decision{Field: f})
+		}
+	}
+	return err
+}
+
+// SetSearch stores the progress of a refused create, or deletes it if search is nil.
+func SetSearch(t *txn.Txn, system string, record crdt.RecordID, search *agentv1.CreateSearch) error {
+	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Search == nil && search == nil {
+		return err
+	}
+	return changeHolds(t, system, record, "", func(s model.Holds) model.Holds { s.Search = search; return s })
+}
+
+// TEMP
+func UsePass(t *txn.Txn, kind model.BrakeKind, h *model.Hold) (bool, error) {
+	if d, err := DecisionOn(t.Tx, h); err != nil || !d.Approves(h) {
+		return false, err
+	}
+	if !h.Outgoing {
+		return true, nil
+	}
+	return true, DropPass(t, h.System, h.Record, h.Field)
+}
+
+// DropPass deletes the approval of a change that has been applied.
+func DropPass(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
+	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Decision(field).Kind != model.Approved {
+		return err
+	}
+	return Decide(t, system, record, model.Decision{Field: field})
+}
+
+// TEMP
+const PassKindLink = ""
+
+// TEMP
+func HoldUnrecognized(t *txn.Txn, h model.Hold, suspect bool) (held bool, err error) {
+	h.Code, h.Outgoing = model.CodeUnrecognized, true
+	old, _, err := LoadHold(t, h.System, h.Record, h.Field)
+	if err != nil || !suspect && old.Code != model.CodeUnrecognized {
+		return false, err
+	}
+	if released, err := UsePass(t, PassKindLink, &h); err != nil || released {
+		return false, err
+	}
+	return true, OpenHold(t, h)
+}
+
+// limitationID is the pseudo-record whose decisions are those of [AcceptLimitation].
+var limitationID = crdt.RecordID([]byte("limitations-----"))
+
+// AcceptLimitation stores that an operator accepts that a system cannot store or return a field or collection of the
+// pact. The field "" stands for a system that cannot be read at all.
+func AcceptLimitation(t *txn.Txn, system string, f crdt.Field, by string) error {
+	return Decide(t, system, limitationID, model.Decision{Field: f, Kind: model.Acknowledged, AtMillis: t.Now, By: by})
+}
+
+// IsLimitationAccepted reports whether [AcceptLimitation] was called for a field.
+func IsLimitationAccepted(tx store.Tx, system string, f crdt.Field) (bool, error) {
+	s, err := LoadHolds(tx, system, limitationID)
+	return s.Decision(f).Kind == model.Acknowledged, err
+}
