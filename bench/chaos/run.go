@@ -13,7 +13,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/bench/chaos/disk"
 	"github.com/entente-sync/entente/bench/chaos/ledger"
 	"github.com/entente-sync/entente/bench/chaos/load"
@@ -312,7 +311,7 @@ func (r *run) pendingWork(ctx context.Context) string {
 		acked[p.Pact()] = max(acked[p.Pact()], p.Newest())
 	}
 	for pact, all := range r.subscribers {
-		cursor := waits.Cursor(&all[0])
+		cursor := all[0].Cursor()
 		for _, s := range all {
 			if at := s.Cursor(); at != cursor || at < acked[pact] {
 				return fmt.Sprintf("%s: subscriber %s is at %d, another at %d, acked is %d", pact, s.name, at, cursor, acked[pact])
