@@ -238,7 +238,7 @@ func sqLite(s *site) *system {
 	s.t.Cleanup(func() { must(s.t, db.Close()) })
 	_, err = db.ExecContext(s.t.Context(), "CREATE TABLE items (id INTEGER PRIMARY KEY AUTOINCREMENT, title TEXT)")
 	must(s.t, err)
-	sys := table(s, db, fmt.Sprintf("(SELECT max(coalesce(max(id), 0), %d) + 1 FROM items)", firstID(s)), "SELECT seq FROM sqlite_sequence WHERE name = 'items'")
+	sys := table(s, db, fmt.Sprintf("(SELECT max(coalesce(max(id), 0), coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'items'), 0), %d) + 1 FROM items)", firstID(s)), "SELECT seq FROM sqlite_sequence WHERE name = 'items'")
 	sys.connector, sys.file = "sqlite", file
 	return sys
 }
