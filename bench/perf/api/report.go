@@ -69,12 +69,12 @@ func (r result) edits(kind string) []usage {
 	return slices.DeleteFunc(slices.Concat(r.Polling, r.Webhooks), func(u usage) bool { return u.Name != kind })
 }
 
-// worstEdit returns the calls for one kind of edit from one connector to another. Each
+// worstEdit returns the median calls for one kind of edit from one connector to another. Each
 // side may poll or use webhooks.
 func worstEdit(source, target result, kind string) (calls float64) {
 	for _, s := range source.edits(kind) {
 		for _, t := range target.edits(kind) {
-			calls = max(calls, s.Source+t.Target)
+			calls = max(calls, float64(s.sourceMedian+t.targetMedian))
 		}
 	}
 	return calls
@@ -125,7 +125,7 @@ func (r summary) writeTables(out io.Writer) error {
 			if j < 0 {
 				return ""
 			}
-			return fmt.Sprintf("%.1f + %.1f", usages[j].Source, usages[j].Target)
+			return fmt.Sprintf("%d + %d", usages[j].sourceMedian, usages[j].targetMedian)
 		}
 		row("calls per "+kind.name+" edit, polling", "", func(r result) string { return cell(r.Polling) })
 		row("calls per "+kind.name+" edit, webhooks", "", func(r result) string { return cell(r.Webhooks) })
@@ -152,7 +152,7 @@ func (r summary) writeTables(out io.Writer) error {
 		}
 		return fmt.Sprintf("%.0f / %.0f ms", r.Latency.P50Millis, r.Latency.P95Millis)
 	})
-	fmt.Fprint(t, "\nCalls per edit are source + target. They include the echo of the write and leave out listings.\nThe first load includes listings, and leaves out the partner links that follow it.\n")
+	fmt.Fprint(t, "\nCalls per edit are medians, source + target. They include the echo of the write and leave out listings.\nThe first load includes listings, and leaves out the partner links that follow it.\n")
 	if r.Settings.IdleScale > 0 {
 		fmt.Fprintf(t, "Idle calls are extrapolated from a run with the default poll intervals divided by %d, without the daily sweep.\n", r.Settings.IdleScale)
 	}

@@ -7,8 +7,8 @@ import (
 
 func TestMissedCallTargetsCombineSourceAndTarget(t *testing.T) {
 	results := []result{
-		{Connector: "a", FirstLoad: usage{Source: 0.1}, Polling: []usage{{Name: "title", Source: 2, Target: 3}}},
-		{Connector: "b", FirstLoad: usage{Source: 0.2}, Webhooks: []usage{{Name: "title", Source: 1, Target: 4}}},
+		{Connector: "a", FirstLoad: usage{Source: 0.1}, Polling: []usage{{Name: "title", sourceMedian: 2, targetMedian: 3}}},
+		{Connector: "b", FirstLoad: usage{Source: 0.2}, Webhooks: []usage{{Name: "title", sourceMedian: 1, targetMedian: 4}}},
 	}
 	want := []string{
 		"a to b: 6.0 calls per title edit, want at most 5",
