@@ -142,11 +142,13 @@ func TestFilesOfAMergedRecord(t *testing.T) {
 	acme.attach("2", "acme.txt", "a")
 	globex.attach("2", "globex.txt", "g")
 	w.runUntilIdle()
+	_, err := acme.sys.AddAttachment("jane", "2", "unsent.txt", []byte("u"), false, time.Time{})
+	w.must(err)
 	w.must(acme.sys.Merge("2", "1"))
 	w.runUntilIdle()
 	globex.attach("2", "later.txt", "l")
 	w.runUntilIdle()
-	for s, want := range map[*site]int{acme: 3, globex: 0} {
+	for s, want := range map[*site]int{acme: 4, globex: 1} {
 		if rec, _ := s.sys.Get("1"); len(rec.Attachments()) != want {
 			t.Errorf("%s has the files %+v, want %d", s.name, rec.Attachments(), want)
 		}

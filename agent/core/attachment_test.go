@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -245,10 +245,10 @@ func TestLocateAttachment(t *testing.T) {
 	}{
 		"a member": {"globex", true}, "a nonmember": {"initech", false},
 	} {
-		var at entries.AttachmentLocation
+		var at transfers.AttachmentLocation
 		var ok bool
 		w.must(acme.store.View(func(tx store.Tx) (err error) {
-			at, ok, err = entries.LocateAttachment(tx, acme.cfg, entry, c.site)
+			at, ok, err = transfers.LocateAttachment(tx, acme.cfg, entry, c.site)
 			return err
 		}))
 		if ok != c.ok || ok && (at.Key != a || at.Attachment != file || at.Sum != sum) {
@@ -265,7 +265,7 @@ func TestFileIsServedOnlyWhileItIsShared(t *testing.T) {
 		for key := range w.hub.registers {
 			if key.Type == "ticket.uploads" && key.Field == pact.FieldEntry {
 				w.must(s.store.View(func(tx store.Tx) (err error) {
-					_, ok, err = entries.LocateAttachment(tx, s.cfg, key, to)
+					_, ok, err = transfers.LocateAttachment(tx, s.cfg, key, to)
 					return err
 				}))
 			}

@@ -4,8 +4,8 @@
 // replay a whole run from one seed. docs/glossary.md defines the terms, and docs/concepts/sync-rules.md the
 // rules.
 //
-// Within agent, it may import store/..., effect, entries, erasure, event, feed, fields, intents, lifecycle, links,
-// model, operator, pipeline, plan, record, refs, reports, scan, txn and waits.
+// Within agent, it may import store/..., effect, entries, erasure, event, feed, intents, lifecycle, links, model, operator,
+// pipeline, plan, refs, reports, scan, stages, transfers, txn and waits.
 //
 // # The driver's contract
 //
@@ -38,49 +38,45 @@
 // finally stores the changed shadows and the journal lines. A Woken affects all systems, so the driver
 // must send one after changing the configuration. It may combine answers in an [event.Results].
 //
-// # From a system to the hub
+// # The way of a record
 //
-//  1. Listed or Hinted names a changed record, and package waits stores a work item for it. A
-//     listing that carries current records skips to step 3.
+//  1. Listed or Hinted names a changed record, or [feed.HandleFeedBatch] stores a register in the inbox and offers its
+//     record to the systems. Either queues a read, unless the listing carries the record or a write can start at once.
 //  2. scheduleWork starts the item with a Read.
-//  3. Observed returns the record, and [pipeline.IngestRecord] compares it with its shadow.
-//  4. Package plan turns the edits of fields into ops, and package entries those of entries. Package
-//     record appends them to the outbox, and the step returns a Publish.
-//  5. Acked reports the hub's decision. The op leaves the outbox once the feed covers it.
-//
-// # From the hub to a system
-//
-//  1. FeedBatch delivers a register. [feed.HandleFeedBatch] stores it in the inbox and offers its
-//     record to the systems. handleOffers enqueues the record, unless a write can start at once.
-//     Package lifecycle plans the create of a record without a link, and [pipeline.WriteFromShadow]
-//     plans some updates; step 3 then follows.
-//  2. Otherwise the record is read and ingested as above. Local edits are captured first, so that
-//     the write overwrites none.
-//  3. [intents.StartWrite] stores an intent, and the step returns a Write.
-//  4. Written returns the result and the record as read back. Ingesting that record confirms the
-//     write, updates the shadow and deletes the intent.
+//  3. Observed returns the record, and [pipeline.IngestRecord] takes it through the stages. The step returns a Publish for
+//     their ops, and a Write for their write.
+//  4. Acked reports the hub's decision. Written returns the record as read back, which passes the stages again.
 //
 // # Packages
 //
-// Each package imports only packages above it in this table. Its package comment lists its tables.
+// Each package imports only packages above it in these tables. Its package comment lists the tables that it owns.
+// The first ones decide, and have no access to the store:
 //
 //	model      configuration, the Binding interface, checkpoints, and the values that all packages share
 //	notemark   the mark by which the agent recognizes its own notes
 //	effect     the outputs of Step
 //	event      the inputs of Step
-//	plan       the rules for fields, as functions from a record's state to a plan
-//	txn        the state of one step, and the agent's identity
+//	plan       facts, actions, and the rules for fields
+//	entries    the rules for comments, worklogs and attachments
+//	lifecycle  the rules for creates, deletes, scope, and systems restored from backup
+//	stages     the five stages
+//
+// The next ones find facts and make changes for package pipeline, and for the events that are not reads:
+//
+//	txn        the state of one step
 //	waits      the work queue, holds and brakes
 //	intents    writes that are not confirmed yet
-//	record     the record being processed, and its new ops
-//	reports    heads, record numbers and unapplied values, for other sites
+//	record     new ops, and where a record comes from and belongs
 //	refs       references between records
-//	fields     loading the state for a plan, applying the plan, and conflicts
+//	fields     conflicts, counters and overwritten values
 //	links      links between shared and local records; keys; existing records; merges
-//	entries    comments, worklogs and attachments
-//	lifecycle  creates, deletes, scope, restrictions, and systems restored from backup
 //	erasure    erased records, their local copies, and the purge of the store
-//	pipeline   the order of all stages for one record that was read
+//	pipeline   loads the facts for a stage, and applies its actions
+//
+// The last ones handle events:
+//
+//	transfers  the contents of files
+//	reports    heads, record numbers and unapplied values, for other sites
 //	scan       scans (jobs and checks), dry runs and pauses
 //	feed       handshake, feed, acknowledgments, lease and reseed
 //	operator   the operator's commands

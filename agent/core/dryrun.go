@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -37,7 +37,7 @@ func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string
 		}
 	}
 	if rec != nil && out.Result == (effect.CommandResult{}) {
-		if err := pipeline.IngestRecord(t, system, rec, record.ReadInfo{ClockAhead: ahead}); err != nil {
+		if err := pipeline.IngestRecord(t, system, rec, plan.ReadInfo{ClockAhead: ahead}); err != nil {
 			return out, err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	t.Parallel()
 	const key = connectors.Key("999") // not in the system
-	const withRetries = 11            // the first read and waits.MaxUnlinkedReads retries
+	const withRetries = 11            // the first read and stages.MaxUnlinkedReads retries
 	hint := func(s *site) {
 		s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	}

@@ -5,9 +5,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 )
@@ -34,7 +34,7 @@ func handleOffers(t *txn.Txn) error {
 			}
 		}
 		switch sys := t.Config.Systems[o.System]; {
-		case idle[o.System] && o.Key != "" && pipeline.CanWriteFromShadow(&sys.Capabilities):
+		case idle[o.System] && o.Key != "" && stages.CanWriteFromShadow(&sys.Capabilities):
 			updates = append(updates, o)
 		case idle[o.System] && o.Key == "" && sys.Capabilities.Correlation: // otherwise creates take turns
 			creates = append(creates, o)
@@ -107,9 +107,9 @@ func startOffer(t *txn.Txn, o txn.Offer, creates int) error {
 }
 
 func enqueueOffer(t *txn.Txn, o txn.Offer) error {
-	cause := waits.CauseOther
-	if sys := t.Config.Systems[o.System]; o.Key != "" && pipeline.CanWriteFromShadow(&sys.Capabilities) {
-		cause = waits.CauseFeed
+	cause := model.CauseOther
+	if sys := t.Config.Systems[o.System]; o.Key != "" && stages.CanWriteFromShadow(&sys.Capabilities) {
+		cause = model.CauseFeed
 	}
 	return waits.EnqueueItem(t, o.System, itemOf(o), t.Now, o.Fresh, cause)
 }

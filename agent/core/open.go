@@ -8,14 +8,15 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/operator"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // handleOpened adopts the configuration and recovers the work that was in flight.
@@ -137,20 +138,22 @@ func recoverCalls(t *txn.Txn, system string) error {
 		return err
 	}
 	for _, in := range open {
-		switch {
-		case in.DeletesDuplicate():
-			err = intents.Delete(t, system, in) // the next read deletes it again if it still exists
-		case in.UnsubscribesUnlinked():
-			err = lifecycle.DropUnsubscribe(t, system, in)
-		case in.AwaitsDriver():
-			err = intents.MarkInDoubt(t, system, in)
-		}
-		if err != nil {
+		if err := loseResult(t, system, in); err != nil {
 			return err
 		}
-		if err := waits.EnqueueNow(t, system, intents.WorkItem(in)); err != nil {
+		if err := waits.EnqueueNow(t, system, plan.WorkItem(in)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// clampRestartTime moves the time of the last start to the present if the clock has stepped back to before it, because creates wait for it.
+func clampRestartTime(t *txn.Txn, name crdt.Pact) error {
+	f, err := inbox.GetFeed(t.Tx, name)
+	if err != nil || f.RestartMillis <= t.Now {
+		return err
+	}
+	f.RestartMillis = t.Now
+	return inbox.PutFeed(t.Tx, name, f)
 }

@@ -3,21 +3,18 @@ package core
 import (
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 )
 
 // tableSweepDelay puts off the sweep that follows an expired cursor until a table's deleted rows are known from
@@ -70,7 +67,7 @@ func handleListed(t *txn.Txn, e event.Listed) error {
 		return err
 	}
 	if !e.More {
-		if err := entries.Recheck(t, e.System); err != nil {
+		if err := transfers.Recheck(t, e.System); err != nil {
 			return err
 		}
 	}
@@ -95,7 +92,7 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	if ok, err := canSkipQueue(t, e.System); err != nil || !ok {
 		return 0, err
 	}
-	read := record.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}
+	read := plan.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}
 	for i, item := range e.Items {
 		if ok, err := canSyncListed(t, e.System, item); err != nil || !ok {
 			return i, err
@@ -164,9 +161,9 @@ func enqueueListed(t *txn.Txn, e *event.Listed, item connectors.Item, fresh bool
 	} else if skip && !mayHaveCommand {
 		return links.NoteUnread(t, system, item)
 	}
-	cause := waits.CauseOther
+	cause := model.CauseOther
 	if item.Record != nil {
-		cause = waits.CauseListing
+		cause = model.CauseListing
 	}
 	if item.Provisional {
 		item.Revision = ""
@@ -186,7 +183,7 @@ func handleHinted(t *txn.Txn, e event.Hinted) error {
 		return nil
 	}
 	for _, key := range e.Keys {
-		if err := waits.EnqueueNamed(t, e.System, key, e.Revisions[key], waits.CauseHint); err != nil {
+		if err := waits.EnqueueNamed(t, e.System, key, e.Revisions[key], model.CauseHint); err != nil {
 			return err
 		}
 	}
@@ -214,7 +211,7 @@ func handleObserved(t *txn.Txn, e event.Observed) error {
 			return err
 		}
 	}
-	read := record.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
+	read := plan.ReadInfo{ClockAhead: e.ClockAhead, Attempts: state.Attempts, ReadStartMillis: state.DueMillis}
 	return scan.Ingest(t, &e, read, state.Cause)
 }
 
@@ -247,102 +244,5 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 			return err
 		}
 	}
-	if !linked && e.Fault.Class == connectors.ClassNotFound {
-		if err := pipeline.ForgetUnlinked(t, e.System, e.Key); err != nil {
-			return err
-		}
-		for _, code := range []string{model.CodeRecordInvalid, model.CodeMatchFailed} {
-			if err := waits.CloseHoldWithCode(t, e.System, t.RecordID(e.System, e.Key), code); err != nil {
-				return err
-			}
-		}
-		if duplicate, err := lifecycle.CloseDuplicateHold(t, e.System, e.Key); err != nil || duplicate {
-			return err
-		}
-	}
-	if e.Oversize {
-		return holdUnread(t, &e, id, linked, model.CodeRecordOversize,
-			"the record's changes are too large to store at once, so it is not synced; shorten its longest texts")
-	}
-	if e.Fault.IsInvalidRecord() {
-		if err := holdUnread(t, &e, id, linked, model.CodeRecordInvalid, e.Fault.Message); err != nil {
-			return err
-		}
-		if !linked {
-			return nil // a queued read would delay creates and deletions; a poll lists the correction
-		}
-		return waits.BackOffMissing(t, e.System, it, before, t.Config.MaxRetryDelay())
-	}
-	if !linked && before.Cause == waits.CauseHint && e.Fault.Class == connectors.ClassNotFound {
-		return nil // probably another binding's record; if not, a poll lists it
-	}
-	if e.Fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive {
-		// The quota is reserved for live edits. This does not count as an attempt, so
-		// that a live edit of the same record can bring the read forward.
-		return waits.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, model.MinRetryDelay).Milliseconds(), false, before.Cause)
-	}
-	if e.Fault.Class != connectors.ClassNotFound && e.Fault.Class != connectors.ClassDenied {
-		return waits.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
-	}
-	return handleMissingRecord(t, &e, id, before)
-}
-
-// handleMissingRecord handles a record that the system does not return, because it is not found or
-// access is denied. id is zero if the record is not linked. before is the work state of the read.
-func handleMissingRecord(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, before waits.WorkState) error {
-	retry := func(wait time.Duration) error {
-		return waits.BackOffMissing(t, e.System, model.KeyItem(e.Key), before, wait)
-	}
-	sh, err := t.LoadShadow(e.System, id)
-	if err != nil {
-		return err
-	}
-	if sh != nil && sh.State().IsDetached() && e.Fault.Class == connectors.ClassNotFound { // a restore had brought it back
-		if err := waits.CloseHoldWithCode(t, e.System, id, model.BrakeRestored.Code()); err != nil {
-			return err
-		}
-	}
-	if sh == nil || sh.State() != shadow.Synced { // not synced, but it may come back, so retry for a while
-		if before.Attempts >= waits.MaxUnlinkedReads {
-			return links.ForgetUnlinked(t, e.System, e.Key)
-		}
-		return retry(0)
-	}
-	if confirmed, err := lifecycle.ConfirmOwnDelete(t, e.System, id); err != nil || confirmed {
-		return err
-	}
-	h, _, err := waits.LoadHold(t, e.System, id, "")
-	if err != nil {
-		return err
-	}
-	if h.Code == model.BrakeRestored.Code() {
-		return retry(t.Config.MaxRetryDelay()) // keep that hold and its resolution
-	}
-	if e.Fault.Class == connectors.ClassNotFound && e.Fault.MergedInto == "" {
-		if detached, err := lifecycle.DetachIfDeletedElsewhere(t, e.System, sh); err != nil || detached {
-			return err
-		}
-	}
-	if poll, err := links.HoldAbsent(t, e.System, sh, &e.Fault); err != nil || !poll {
-		return err
-	}
-	key, replaced, err := links.FindReplacement(t, e.System, t.PactOf(e.System), id)
-	if err != nil {
-		return err
-	}
-	if replaced && e.Fault.Class == connectors.ClassNotFound {
-		return waits.EnqueueNow(t, e.System, model.KeyItem(key))
-	}
-	return retry(0)
-}
-
-// holdUnread holds a record until a later read of it succeeds.
-func holdUnread(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool, code, message string) error {
-	if !linked {
-		id = t.RecordID(e.System, e.Key)
-	}
-	if h, _, err := waits.LoadHold(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
-		return err // keep that hold and its resolution
-	}
-	return waits.OpenHold(t, model.Hold{System: e.System, Record: id, Key: e.Key, Code: code, Outgoing: true, Message: message})
+	return pipeline.ReadFailed(t, &e, id, before)
 }

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
@@ -161,7 +161,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 		acme.setRestricted(a, restricted)
 		w.runUntilIdle()
 		acme.view(func(tx store.Tx) error {
-			_, served, err := entries.LocateAttachment(tx, acme.cfg, entry, "globex")
+			_, served, err := transfers.LocateAttachment(tx, acme.cfg, entry, "globex")
 			if served == restricted {
 				t.Errorf("restricted: %t, served: %t", restricted, served)
 			}

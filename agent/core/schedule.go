@@ -5,16 +5,16 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -92,7 +92,7 @@ func scheduleSystem(t *txn.Txn, system string) error {
 	if err := scheduleWork(t, system); err != nil {
 		return err
 	}
-	return entries.ScheduleTransfers(t, system)
+	return transfers.ScheduleTransfers(t, system)
 }
 
 // isReady reports whether a system has what syncing a record requires: its pact, schema and keys, and
@@ -199,7 +199,7 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 	if err != nil {
 		return err
 	}
-	if state.Cause == waits.CauseParked {
+	if state.Cause == model.CauseParked {
 		return waits.Unpark(t, system, it, state)
 	}
 	if it.Kind == model.ItemRecord {
@@ -209,7 +209,7 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 		return startRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), state.Attempts, state.Priority(t.Now))
 	}
 	key := connectors.Key(it.Name)
-	if state.Cause == waits.CauseFeed {
+	if state.Cause == model.CauseFeed {
 		if err := waits.RemoveWork(t, system, it, state); err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func startWorkItem(t *txn.Txn, system string, it model.Item) error {
 		return err
 	}
 	t.AddEffect(effect.Read{
-		System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == waits.CauseListing, Expected: linked && !state.Missing,
+		System: system, Key: key, Priority: state.Priority(t.Now), Listed: state.Cause == model.CauseListing, Expected: linked && !state.Missing,
 	})
 	return waits.StartRead(t, system, it, &state)
 }
@@ -255,8 +255,11 @@ func startUpdate(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key
 // startRemoteRecord syncs a shared record that has no local key yet and is not queued. attempts counts
 // earlier failures.
 func startRemoteRecord(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, priority connectors.Priority) error {
+	if err := clampRestartTime(t, t.PactOf(system).Name); err != nil {
+		return err
+	}
 	before := len(t.Effects())
-	if err := lifecycle.SyncRemoteRecord(t, system, id, attempts, nil); err != nil {
+	if err := pipeline.RunCreate(t, system, id, attempts, stages.Create); err != nil {
 		return err
 	}
 	if err := refs.WakeIfStalled(t, system, model.RecordItem(id)); err != nil {

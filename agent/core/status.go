@@ -3,7 +3,6 @@ package core
 import (
 	"crypto/sha256"
 	"fmt"
-	"slices"
 
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -116,22 +115,24 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 }
 
 // UnfinishedWork names the work of a system that has begun and not ended: reads and transfers in flight, and records that
-// wait for another attempt. It leaves out what a hold explains, and looks at no more than limit items of each queue.
-func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err error) {
+// wait for another attempt, each with its [waits.WorkState.Reason]. It leaves out what a hold explains, and looks at no more than
+// limit items of each queue.
+func UnfinishedWork(t *txn.Txn, system string, limit int) (map[string]string, error) {
+	reasons := map[string]string{}
 	files, err := waits.Unfinished(t.Tx, table.TransferQueue(system), limit)
 	if err != nil {
 		return nil, err
 	}
-	for it, state := range files { // sorted below
+	for it, state := range files { // order does not matter
 		if state.Attempts == 0 {
-			names = append(names, fmt.Sprintf("the transfer %.4x of a file", sha256.Sum256([]byte(it.Name))))
+			reasons[fmt.Sprintf("the transfer %.4x of a file", sha256.Sum256([]byte(it.Name)))] = ""
 		}
 	}
 	records, err := waits.Unfinished(t.Tx, system, limit)
 	if err != nil {
 		return nil, err
 	}
-	for it := range records {
+	for it, state := range records {
 		name, id, err := recordOfItem(t, system, it)
 		if err != nil {
 			return nil, err
@@ -141,11 +142,10 @@ func UnfinishedWork(t *txn.Txn, system string, limit int) (names []string, err e
 			return nil, err
 		}
 		if !held || h.IsIntended() {
-			names = append(names, "record "+name)
+			reasons["record "+name] = state.Reason
 		}
 	}
-	slices.Sort(names)
-	return names, nil
+	return reasons, nil
 }
 
 // recordOfItem returns the name of a queued record, and the ID that its holds have.

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/feed"
@@ -17,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/scan"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -157,9 +157,9 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 	case event.Found:
 		return handleFound(t, e)
 	case event.AttachmentRead:
-		return entries.HandleAttachmentRead(t, e)
+		return transfers.HandleAttachmentRead(t, e)
 	case event.AttachmentFetched:
-		return entries.HandleAttachmentFetched(t, e)
+		return transfers.HandleAttachmentFetched(t, e)
 	case event.ReleaseHoldCommand:
 		return operator.HandleReleaseHold(t, e)
 	case event.StartScanCommand:

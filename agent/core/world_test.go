@@ -225,6 +225,9 @@ func (s *site) stepEffects(ev event.Event) (effects []effect.Effect) {
 		s.w.logf("%s <- %s", s.name, describeEvent(ev))
 	}
 	for _, e := range effects {
+		if n, ok := e.(effect.Notice); ok && n.Code == model.CodeRecordBug {
+			s.w.fatalf("%s: step %T: %+v", s.name, ev, s.holds())
+		}
 		s.w.logf("%s -> %+v", s.name, e)
 		s.execute(e)
 	}

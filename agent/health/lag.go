@@ -9,8 +9,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/scan"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -83,7 +83,7 @@ func (t *Lag) add(id crdt.RecordID, n effect.Notice) {
 	}
 	// Ops do not show whether a backfill sent them. It sends first versions, dated when users made them.
 	edited := time.UnixMilli(n.EditedMillis)
-	backfilled := n.FirstVersion && (n.EditedMillis < t.started.UnixMilli() || now.Sub(edited) > waits.MaxFreshAge)
+	backfilled := n.FirstVersion && (n.EditedMillis < t.started.UnixMilli() || now.Sub(edited) > plan.MaxFreshAge)
 	if _, known := r.edits[n.Record]; known || backfilled || len(r.edits) >= maxEdits {
 		return
 	}

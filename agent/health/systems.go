@@ -262,9 +262,9 @@ func (l *list) addUnfinished(s *adminv1.SystemStatus, facts *System) {
 	switch f := s.LastFailure; {
 	case facts.Unfinished == "":
 	case f != nil && l.Now.Sub(f.At.AsTime()) < maxWait:
-		add("work", facts.Unfinished, facts.UnfinishedSince, f.Code, "the last call that failed got: "+f.Message)
+		add("work", facts.Unfinished, facts.UnfinishedSince, f.Code, cmp.Or(facts.UnfinishedReason, "the last call that failed got: "+f.Message))
 	default:
-		add("work", facts.Unfinished, facts.UnfinishedSince, admin.CodeSystemSlow, "a call does not return, or the record waits for another one")
+		add("work", facts.Unfinished, facts.UnfinishedSince, admin.CodeSystemSlow, cmp.Or(facts.UnfinishedReason, "a call does not return, or the record waits for another one"))
 	}
 	if err := facts.FailingNote; err != nil {
 		add("note", "a link or note", facts.FailingNoteSince, "system."+string(connectors.ClassOf(err)), err.Error())

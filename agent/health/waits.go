@@ -18,8 +18,9 @@ type Waits struct {
 	// Loaded is when a first load or other bulk work last advanced, and Linked when the number of linked records last changed.
 	Loaded, Linked time.Time
 	// Unfinished names the work that has been in flight or retried for the longest time, or is "".
-	Unfinished      string
-	UnfinishedSince time.Time
+	Unfinished       string
+	UnfinishedSince  time.Time
+	UnfinishedReason string // what it waits for, or ""
 }
 
 // A wait is something that is expected to end by itself.

@@ -90,7 +90,7 @@ func addLocalCopy(t *txn.Txn, p plan, system *System, deleteLocal bool) error {
 	if err != nil {
 		return err
 	}
-	link, _ := links.Open(t, &r) // it also names an unlinked record
+	link, _ := t.OpenLink(&r) // it also names an unlinked record
 	c := &adminv1.PlannedCopy{Site: string(t.Config.Site), System: system.Name, Number: string(link.Key), Action: adminv1.PlannedCopy_ACTION_TASK}
 	sh, err := t.LoadShadow(system.Name, p.key.Record)
 	if err != nil {

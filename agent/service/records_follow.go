@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -125,7 +124,7 @@ func (s *RecordService) isUnclaimed(tx store.Tx, o *offer, key connectors.Key) (
 			return false, err
 		}
 		site, system, _ := f.LinkOf()
-		link, _ := links.Open(t, &r)
+		link, _ := t.OpenLink(&r)
 		former := site == s.env.Site && system == o.to.Name && link.Key == key
 		if (i < published || !r.IsZero()) && !former && shadow.SystemName(site, system) != o.System {
 			return false, nil

@@ -1,6 +1,8 @@
 package service
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -54,19 +56,19 @@ func (w *waitWatch) update(t *txn.Txn, s *adminv1.SystemStatus, stopped bool, ou
 	if w.counts = counts; now.Sub(w.looked).Abs() < health.Interval/2 {
 		return w.waits, nil
 	}
-	names, err := core.UnfinishedWork(t, s.System, maxWorkRead)
+	reasons, err := core.UnfinishedWork(t, s.System, maxWorkRead)
 	if err != nil {
 		return w.waits, err
 	}
 	before := w.unfinished
 	w.looked, w.unfinished, w.waits.Unfinished, w.waits.UnfinishedSince = now, map[string]time.Time{}, "", now
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
 		since, known := before[name]
 		if !known {
 			since = now
 		}
 		if w.unfinished[name] = since; since.Before(w.waits.UnfinishedSince) {
-			w.waits.Unfinished, w.waits.UnfinishedSince = name, since
+			w.waits.Unfinished, w.waits.UnfinishedReason, w.waits.UnfinishedSince = name, reasons[name], since
 		}
 	}
 	return w.waits, nil

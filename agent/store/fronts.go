@@ -59,8 +59,11 @@ func (f *fronts) extend(known, found front, deleted int) {
 	found.keys = slices.Concat(known.keys[from:], found.keys)
 	if list = slices.Clone(list); i >= 0 {
 		list[i] = found.limited()
-	} else {
-		list = append(list[:min(len(list), frontsMax-1)], found.limited()) // when full, replace the last
+	} else if len(list) < frontsMax {
+		list = append(list, found.limited())
+	} else { // the longest prefix is that of one record's rows, and not of a queue
+		longest := slices.MaxFunc(list, func(a, b front) int { return len(a.prefix) - len(b.prefix) })
+		list[slices.IndexFunc(list, func(at front) bool { return at.prefix == longest.prefix })] = found.limited()
 	}
 	f[found.prefix[0]] = list
 }

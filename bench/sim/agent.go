@@ -152,6 +152,9 @@ func (a *agent) execute(e effect.Effect) {
 		}
 	case effect.Notice:
 		a.checkNoFalseAlarm(e)
+		if e.Code == model.CodeRecordBug {
+			a.w.fail("core", nil, "%s holds record %s with %s", a.site(), e.Record, e.Code)
+		}
 	case effect.Read:
 		a.tasks = append(a.tasks, a.system(e.System).read(e.Key))
 	case effect.Write:

@@ -2,11 +2,7 @@ package entries
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -15,122 +11,95 @@ import (
 // had when it was linked are part of its create and do not count.
 
 // isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
-func isAfterLink(t *txn.Txn, rc *record.Context, atMillis int64) (bool, error) {
-	link, err := t.DesiredRegister(rc.Key(crdt.LinkField(t.Config.Site, rc.System)))
-	return atMillis-t.Self.AheadMillis > link.Op.Stamp.Millis(), err
+func isAfterLink(p *plan.Planner, atMillis int64) bool {
+	link := p.Desired(p.Key(crdt.LinkField(p.Config.Site, p.System)))
+	return atMillis-p.Self.AheadMillis > link.Op.Stamp.Millis()
 }
 
 // brakeNewEntry applies the brake to a local entry that is not shared yet, and reports whether the
 // entry is held. A held entry stays held when the record is linked again.
-func brakeNewEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) (bool, error) {
-	if unshared, err := isFromUnsharedRecord(t, rc, c); err != nil {
-		return false, err
-	} else if unshared {
-		return holdCarriedEntry(t, rc, rule, c, child)
+func brakeNewEntry(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, child crdt.RecordID) bool {
+	if isFromUnsharedRecord(p, c) {
+		return holdCarriedEntry(p, rule, c, child)
 	}
-	fresh, err := isAfterLink(t, rc, model.Millis(c.At)-rc.ClockAhead.Milliseconds())
-	if err != nil {
-		return false, err
+	if isAfterLink(p, model.Millis(c.At)-p.ClockAhead.Milliseconds()) {
+		return brakeOutgoingEntry(p, rule, child)
 	}
-	if fresh {
-		return brakeOutgoingEntry(t, rc, rule, child)
-	}
-	h, _, err := waits.LoadHold(t, rc.System, child, rule.Field())
-	return h.Code == model.BrakeChangeOut.Code(), err
+	h, _ := p.Hold(child, rule.Field())
+	return h.Code == model.BrakeChangeOut.Code()
 }
 
 // brakeOutgoingEntry applies the brake to a new or changed local entry, and reports whether the
 // entry is held.
-func brakeOutgoingEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child crdt.RecordID) (bool, error) {
-	if h, _, err := waits.LoadHold(t, rc.System, child, rule.Field()); err != nil || h.Code == model.BrakeChangeOut.Code() {
-		return true, err // already held; use no budget, so that later entries are reached
+func brakeOutgoingEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) bool {
+	if h, _ := p.Hold(child, rule.Field()); h.Code == model.BrakeChangeOut.Code() {
+		return true // already held; use no budget, so that later entries are reached
 	}
-	return waits.ApplyBrake(t, model.BrakeChangeOut, model.Hold{
-		System: rc.System, Record: child, Field: rule.Field(), Key: rc.Shadow.Key, Outgoing: true,
+	return p.ApplyBrake(model.BrakeChangeOut, model.Hold{
+		Record: child, Field: rule.Field(), Key: p.Shadow.Key, Outgoing: true,
 		Message: "the entry is not sent, because local changes exceeded the brake's hourly limit",
 	})
 }
 
 // brakeIncomingEntry applies the brake to the write of a remote entry, and reports whether the
 // write is held.
-func brakeIncomingEntry(t *txn.Txn, rc *record.Context, e *entry, kind connectors.WriteKind) (bool, error) {
+func brakeIncomingEntry(p *plan.Planner, e *entry, kind connectors.WriteKind) bool {
 	if e.deleted {
-		return false, nil
+		return false
 	}
 	if kind == connectors.WriteAddEntry && !e.correction {
-		if fresh, err := isAfterLink(t, rc, e.atMillis); err != nil || !fresh {
-			return false, err
+		if !isAfterLink(p, e.atMillis) {
+			return false
 		}
 	}
-	return waits.ApplyBrake(t, model.BrakeChangeIn, model.Hold{
-		System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version,
+	return p.ApplyBrake(model.BrakeChangeIn, model.Hold{
+		Record: e.child, Key: p.Shadow.Key, Version: e.version,
 		Message: "the entry is not written, because incoming changes exceeded the brake's hourly limit",
 	})
 }
 
 // moveEntryHolds moves the holds of a record's entries to its new key, until the step's budget is
 // exhausted.
-func moveEntryHolds(t *txn.Txn, rc *record.Context) error {
-	children, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.ID)
-	if err != nil {
-		return err
-	}
+func moveEntryHolds(p *plan.Planner) {
+	children := p.Entries.Children[p.Shadow.ID]
 	fields := []crdt.Field{""}
-	for _, rule := range rc.Sys.Binding.Collections() {
+	for _, rule := range p.Sys.Binding.Collections() {
 		fields = append(fields, rule.Field())
-		if err := moveUnsentEntryHolds(t, rc, rule); err != nil {
-			return err
-		}
+		moveUnsentEntryHolds(p, rule)
 	}
 	for _, child := range children {
 		for _, f := range fields {
-			if err := moveHold(t, rc, f, child, child); err != nil {
-				return err
-			}
+			moveHold(p, f, child, child)
 		}
 	}
-	return nil
 }
 
 // moveUnsentEntryHolds moves the holds of unshared entries, whose IDs depend on the record's key.
-func moveUnsentEntryHolds(t *txn.Txn, rc *record.Context, rule model.CollectionRule) error {
-	entryLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, rule.Collection())
-	if err != nil || record.IsReplacedRecord(rc) { // a recreated record's entry keys identify other entries
-		return err
+func moveUnsentEntryHolds(p *plan.Planner, rule model.CollectionRule) {
+	entryLinks := p.Entries.Links.In(rule.Collection())
+	if plan.IsReplacedRecord(p.Context) { // a recreated record's entry keys identify other entries
+		return
 	}
-	l := &collectionCtx{rule: rule, observed: rc.Rec.Children[rule.Collection()], entryLinks: entryLinks}
-	moved := &record.Context{System: rc.System, Shadow: &shadow.Record{Key: rc.Rec.Key}}
+	l := &collectionCtx{rule: rule, observed: p.Rec.Children[rule.Collection()], entryLinks: entryLinks}
 	for i := range l.observed {
 		if c := &l.observed[i]; l.isUnlinked(c) {
-			if err := moveHold(t, rc, rule.Field(), childIDOf(t, rc, l, c), childIDOf(t, moved, l, c)); err != nil {
-				return err
-			}
+			_, reused := entryLinks[c.Key]
+			moveHold(p, rule.Field(), childIDOf(p, l, c), LocalEntryID(p, p.Rec.Key, rule.Collection(), c, reused))
 		}
 	}
-	return nil
 }
 
 // moveHold moves one hold, if it exists, together with its resolution.
-func moveHold(t *txn.Txn, rc *record.Context, f crdt.Field, from, to crdt.RecordID) error {
-	h, held, err := waits.LoadHold(t, rc.System, from, f)
-	if err != nil || !held || h.Key == rc.Rec.Key || t.BudgetExhausted() {
-		return err
+func moveHold(p *plan.Planner, f crdt.Field, from, to crdt.RecordID) {
+	h, held := p.Hold(from, f)
+	if !held || h.Key == p.Rec.Key || p.BudgetExhausted() {
+		return
 	}
-	resolution, err := waits.DecisionOn(t.Tx, &h)
-	resolved := resolution.Resolves(&h)
-	if err != nil {
-		return err
-	}
-	if from != to {
-		if err := waits.CloseHold(t, rc.System, from, f); err != nil {
-			return err
-		}
-		if resolved {
-			if err := waits.Decide(t, rc.System, to, resolution); err != nil {
-				return err
-			}
+	if decision := p.Decision(from, f); from != to {
+		if p.CloseHold(from, f); decision.Resolves(&h) {
+			p.Decide(to, decision)
 		}
 	}
-	h.Record, h.Key = to, rc.Rec.Key
-	return waits.OpenHold(t, h)
+	h.Record, h.Key = to, p.Rec.Key
+	p.OpenHold(h)
 }

@@ -5,9 +5,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -44,10 +42,10 @@ func (e *entry) copyText() string {
 }
 
 // mayUpdateCopy reports whether the agent can edit the copy of e, as far as it knows.
-func mayUpdateCopy(t *txn.Txn, rc *record.Context, collection connectors.Collection, e *entry) (bool, error) {
-	h, _, err := waits.LoadHold(t, rc.System, e.child, "")
+func mayUpdateCopy(p *plan.Planner, collection connectors.Collection, e *entry) bool {
+	h, _ := p.Hold(e.child, "")
 	refused := collection == connectors.Comments && h.IsRefusal() && h.Code != model.CodeFailed && h.Version == e.version
-	return rc.Sys.Capabilities.Collections[collection].Update && !refused, err
+	return p.Sys.Capabilities.Collections[collection].Update && !refused
 }
 
 // localCopy is a copy of an entry in the system.
@@ -57,8 +55,8 @@ type localCopy struct {
 }
 
 // copyOf returns the copy that link names.
-func copyOf(rc *record.Context, link shadow.EntryLink) localCopy {
-	observed := rc.Rec.Children[link.Collection]
+func copyOf(p *plan.Planner, link shadow.EntryLink) localCopy {
+	observed := p.Rec.Children[link.Collection]
 	if at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == link.Key }); at >= 0 && link.ObservedDigest != "" {
 		return localCopy{link, &observed[at]}
 	}
@@ -66,22 +64,19 @@ func copyOf(rc *record.Context, link shadow.EntryLink) localCopy {
 }
 
 // supersededCopies returns the copies that corrections have followed, by entry.
-func supersededCopies(t *txn.Txn, rc *record.Context, collection connectors.Collection) (map[crdt.RecordID][]localCopy, error) {
+func supersededCopies(p *plan.Planner, collection connectors.Collection) map[crdt.RecordID][]localCopy {
 	if collection != connectors.Comments {
-		return nil, nil
+		return nil
 	}
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, collection)
-	if err != nil {
-		return nil, err
-	}
+	links := p.Entries.Links.In(collection)
 	copies := map[crdt.RecordID][]localCopy{}
 	for _, link := range links {
 		if link.Superseded && link.MissingMillis == 0 {
-			copies[link.Child] = append(copies[link.Child], copyOf(rc, link))
+			copies[link.Child] = append(copies[link.Child], copyOf(p, link))
 		}
 	}
 	for _, all := range copies {
 		slices.SortFunc(all, func(a, b localCopy) int { return strings.Compare(a.link.Key, b.link.Key) })
 	}
-	return copies, nil
+	return copies
 }

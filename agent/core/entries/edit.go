@@ -8,9 +8,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -23,85 +20,83 @@ import (
 
 // isLocalOriginal reports whether the linked local entry is the original of its child record, as
 // opposed to a copy.
-func isLocalOriginal(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) bool {
+func isLocalOriginal(p *plan.Planner, link *shadow.EntryLink) bool {
 	if link.AtMillis != 0 {
 		return link.CreatedHere // the ID check would mistake a copy for a lost original whose key it reuses
 	}
-	return link.CreatedHere || t.EntryID(rc.System, rc.Shadow.Key, link.Collection, link.Key) == link.Child
+	return link.CreatedHere || p.EntryID(p.Shadow.Key, link.Collection, link.Key) == link.Child
 }
 
 // compareEntry captures changes of an entry that is already linked.
-func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) error {
+func compareEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connectors.Entry, link *shadow.EntryLink) {
 	observed := model.Digest(entryContent(link.Collection, c))
-	original, rebuilding := isLocalOriginal(t, rc, link), rc.IsRebuilding()
+	original, rebuilding := isLocalOriginal(p, link), p.IsRebuilding()
 	if l.replaced[c.Key] && !link.Gone && !(original && l.excludes(c)) {
 		problem := replacedProblem(original)
-		return holdEntry(t, rc, l.rule, link.Child, problem.Code, problem.Message, problem.Keep)
+		holdEntry(p, l.rule, link.Child, problem.Code, problem.Message, problem.Keep)
+		return
 	}
 	unchanged := link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone
 	if unchanged && original { // the digest covers neither the binding nor all that decides whether an entry is sent
-		h, _, err := waits.LoadHold(t, rc.System, link.Child, l.rule.Field())
-		if err != nil {
-			return err
-		}
+		h, _ := p.Hold(link.Child, l.rule.Field())
 		withdrawalHeld := h.Code == model.CodeEntryDeleteDenied || h.Code == model.BrakeDeleteOut.Code() // and perhaps undone since
 		unchanged = !rebuilding && !withdrawalHeld && h.Code != model.CodeFileReplaced && l.excludes(c) == (link.SharedDigest == digestWithdrawn)
 	}
 	if unchanged || in != nil && in.Child == link.Child {
-		return nil // unchanged, or left to the confirmation of its open write
+		return // unchanged, or left to the confirmation of its open write
 	}
 	if link.Gone && !original {
-		return nil // a stale read of a copy that the agent deleted
+		return // a stale read of a copy that the agent deleted
 	}
-	e, ok, err := loadEntry(t, rc, l.rule, link.Child)
-	if err != nil || !ok {
-		return err
+	e, ok := loadEntry(p, l.rule, link.Child)
+	if !ok {
+		return
 	}
 	link.MissingMillis, link.Gone, link.AtMillis = 0, false, model.Millis(c.At)
 	if link.CreatedHere = original; original {
-		return captureEntryChange(t, rc, l, c, &e, link)
+		captureEntryChange(p, l, c, &e, link)
+		return
 	}
 	public := *c
 	public.Internal = false
 	if c.Internal && model.Digest(entryContent(link.Collection, &public)) == link.ObservedDigest { // only hidden, as by a removal that was then refused
 		link.ObservedDigest = observed
-		if err := putEntryLink(t, rc, link); err != nil {
-			return err
-		}
-		return waits.CloseHold(t, rc.System, link.Child, l.rule.Field()) // see holdIfPublished
+		putEntryLink(p, link)
+		p.CloseHold(link.Child, l.rule.Field()) // see holdIfPublished
+		return
 	}
-	if h, _, err := waits.LoadHold(t, rc.System, link.Child, ""); err != nil {
-		return err
-	} else if e.deleted && h.Code == model.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
+	if h, _ := p.Hold(link.Child, ""); e.deleted && h.Code == model.CodeEntryNotRemoved && link.ObservedDigest != "" && link.ObservedDigest != observed {
 		link.ObservedDigest, link.SharedDigest = observed, digestWithdrawn // an operator overwrote it, as the hold asks
-		return putEntryLink(t, rc, link)
+		putEntryLink(p, link)
+		return
 	}
 	if link.Superseded { // users may strike it out
 		link.ObservedDigest = observed
-		return putEntryLink(t, rc, link)
+		putEntryLink(p, link)
+		return
 	}
 	input := entryInputOf(l.rule, e.shownBy(c))
-	if link.ObservedDigest != "" && link.ObservedDigest != observed && !entryMatches(rc, link.Collection, c, &input) {
+	if link.ObservedDigest != "" && link.ObservedDigest != observed && !entryMatches(p, link.Collection, c, &input) {
 		if rebuilding { // it may be the agent's own update
-			return linkEntry(t, rc, l, c, link.Child, "")
+			linkEntry(p, l, c, link.Child, "")
+			return
 		}
-		if late, err := undoLateEntryUpdate(t, rc, l.rule.Field(), c, link); err != nil || late {
-			return err
+		if undoLateEntryUpdate(p, l.rule.Field(), c, link) {
+			return
 		}
-		return holdEntry(t, rc, l.rule, link.Child, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
+		holdEntry(p, l.rule, link.Child, model.CodeEntryCopyChanged, "a user changed the copy of an entry from another system; the change is not synced", true)
+		return
 	}
-	if link.SharedDigest == "" || entryMatches(rc, link.Collection, c, &input) {
+	if link.SharedDigest == "" || entryMatches(p, link.Collection, c, &input) {
 		link.SharedDigest = model.Digest(e.content)
 	}
 	link.ObservedDigest = observed
-	if err := putEntryLink(t, rc, link); err != nil {
-		return err
-	}
-	return waits.CloseHold(t, rc.System, link.Child, l.rule.Field())
+	putEntryLink(p, link)
+	p.CloseHold(link.Child, l.rule.Field())
 }
 
 // captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
-func captureEntryChange(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry, e *entry, link *shadow.EntryLink) error {
+func captureEntryChange(p *plan.Planner, l *collectionCtx, c *connectors.Entry, e *entry, link *shadow.EntryLink) {
 	rule := l.rule
 	sends, problem := l.sends(c)
 	if e.deleted && e.text("name") == nameWithComment && c.Comment == "" { // a lost store knew its deleted comment
@@ -111,76 +106,69 @@ func captureEntryChange(t *txn.Txn, rc *record.Context, l *collectionCtx, c *con
 	changed := model.Digest(content) != model.Digest(e.content)
 	switch {
 	case problem != nil:
-		return holdEntry(t, rc, rule, e.child, problem.Code, problem.Message, problem.Keep)
+		holdEntry(p, rule, e.child, problem.Code, problem.Message, problem.Keep)
+		return
 	case !sends && !e.deleted: // it became internal, or the binding no longer sends such entries
-		if done, err := emitWithdrawal(t, rc, l, e, link, causeHidden); err != nil || !done {
-			return err
+		if !emitWithdrawal(p, l, e, link, causeHidden) {
+			return
 		}
 	case sends && (changed || e.deleted):
-		if done, err := emitEntryUpdate(t, rc, rule, c, e, content, changed); err != nil || !done {
-			return err
+		if !emitEntryUpdate(p, rule, c, e, content, changed) {
+			return
 		}
 	}
 	if sends {
-		if err := record.SetUnshared(t, rc.System, rc.ChildKey(rule.Field(), e.child, ""), false); err != nil {
-			return err
-		}
+		p.SetUnshared(p.ChildKey(rule.Field(), e.child, ""), false)
 	}
-	t.SpendBytes(len(c.Body))
+	p.SpendBytes(len(c.Body))
 	link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(link.Collection, c)), model.Digest(content)
 	if l.excludes(c) {
 		link.SharedDigest = digestWithdrawn
 	}
 	if *link != l.entryLinks[link.Key] {
-		if err := putEntryLink(t, rc, link); err != nil {
-			return err
-		}
+		putEntryLink(p, link)
 	}
-	return waits.CloseHold(t, rc.System, e.child, rule.Field())
+	p.CloseHold(e.child, rule.Field())
 }
 
 // emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
 // reports false if the update is held or not permitted.
-func emitEntryUpdate(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry, e *entry, content model.Tuple, changed bool) (bool, error) {
-	field, ok := rc.Pact.Field(rule.Field())
-	if !ok || !field.MayWrite(t.Config.Site) {
-		return false, nil
+func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content model.Tuple, changed bool) bool {
+	field, ok := p.Pact.Field(rule.Field())
+	if !ok || !field.MayWrite(p.Config.Site) {
+		return false
 	}
-	at, when := rc.ChildKey(rule.Field(), e.child, pact.FieldEntry), entryEditTime(rc, c.Edited)
-	previous, err := t.DesiredRegister(at)
-	if err != nil {
-		return false, err
-	}
-	val := withContent(t, rc, &previous, content)
+	at, when := p.ChildKey(rule.Field(), e.child, pact.FieldEntry), entryEditTime(p, c.Edited)
+	previous := p.Desired(at)
+	val := withContent(p, &previous, content)
 	if changed {
-		if err := pact.CheckValue(field, val); err != nil {
-			return false, holdEntry(t, rc, rule, e.child, pact.ReasonValue, err.Error(), false)
+		if invalid := pact.CheckValue(field, val); invalid != nil {
+			holdEntry(p, rule, e.child, pact.ReasonValue, invalid.Error(), false)
+			return false
 		}
-		if stopped, err := brakeOutgoingEntry(t, rc, rule, e.child); err != nil || stopped {
-			return false, err
+		if brakeOutgoingEntry(p, rule, e.child) {
+			return false
 		}
 	}
 	if e.deleted { // first, because the hub takes an edit of a deleted entry for a conflict
-		life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
-		if err != nil {
-			return false, err
-		}
-		if ok, err := emitEntryRegister(t, rc, &life, crdt.Lifecycle{}.Value(), when); err != nil || !ok {
-			return false, err
+		life := p.Desired(at.Sibling(crdt.FieldLifecycle))
+		if !emitEntryRegister(p, &life, crdt.Lifecycle{}.Value(), when) {
+			return false
 		}
 	}
 	if changed {
-		if ok, err := emitEntryRegister(t, rc, &previous, val, when); err != nil || !ok {
-			return false, err
+		if !emitEntryRegister(p, &previous, val, when) {
+			return false
 		}
 	}
-	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: e.child, Field: rule.Field()})
-	return true, waits.EnqueueInOtherSystems(t, rc.System, rc.Pact, rc.Shadow.ID)
+	p.Notify(effect.Notice{Kind: effect.NoticeEdit, Record: e.child, Field: rule.Field()})
+	p.Do(plan.WakeOtherSystems)
+	return true
 }
 
 // withContent returns the value of an entry's register with its editable parts replaced.
-func withContent(t *txn.Txn, rc *record.Context, r *crdt.Register, content model.Tuple) value.Value {
-	whole, _ := txn.ReadableValue(t, rc.Pact, r)
+func withContent(p *plan.Planner, r *crdt.Register, content model.Tuple) value.Value {
+	whole, _ := p.Readable(r)
 	parts := maps.Clone(content)
 	for _, part := range whole.Keys() {
 		if isImmutablePart(part) {
@@ -193,28 +181,25 @@ func withContent(t *txn.Txn, rc *record.Context, r *crdt.Register, content model
 // emitEntryRegister emits an op for a register of an original entry, replacing previous. A version
 // from another site is not used as the base, because no local user has seen it. It reports false if
 // the op is held.
-func emitEntryRegister(t *txn.Txn, rc *record.Context, previous *crdt.Register, val value.Value, when plan.EditTime) (bool, error) {
-	version, err := t.ShadowVersionOf(previous)
-	if err != nil {
-		return false, err
-	}
-	if previous.Op.Author.Site != t.Config.Site {
+func emitEntryRegister(p *plan.Planner, previous *crdt.Register, val value.Value, when plan.EditTime) bool {
+	version := p.VersionOf(previous)
+	if previous.Op.Author.Site != p.Config.Site {
 		version = shadow.Version{}
 	}
-	_, ok, err := record.EmitOp(t, record.OpSpec{
-		Key: previous.Op.Key, Value: val, System: rc.System, Base: version.Base(), Above: previous.Op.Stamp, When: when, Ahead: rc.ClockAhead,
+	_, ok := p.Emit(&plan.Op{
+		Key: previous.Op.Key, Value: val, Base: version.Base(), Above: previous.Op.Stamp, When: when, Ahead: p.ClockAhead,
 	})
-	return ok, err
+	return ok
 }
 
 // entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
 // else an estimate since the previous read of the record.
-func entryEditTime(rc *record.Context, edited time.Time) plan.EditTime {
-	switch updated := model.Millis(rc.Rec.Updated); {
+func entryEditTime(p *plan.Planner, edited time.Time) plan.EditTime {
+	switch updated := model.Millis(p.Rec.Updated); {
 	case !edited.IsZero():
 		return plan.EditTime{At: edited, Class: crdt.EvidenceHistory}
-	case updated > rc.Shadow.Updated && rc.Shadow.Updated > 0:
-		return plan.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit, Uncertainty: time.Duration(updated-rc.Shadow.Updated) * time.Millisecond}
+	case updated > p.Shadow.Updated && p.Shadow.Updated > 0:
+		return plan.EditTime{At: p.Rec.Updated, Class: crdt.EvidenceCommit, Uncertainty: time.Duration(updated-p.Shadow.Updated) * time.Millisecond}
 	}
 	return plan.EditTime{Class: crdt.EvidencePoll}
 }
@@ -229,11 +214,11 @@ const (
 )
 
 // captureMissingEntries handles linked entries that are no longer in their collection.
-func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent) error {
+func captureMissingEntries(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
 	collection := l.rule.Collection()
-	publicOnly := slices.Contains(rc.Rec.PublicOnly, collection)
-	if len(l.entryLinks) == 0 || !rc.Sys.Capabilities.Collections[collection].Complete || slices.Contains(rc.Rec.Partial, collection) && !publicOnly {
-		return nil
+	publicOnly := slices.Contains(p.Rec.PublicOnly, collection)
+	if len(l.entryLinks) == 0 || !p.Sys.Capabilities.Collections[collection].Complete || slices.Contains(p.Rec.Partial, collection) && !publicOnly {
+		return
 	}
 	present := make(map[string]bool, len(l.observed))
 	for i := range l.observed {
@@ -250,9 +235,7 @@ func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in 
 			continue
 		}
 		if publicOnly {
-			if e, _, err := loadEntry(t, rc, l.rule, link.Child); err != nil {
-				return err
-			} else if e.content["internal"].AsBool() || !isLocalOriginal(t, rc, &link) {
+			if e, _ := loadEntry(p, l.rule, link.Child); e.content["internal"].AsBool() || !isLocalOriginal(p, &link) {
 				continue // it may only be hidden from the account
 			}
 		}
@@ -268,70 +251,58 @@ func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in 
 		wait = emptiedWait
 	}
 	for i := range missing {
-		if t.BudgetExhausted() && len(missing)-i > maxEmptiedByUser { // the next step must not take the rest for a user's deletes
-			return waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
+		if p.BudgetExhausted() && len(missing)-i > maxEmptiedByUser { // the next step must not take the rest for a user's deletes
+			p.Requeue()
+			return
 		}
-		var err error
-		if link := &missing[i]; slices.Contains(rc.Rec.Redacted[collection], link.Key) {
-			err = captureRemovedEntry(t, rc, l, link, causeRedacted)
+		if link := &missing[i]; slices.Contains(p.Rec.Redacted[collection], link.Key) {
+			captureRemovedEntry(p, l, link, causeRedacted)
 		} else {
-			err = captureMissingEntry(t, rc, l, link, why, wait)
-		}
-		if err != nil {
-			return err
+			captureMissingEntry(p, l, link, why, wait)
 		}
 	}
-	return nil
 }
 
 // captureMissingEntry treats an entry as deleted once it is missing from two complete reads that
 // started at least wait apart.
-func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link *shadow.EntryLink, why cause, wait time.Duration) error {
-	if link.MissingMillis == 0 || link.MissingMillis > t.Now {
-		link.MissingMillis = t.Now
-		if err := putEntryLink(t, rc, link); err != nil {
-			return err
-		}
+func captureMissingEntry(p *plan.Planner, l *collectionCtx, link *shadow.EntryLink, why cause, wait time.Duration) {
+	if link.MissingMillis == 0 || link.MissingMillis > p.Now {
+		link.MissingMillis = p.Now
+		putEntryLink(p, link)
 	}
-	readStart := t.Now
-	if rc.ReadStartMillis > 0 {
-		readStart = min(readStart, rc.ReadStartMillis)
+	readStart := p.Now
+	if p.ReadStartMillis > 0 {
+		readStart = min(readStart, p.ReadStartMillis)
 	}
 	if confirmAt := link.MissingMillis + wait.Milliseconds(); readStart < confirmAt {
-		return waits.EnqueueAt(t, rc.System, model.KeyItem(rc.Rec.Key), confirmAt)
+		p.WaitUntil(confirmAt, "a second read must confirm that an entry was deleted")
+		return
 	}
-	return captureRemovedEntry(t, rc, l, link, why)
+	captureRemovedEntry(p, l, link, why)
 }
 
 // captureRemovedEntry withdraws an original that is gone, or records that a copy is.
-func captureRemovedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link *shadow.EntryLink, why cause) error {
-	e, ok, err := loadEntry(t, rc, l.rule, link.Child)
-	if err != nil {
-		return err
-	}
+func captureRemovedEntry(p *plan.Planner, l *collectionCtx, link *shadow.EntryLink, why cause) {
+	e, ok := loadEntry(p, l.rule, link.Child)
 	link.Gone = true
 	switch {
 	case link.Duplicate:
-		err = waits.CloseHold(t, rc.System, link.Child, "")
+		p.CloseHold(link.Child, "")
 	case !ok, link.Superseded && !e.deleted:
-	case isLocalOriginal(t, rc, link):
+	case isLocalOriginal(p, link):
 		if !e.deleted {
-			if done, err := emitWithdrawal(t, rc, l, &e, link, why); err != nil || !done {
-				return err
+			if !emitWithdrawal(p, l, &e, link, why) {
+				return
 			}
 		}
-		err = waits.CloseHold(t, rc.System, link.Child, l.rule.Field())
+		p.CloseHold(link.Child, l.rule.Field())
 	case e.deleted: // a user deleted the copy that the agent could not
-		t.SpendRow()
-		if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, link); err != nil {
-			return err
-		}
-		return waits.CloseHold(t, rc.System, link.Child, "")
+		p.SpendRow()
+		unlinkEntry(p, link)
+		p.CloseHold(link.Child, "")
+		return
 	default:
-		err = holdEntry(t, rc, l.rule, link.Child, model.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced", true)
+		holdEntry(p, l.rule, link.Child, model.CodeEntryCopyChanged, "a user deleted the copy of an entry from another system; the delete is not synced", true)
 	}
-	if err != nil {
-		return err
-	}
-	return putEntryLink(t, rc, link)
+	putEntryLink(p, link)
 }

@@ -1,18 +1,15 @@
-// Package entries syncs the child collections of a linked record: comments, worklogs and
+// Package entries has the rules for the child collections of a linked record: comments, worklogs and
 // attachments.
 //
 // In the pact, each entry is a child record with two registers, its content and its lifecycle. In a
 // system, an entry link (shadow.EntryLink) connects that child record to the local entry, which is
 // either the original or a copy. Changes sync only from the original.
 //
-// For each read, package pipeline calls [ConfirmWrite] for an open write, [Capture] to emit local
+// For each read, package stages calls [ConfirmWrite] for an open write, [Capture] to emit local
 // changes, and [Reconcile] to write remote ones. A record may have thousands of entries, so these
 // stop when the step's write budget is used up, and enqueue the record again.
 //
-// The package owns the tables FileSums, FetchedFiles and Rechecks.
-//
-// Within agent, it may import store/..., effect, event, fields, intents, links, model, plan, record, txn and
-// waits.
+// Within agent, it may import keys/..., store/shadow, store/verified, effect, event, model and plan.
 package entries
 
 import (
@@ -23,13 +20,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -117,9 +110,9 @@ const secondsTolerance = 60
 
 // entryMatches reports whether the local entry c is the result of writing input. It ignores changes to
 // white space, line ends, and the spelling of the binding's markup.
-func entryMatches(rc *record.Context, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
+func entryMatches(p *plan.Planner, collection connectors.Collection, c *connectors.Entry, input *connectors.EntryInput) bool {
 	diff := c.Seconds - input.Seconds
-	same := model.TrimText(c.Body) == model.TrimText(input.Body) || slices.ContainsFunc(rc.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
+	same := model.TrimText(c.Body) == model.TrimText(input.Body) || slices.ContainsFunc(p.Sys.Binding.Collections(), func(rule model.CollectionRule) bool {
 		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(input.Body, "") || differsOnlyInURLs(rule, c.Body, input.Body))
 	})
 	return same && -secondsTolerance < diff && diff < secondsTolerance &&
@@ -128,25 +121,13 @@ func entryMatches(rc *record.Context, collection connectors.Collection, c *conne
 
 // loadEntries returns the pact's entries in one collection of a record, including deleted ones,
 // oldest first.
-func loadEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
-	children, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.Shared())
-	if err != nil {
-		return nil, err
-	}
-	out, err := mergedEntries(t, rc, rule)
-	if err != nil {
-		return nil, err
-	}
-	overflows, err := overflowEntries(t, rc, rule)
-	if err != nil {
-		return nil, err
-	}
+func loadEntries(p *plan.Planner, rule model.CollectionRule) []entry {
+	children := p.Entries.Children[p.Shadow.Shared()]
+	out := mergedEntries(p, rule)
+	overflows := overflowEntries(p, rule)
 	out = slices.Grow(append(out, overflows...), len(children))
 	for _, child := range children {
-		e, ok, err := loadEntry(t, rc, rule, rc.AliasOf(child))
-		if err != nil {
-			return nil, err
-		}
+		e, ok := loadEntry(p, rule, p.AliasOf(child))
 		if ok {
 			out = append(out, e)
 		}
@@ -157,53 +138,50 @@ func loadEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]e
 		}
 		return bytes.Compare(a.child[:], b.child[:])
 	})
-	return out, nil
+	return out
 }
 
 // loadEntry reads one entry. ok is false if it is incomplete, violates the pact, or belongs to
 // another collection or record. For a follower, it is also false unless the followed system wrote the entry.
-func loadEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
-	field, ok := rc.Pact.Field(rule.Field())
+func loadEntry(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) (e entry, ok bool) {
+	field, ok := p.Pact.Field(rule.Field())
 	if !ok {
-		return e, false, nil
+		return e, false
 	}
 	if isOverflow(child) {
-		return loadOverflow(t, rc, rule, child)
+		return loadOverflow(p, rule, child)
 	}
-	at := rc.ChildKey(rule.Field(), child, pact.FieldEntry)
-	r, err := t.DesiredRegister(at)
-	if err != nil {
-		return e, false, err
+	at := p.ChildKey(rule.Field(), child, pact.FieldEntry)
+	r := p.Desired(at)
+	life := p.Desired(at.Sibling(crdt.FieldLifecycle))
+	if life.IsZero() {
+		return e, false
 	}
-	life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
-	if err != nil || life.IsZero() {
-		return e, false, err
-	}
-	val, isReadable := txn.ReadableValue(t, rc.Pact, &r)
+	val, isReadable := p.Readable(&r)
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	if !isReadable || lifeErr != nil || rc.Pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
-		return e, false, nil
+	if !isReadable || lifeErr != nil || p.Pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
+		return e, false
 	}
 	parent, _ := val.Get("parent")
-	if owned, err := ownsEntry(t, rc, parent.AsBytes()); err != nil || !owned {
-		return e, false, err
+	if !ownsEntry(p, parent.AsBytes()) {
+		return e, false
 	}
 	e = decodeEntry(child, &r, val)
 	e.forceInternal = field.Visibility == pact.VisibilityInternal || rule.Hides()
-	if rc.Shadow.IsFollower() {
-		if !record.FollowsSystem(rc.Shadow, e.site, e.system) {
-			return entry{}, false, nil
+	if p.Shadow.IsFollower() {
+		if !plan.FollowsSystem(p.Shadow, e.site, e.system) {
+			return entry{}, false
 		}
 		// Developers may quote or address another customer.
-		e.forceInternal = e.forceInternal || rc.Sys.Capabilities.Collections[rule.Collection()].Internal
+		e.forceInternal = e.forceInternal || p.Sys.Capabilities.Collections[rule.Collection()].Internal
 	}
 	switch {
 	case e.isBlank(): // the two ops of a withdrawal may arrive apart
-		e.deleted = l.Deleted || mayWithdraw(rc.Pact, field, e.site)
+		e.deleted = l.Deleted || mayWithdraw(p.Pact, field, e.site)
 	case l.Deleted:
 		e.deleted, e.version = true, life.Op.ID()
 	}
-	return e, true, nil
+	return e, true
 }
 
 func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
@@ -231,23 +209,6 @@ func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	return e
 }
 
-// EntryParent returns the parent of an entry register. It reports false if the register is
-// unwritten, cannot be opened or violates the pact.
-func EntryParent(t *txn.Txn, p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
-	if r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
-		return crdt.RecordID{}, false
-	}
-	v, err := t.Open(&r.Op)
-	if err != nil {
-		return crdt.RecordID{}, false
-	}
-	b, _ := v.Get("parent")
-	if len(b.AsBytes()) != len(crdt.RecordID{}) {
-		return crdt.RecordID{}, false
-	}
-	return crdt.RecordID(b.AsBytes()), true
-}
-
 // cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment of pairing
 // are identified by ID, so that a comment made just after it is never skipped.
 const cutoffMargin = 10 * time.Minute
@@ -255,190 +216,119 @@ const cutoffMargin = 10 * time.Minute
 // CutoffValue returns the value of a cutoff register, which lists the entries that another tool
 // synced before a record was paired: a time in milliseconds, followed by the IDs of the later
 // entries that exist already. The hub stores it, so it survives the loss of the agent's store.
-func CutoffValue(t *txn.Txn, rc *record.Context, e event.PairCommand) (value.Value, error) {
+func CutoffValue(p *plan.Planner, e event.PairCommand) value.Value {
 	if e.SinceMillis != 0 {
-		return value.List(value.Int(e.SinceMillis)), nil
+		return value.List(value.Int(e.SinceMillis))
 	}
-	before := t.Now - cutoffMargin.Milliseconds()
+	before := p.Now - cutoffMargin.Milliseconds()
 	list := []value.Value{value.Int(before)}
 	add := func(child crdt.RecordID, atMillis int64) {
 		if atMillis >= before {
 			list = append(list, value.Bytes(child[:]))
 		}
 	}
-	for _, rule := range rc.Sys.Binding.Collections() {
+	for _, rule := range p.Sys.Binding.Collections() {
 		for _, c := range e.Entries[rule.Collection()] {
-			add(t.EntryID(rc.System, e.Key, rule.Collection(), c.Key), model.Millis(c.At)-e.ClockAhead.Milliseconds())
+			add(p.EntryID(e.Key, rule.Collection(), c.Key), model.Millis(c.At)-e.ClockAhead.Milliseconds())
 		}
-		shared, err := loadEntries(t, rc, rule)
-		if err != nil {
-			return value.Value{}, err
-		}
+		shared := loadEntries(p, rule)
 		for i := range shared {
 			add(shared[i].child, shared[i].atMillis)
 		}
 	}
-	return value.List(list...), nil
+	return value.List(list...)
 }
 
-// ownsEntry reports whether an entry with the given parent belongs in rc's collections.
-func ownsEntry(t *txn.Txn, rc *record.Context, parent []byte) (bool, error) {
-	if len(parent) != len(rc.Shadow.ID) {
-		return false, nil
-	}
-	if own := crdt.RecordID(parent) == rc.Shadow.Shared(); own || rc.Shadow.IsFollower() {
-		return own, nil
-	}
-	survivor, err := links.SurvivorOf(t, rc.System, crdt.RecordID(parent))
-	return survivor == rc.Shadow.ID, err
-}
-
-// mergedEntries returns the entries of the records that were merged into rc's.
-func mergedEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
-	if rc.Shadow.IsFollower() { // they would include those of customers
-		return nil, nil
-	}
-	ids, err := links.MergedInto(t, rc.System, rc.Shadow.ID)
-	if err != nil {
-		return nil, err
-	}
-	var out []entry
-	for _, id := range ids {
-		from := &record.Context{System: rc.System, Sys: rc.Sys, Pact: rc.Pact, Shadow: &shadow.Record{ID: id}}
-		children, err := inbox.Children(t.Tx, rc.Pact.Name, id)
-		if err != nil {
-			return nil, err
-		}
-		for _, child := range children {
-			e, ok, err := loadEntry(t, from, rule, child)
-			if err != nil {
-				return nil, err
-			}
-			old, err := beforeCutoff(t, from, child, e.atMillis)
-			if err != nil {
-				return nil, err
-			}
-			if ok && !old {
+// mergedEntries returns the entries of the records that were merged into this one.
+func mergedEntries(p *plan.Planner, rule model.CollectionRule) (out []entry) {
+	for _, id := range p.Entries.Merged { // none for a follower, because they would include those of customers
+		for _, child := range p.Entries.Children[id] {
+			if e, ok := loadEntry(p, rule, child); ok && !beforeCutoff(p, id, child, e.atMillis) {
 				out = append(out, e)
 			}
 		}
 	}
-	return out, nil
+	return out
 }
 
 // skipCarriedEntry reports whether the system moved c here from a record that a user merged into
-// rc's, after c was synced as part of that record. An entry that was not synced yet counts as new.
-func skipCarriedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) (bool, error) {
+// this one, after c was synced as part of that record. An entry that was not synced yet counts as new.
+func skipCarriedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) bool {
 	if c.MergedFrom == "" {
-		return false, nil
+		return false
 	}
-	id, _, err := t.RecordByKey(rc.System, c.MergedFrom)
-	if err != nil {
-		return false, err
-	}
-	sh, err := t.LoadShadow(rc.System, id)
-	if err != nil {
-		return false, err
-	}
-	child := childIDOf(t, rc, l, c)
-	if sh != nil {
-		if err := links.DiscoverMerge(t, rc.System, sh); err != nil {
-			return false, err
-		}
-		if linked, err := shadow.HasEntryLink(t.Tx, rc.System, id, l.rule.Collection(), c.Key); err != nil || linked {
-			return true, err
-		}
-		from := &record.Context{System: rc.System, Sys: rc.Sys, Pact: rc.Pact, Shadow: sh}
-		if old, err := beforeCutoff(t, from, child, model.Millis(c.At)-rc.ClockAhead.Milliseconds()); err != nil || old {
-			return true, err
+	child := childIDOf(p, l, c)
+	if from, linked := p.Entries.Carried[c.MergedFrom]; linked {
+		p.Do(plan.DiscoverMerge{Shadow: from.Shadow})
+		synced := from.Linked[plan.EntryKey{Collection: l.rule.Collection(), Key: c.Key}]
+		if synced || beforeCutoff(p, from.Shadow.ID, child, model.Millis(c.At)-p.ClockAhead.Milliseconds()) {
+			return true
 		}
 	}
 	if c.Author.Self { // a copy, which is never shared
-		_, err := matchOwnEntry(t, rc, l, c)
-		return true, err
+		matchOwnEntry(p, l, c)
+		return true
 	}
-	r, err := t.DesiredRegister(rc.ChildKey(l.rule.Field(), child, pact.FieldEntry))
-	if err != nil {
-		return false, err
+	parent, shared := EntryParent(p.Keys(), p.Pact, new(p.Desired(p.ChildKey(l.rule.Field(), child, pact.FieldEntry))))
+	if !shared || parent == p.Shadow.ID {
+		return false
 	}
-	parent, shared := EntryParent(t, rc.Pact, &r)
-	if !shared || parent == rc.Shadow.ID {
-		return false, nil
+	if _, linked := p.Entries.Links.Of(child); !linked { // the link was lost with a store; without it, the entry would be written back as a copy
+		link := shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: model.Millis(c.At), CreatedHere: true}
+		p.SpendRow()
+		p.Entries.Links.PutChild(link)
+		p.Do(plan.PutEntryLink{Parent: parent, Link: link})
 	}
-	if _, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, parent, child); err != nil || linked {
-		return true, err
-	}
-	// The entry link was lost with a store. Without it, the entry would be written back as a copy.
-	t.SpendRow()
-	return true, shadow.PutEntryLink(t.Tx, rc.System, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: model.Millis(c.At), CreatedHere: true})
-}
-
-// HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
-// collection of the local record h.Key, which is linked to parent.
-func HeldEntry(tx store.Tx, cfg *model.Config, h *model.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
-	t := txn.New(tx, cfg, 0)
-	if _, err := t.LoadIdentity(); err != nil {
-		return -1, err
-	}
-	link, linked, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
-	if err != nil {
-		return -1, err
-	}
-	return slices.IndexFunc(entries, func(c connectors.Entry) bool {
-		return linked && link.Key == c.Key || t.EntryID(h.System, h.Key, collection, c.Key) == h.Record
-	}), nil
+	return true
 }
 
 // beforeCutoff reports whether another tool synced an entry before its record was paired.
-func beforeCutoff(t *txn.Txn, rc *record.Context, child crdt.RecordID, atMillis int64) (bool, error) {
-	r, err := t.DesiredRegister(rc.Key(crdt.CutoffField(t.Config.Site, rc.System)))
-	if err != nil || r.IsZero() {
-		return false, err
+func beforeCutoff(p *plan.Planner, parent, child crdt.RecordID, atMillis int64) bool {
+	r := p.Desired(plan.RegisterKey(p.Pact, parent, crdt.CutoffField(p.Config.Site, p.System)))
+	if r.IsZero() {
+		return false
 	}
-	list, unreadable := t.Open(&r.Op)
+	list, unreadable := p.Open(&r.Op)
 	if unreadable != nil || list.Kind() != value.KindList || list.Len() == 0 {
-		return false, nil
+		return false
 	}
 	for i := 1; i < list.Len(); i++ {
 		if string(list.At(i).AsBytes()) == string(child[:]) {
-			return true, nil
+			return true
 		}
 	}
-	return atMillis < list.At(0).AsInt(), nil
+	return atMillis < list.At(0).AsInt()
 }
 
-// HoldIfUnreadable holds a received entry that fails authentication, cannot be decoded, or fits only
-// an earlier version of the pact, in each system that would receive it, and closes that hold for any
-// other version. The hold names no local record, because the entry's parent is part of its value.
-func HoldIfUnreadable(t *txn.Txn, p *pact.Pact, content *crdt.Register) error {
-	key := content.Op.Key
-	isUnreadable := func(code string) bool {
-		return code == txn.CodeForged || code == txn.CodeUnreadable || code == pact.ReasonValue || code == pact.ReasonVersion
-	}
-	val, code, message := txn.CheckRegister(t, p, content)
-	if code == "" {
-		if message = txn.OutdatedValue(p, &content.Op, val); message != "" {
-			code = pact.ReasonValue
-		}
-	}
-	for _, system := range t.SystemsFor(p.Name, p.Record) {
-		if !slices.ContainsFunc(t.Config.Systems[system].Binding.Collections(), func(rule model.CollectionRule) bool {
-			return rule.Receives() && p.EntriesType(rule.Field()) == key.Type
-		}) {
-			continue
-		}
-		old, _, err := waits.LoadHold(t, system, key.Record, "")
-		if err != nil {
-			return err
-		}
-		if isUnreadable(code) {
-			err = waits.OpenHold(t, model.Hold{System: system, Record: key.Record, Code: code, Message: message, Version: content.Op.ID()})
-		} else if isUnreadable(old.Code) && !old.Outgoing {
-			err = waits.CloseHold(t, system, key.Record, "")
-		}
-		if err != nil {
-			return err
+// RuleOf returns a binding's rule for a collection, or nil.
+func RuleOf(b model.Binding, collection connectors.Collection) model.CollectionRule {
+	for _, rule := range b.Collections() {
+		if rule.Collection() == collection {
+			return rule
 		}
 	}
 	return nil
+}
+
+// EntryParent returns the parent of an entry register. It reports false if the register is unwritten, cannot be opened or
+// violates the pact.
+func EntryParent(keys *keyring.Keyring, view *pact.Pact, r *crdt.Register) (parent crdt.RecordID, ok bool) {
+	if r.IsZero() || view.CheckFeedOp(&r.Op) != "" {
+		return parent, false
+	}
+	v, unreadable := keys.Open(&r.Op)
+	if b, _ := v.Get("parent"); unreadable == nil && len(b.AsBytes()) == len(parent) {
+		return crdt.RecordID(b.AsBytes()), true
+	}
+	return parent, false
+}
+
+// ContentDigest returns the digest of the editable parts of v, the value of an entry's register r.
+func ContentDigest(r *crdt.Register, v value.Value) string {
+	return model.Digest(decodeEntry(r.Op.Key.Record, r, v).content)
+}
+
+// ownsEntry reports whether an entry with the given parent belongs in the record's collections.
+func ownsEntry(p *plan.Planner, parent []byte) bool {
+	return len(parent) == len(p.Shadow.ID) && (crdt.RecordID(parent) == p.Shadow.Shared() || slices.Contains(p.Entries.Merged, crdt.RecordID(parent)))
 }

@@ -8,12 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -105,46 +101,33 @@ func FullText(cfg *model.Config, system string, rec *connectors.Record, attachme
 
 // captureFullTexts withdraws the files of texts that were changed or withdrawn and, unless the record is
 // paused, emits those of the shared texts.
-func captureFullTexts(t *txn.Txn, rc *record.Context, in *plan.Intent, attachments *collectionCtx) error {
+func captureFullTexts(p *plan.Planner, in *plan.Intent, attachments *collectionCtx) {
 	if attachments == nil {
-		return nil
+		return
 	}
-	texts := fullTexts(fields.RecordBinding(t, rc.System, rc.Rec), rc.Rec)
+	texts := fullTexts(model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec), p.Rec)
 	l := &collectionCtx{rule: attachments.rule, entryLinks: attachments.fullTextLinks}
 	for _, key := range slices.Sorted(maps.Keys(l.entryLinks)) {
 		link := l.entryLinks[key]
 		if link.Gone || slices.ContainsFunc(texts, func(full fullText) bool { return full.file.Key == key }) {
 			continue
 		}
-		unread, err := isSourceUnread(t, rc, strings.TrimPrefix(key, fullTextKey))
-		if err != nil {
-			return err
-		}
-		if !unread {
-			if err := captureRemovedEntry(t, rc, l, &link, causeRedacted); err != nil {
-				return err
-			}
+		if !isSourceUnread(p, strings.TrimPrefix(key, fullTextKey)) {
+			captureRemovedEntry(p, l, &link, causeRedacted)
 		}
 	}
-	for i := 0; i < len(texts) && !rc.Shadow.State().IsPaused(); i++ {
-		shared, err := isBeginningShared(t, rc, &texts[i])
-		if err != nil {
-			return err
-		}
-		if shared && texts[i].file.Bytes <= l.rule.BytesMax() && mayCarry(rc.Pact, l.rule.Field(), texts[i].field) {
+	for i := 0; i < len(texts) && !p.Shadow.State().IsPaused(); i++ {
+		if isBeginningShared(p, &texts[i]) && texts[i].file.Bytes <= l.rule.BytesMax() && mayCarry(p.Pact, l.rule.Field(), texts[i].field) {
 			l.observed = []connectors.Entry{texts[i].file}
-			if err := captureEntry(t, rc, l, in, &l.observed[0]); err != nil {
-				return err
-			}
+			captureEntry(p, l, in, &l.observed[0])
 		}
 	}
-	return nil
 }
 
 // mayCarry reports whether a file of the field files shows the text of the field text to nobody else.
-func mayCarry(p *pact.Pact, files, text crdt.Field) bool {
-	carrier, _ := p.Field(files)
-	source, _ := p.Field(text)
+func mayCarry(view *pact.Pact, files, text crdt.Field) bool {
+	carrier, _ := view.Field(files)
+	source, _ := view.Field(text)
 	if carrier == nil || source == nil || source.Visibility == pact.VisibilityInternal && carrier.Visibility != pact.VisibilityInternal {
 		return false
 	}
@@ -153,59 +136,69 @@ func mayCarry(p *pact.Pact, files, text crdt.Field) bool {
 }
 
 // isSourceUnread reports whether the read lacks the source of the file with a name, although that may still exist.
-func isSourceUnread(t *txn.Txn, rc *record.Context, name string) (bool, error) {
-	for _, f := range rc.Sys.Binding.Fields() {
-		if _, read := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); !read && strings.HasPrefix(name, namePrefix(fieldSource(f))) {
-			return true, nil
+func isSourceUnread(p *plan.Planner, name string) bool {
+	for _, f := range p.Sys.Binding.Fields() {
+		if _, read := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); !read && strings.HasPrefix(name, namePrefix(fieldSource(f))) {
+			return true
 		}
 	}
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
-	if err != nil {
-		return false, err
-	}
+	links := p.Entries.Links.In(connectors.Comments)
 	for _, key := range slices.Sorted(maps.Keys(links)) {
 		if !links[key].Gone && strings.HasPrefix(name, namePrefix(commentSource(key))) {
-			return !slices.ContainsFunc(rc.Rec.Comments(), func(c connectors.Entry) bool { return c.Key == key }), nil
+			return !slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool { return c.Key == key })
 		}
 	}
-	return false, nil
+	return false
 }
 
 // isBeginningShared reports whether the pact has the beginning of the text as it was just read. Whatever keeps
 // the text from being sent, such as a filter, a brake or a debounce time, thus keeps its file too.
-func isBeginningShared(t *txn.Txn, rc *record.Context, full *fullText) (bool, error) {
+func isBeginningShared(p *plan.Planner, full *fullText) bool {
 	if c := full.comment; c != nil {
-		links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
+		links := p.Entries.Links.In(connectors.Comments)
 		link, linked := links[c.Key]
-		if err != nil || !linked || !isLocalOriginal(t, rc, &link) || link.ObservedDigest != model.Digest(entryContent(connectors.Comments, c)) {
-			return false, err
+		if !linked || !isLocalOriginal(p, &link) || link.ObservedDigest != model.Digest(entryContent(connectors.Comments, c)) {
+			return false
 		}
-		rule := ruleOf(t, rc.System, connectors.Comments)
-		e, ok, err := loadEntry(t, rc, rule, link.Child)
+		rule := RuleOf(p.Sys.Binding, connectors.Comments)
+		e, ok := loadEntry(p, rule, link.Child)
 		sends, _ := rule.Sends(*c)
-		return ok && sends && !e.deleted && link.SharedDigest == model.Digest(e.content), err
+		return ok && sends && !e.deleted && link.SharedDigest == model.Digest(e.content)
 	}
-	r, err := t.DesiredRegister(rc.Key(full.field))
-	if err != nil {
-		return false, err
-	}
-	_, held, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, full.field)
-	shared, _ := txn.ReadableValue(t, rc.Pact, &r)
-	observed, _ := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(full.field))
-	sh := rc.Shadow.Fields.Get(full.field)
-	return !held && rc.Sys.Binding.Sends(full.field) && sh.Version.ID == r.Op.ID() && sh.Observed == shadow.ValuesOf(observed) &&
-		strings.Contains(shared.AsText(), model.ShortenedMark), err
+	r := p.Desired(p.Key(full.field))
+	_, held := p.Hold(p.Shadow.ID, full.field)
+	shared, _ := p.Readable(&r)
+	observed, _ := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(full.field))
+	sh := p.Shadow.Fields.Get(full.field)
+	return !held && p.Sys.Binding.Sends(full.field) && sh.Version.ID == r.Op.ID() && sh.Observed == shadow.ValuesOf(observed) &&
+		strings.Contains(shared.AsText(), model.ShortenedMark)
 }
 
 // relinkFullText links e if it is the file of a local text whose link was lost with a store, and reports
 // whether it did. The file must not be written to the system as a copy.
-func relinkFullText(t *txn.Txn, rc *record.Context, e *entry) (bool, error) {
+func relinkFullText(p *plan.Planner, e *entry) bool {
 	key := fullTextKey + e.text("name")
-	if !textFileName.MatchString(e.text("name")) || t.EntryID(rc.System, rc.Shadow.Key, connectors.Attachments, key) != e.child {
-		return false, nil
+	if !textFileName.MatchString(e.text("name")) || p.EntryID(p.Shadow.Key, connectors.Attachments, key) != e.child {
+		return false
 	}
-	if err := putEntryLink(t, rc, &shadow.EntryLink{Collection: connectors.Attachments, Key: key, Child: e.child, CreatedHere: true}); err != nil {
-		return false, err
+	putEntryLink(p, &shadow.EntryLink{Collection: connectors.Attachments, Key: key, Child: e.child, CreatedHere: true})
+	p.Requeue()
+	return true
+}
+
+// DerivedIDs returns the IDs of the entries that stand in for the record's long texts, whether they are to be sent or written.
+func DerivedIDs(p *plan.Planner) (ids []crdt.RecordID) {
+	rule := RuleOf(p.Sys.Binding, connectors.Attachments)
+	if rule == nil {
+		return nil
 	}
-	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
+	for _, full := range fullTexts(model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec), p.Rec) {
+		for _, reused := range []bool{false, true} {
+			ids = append(ids, LocalEntryID(p, p.Shadow.Key, connectors.Attachments, &full.file, reused))
+		}
+	}
+	for _, e := range overflowEntries(p, rule) {
+		ids = append(ids, e.child)
+	}
+	return ids
 }

@@ -5,11 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -28,72 +23,57 @@ func differsOnlyInURLs(rule model.CollectionRule, a, b string) bool {
 // writeImagesFirst starts to sync the attachments that a new comment displays, and reports
 // whether the comment must wait for that. It does not wait for a file that is unknown or
 // held, or after a failed attempt.
-func writeImagesFirst(t *txn.Txn, rc *record.Context, comments model.CollectionRule, comment *entry) (wait bool, err error) {
-	names, rule := imageNames(comments, comment), attachmentRule(t, rc.System)
-	if len(names) == 0 || rule == nil || !rule.Receives() || !rc.Sys.Capabilities.Collections[connectors.Attachments].Add {
-		return false, nil
+func writeImagesFirst(p *plan.Planner, comments model.CollectionRule, comment *entry) (wait bool) {
+	names, rule := imageNames(comments, comment), RuleOf(p.Sys.Binding, connectors.Attachments)
+	if len(names) == 0 || rule == nil || !rule.Receives() || !p.Sys.Capabilities.Collections[connectors.Attachments].Add {
+		return false
 	}
-	if rc.Attempts > 0 || rc.EntryFailed || t.IsPreview() { // a dry run downloads nothing
-		return false, nil
+	if p.Attempts > 0 || p.EntryFailed || p.Preview { // a dry run downloads nothing
+		return false
 	}
-	files, err := loadEntries(t, rc, rule)
-	if err != nil {
-		return false, err
-	}
+	files := loadEntries(p, rule)
 	for i := range files {
 		file := &files[i]
 		if file.deleted || !slices.Contains(names, file.text("name")) {
 			continue
 		}
-		if opened, err := reconcileEntry(t, rc, rule, file, nil); err != nil || opened {
-			return opened, err
+		if reconcileEntry(p, rule, file, nil) {
+			return true
 		}
-		download, queued, err := waits.LoadWork(t, table.TransferQueue(rc.System), model.FetchFileItem(rc.Shadow.ID, file.child))
-		if err != nil {
-			return false, err
-		}
-		wait = wait || queued && download.Attempts == 0
+		attempts, queued := p.Entries.Transfers[model.FetchFileItem(p.Shadow.ID, file.child)]
+		wait = wait || queued && attempts == 0
 	}
-	return wait, nil
+	return wait
 }
 
 // markCommentsMissingImages runs after a write has added an attachment. It schedules an update of
 // the copied comments that display the attachment but were written before it.
-func markCommentsMissingImages(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
-	if in.Collection != connectors.Attachments || !rc.Sys.Capabilities.Collections[connectors.Comments].Update {
-		return nil
+func markCommentsMissingImages(p *plan.Planner, in *plan.Intent) {
+	if in.Collection != connectors.Attachments || !p.Sys.Capabilities.Collections[connectors.Comments].Update {
+		return
 	}
-	rules := rc.Sys.Binding.Collections()
+	rules := p.Sys.Binding.Collections()
 	at := slices.IndexFunc(rules, func(rule model.CollectionRule) bool { return rule.Collection() == connectors.Comments })
 	if at < 0 {
-		return nil
+		return
 	}
 	rule := rules[at]
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
-	if err != nil {
-		return err
-	}
-	for _, c := range rc.Rec.Comments() {
+	links := p.Entries.Links.In(connectors.Comments)
+	for _, c := range p.Rec.Comments() {
 		link, linked := links[c.Key]
-		if !linked || link.Duplicate || link.Superseded || isLocalOriginal(t, rc, &link) {
+		if !linked || link.Duplicate || link.Superseded || isLocalOriginal(p, &link) {
 			continue
 		}
-		e, ok, err := loadEntry(t, rc, rule, link.Child)
-		if err != nil {
-			return err
-		}
-		if !ok || link.SharedDigest != model.Digest(e.content) || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || t.BudgetExhausted() {
+		e, ok := loadEntry(p, rule, link.Child)
+		if !ok || link.SharedDigest != model.Digest(e.content) || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || p.BudgetExhausted() {
 			continue
 		}
 		// A comment that displays an older file of that name keeps it.
-		if countAttachmentsNamed(rc.Rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, e.shownBy(&c)).Body) {
+		if countAttachmentsNamed(p.Rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, e.shownBy(&c)).Body) {
 			link.SharedDigest = digestMissingImages
-			if err := putEntryLink(t, rc, &link); err != nil {
-				return err
-			}
+			putEntryLink(p, &link)
 		}
 	}
-	return nil
 }
 
 // countAttachmentsNamed counts the attachments with a name.

@@ -7,11 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -37,17 +33,17 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, input 
 
 // findEnclosedEntry returns the unlinked entry of another site with the longest text that c
 // contains, or nil. It finds the copies that were written before a store was lost.
-func findEnclosedEntry(t *txn.Txn, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
-	if !t.Self.IsRecovered() || !IsKeylessOwnComment(l.rule.Collection(), c) {
+func findEnclosedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+	if !p.Self.IsRecovered() || !IsKeylessOwnComment(l.rule.Collection(), c) {
 		return nil
 	}
 	body, longest := normalizedBody(c.Body), 0
 	for _, e := range unlinked {
 		input := entryInputOf(l.rule, e.shownBy(c))
-		if e.site != t.Config.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
+		if e.site != p.Config.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
 			best = e
 		}
-		if text := normalizedBody(input.Body); e.site != t.Config.Site && len(text) > longest && strings.Contains(body, text) {
+		if text := normalizedBody(input.Body); e.site != p.Config.Site && len(text) > longest && strings.Contains(body, text) {
 			best, longest = e, len(text)
 		}
 	}
@@ -56,12 +52,12 @@ func findEnclosedEntry(t *txn.Txn, l *collectionCtx, c *connectors.Entry, unlink
 
 // addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
 // e, it would be deleted too.
-func addedAfterDeletion(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
+func addedAfterDeletion(p *plan.Planner, l *collectionCtx, c *connectors.Entry, e *entry) bool {
 	if !e.deleted {
-		return false, nil
+		return false
 	}
-	life, err := t.DesiredRegister(rc.ChildKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
-	return c.At.Add(-rc.ClockAhead).UnixMilli()-t.Self.AheadMillis > life.Op.Stamp.Millis(), err
+	life := p.Desired(p.ChildKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
+	return c.At.Add(-p.ClockAhead).UnixMilli()-p.Self.AheadMillis > life.Op.Stamp.Millis()
 }
 
 // An entry's ID derives from the local keys under which it was first emitted, so after a move only
@@ -73,62 +69,53 @@ const MaxOrphanTimeDiff = time.Minute
 
 // adoptOrphans links orphans to the matching local entries, even if those have become internal. in
 // is the record's open intent, or nil.
-func adoptOrphans(t *txn.Txn, rc *record.Context, l *collectionCtx, in *plan.Intent) error {
-	st, err := waits.LoadSystemState(t.Tx, rc.System)
-	if err != nil {
-		return err
-	}
+func adoptOrphans(p *plan.Planner, l *collectionCtx, in *plan.Intent) {
+	st := p.State
 	// Without the recovery key, a new store derives other IDs for the same entries. So does a peer.
-	if len(rc.Pact.Key)+len(rc.Sys.Peers) == 0 && !st.LinksUnreadable {
-		return nil
+	if len(p.Pact.Key)+len(p.Sys.Peers) == 0 && !st.LinksUnreadable {
+		return
 	}
-	storeLost := t.Self.IsRecovered() || st.LinksUnreadable
-	unsent, shared, err := unsentEntries(t, rc, l)
-	if err != nil || len(unsent) == 0 {
-		return err
+	storeLost := p.Self.IsRecovered() || st.LinksUnreadable
+	unsent, shared := unsentEntries(p, l)
+	if len(unsent) == 0 {
+		return
 	}
-	known, err := loadEntries(t, rc, l.rule)
-	if err != nil {
-		return err
-	}
+	known := loadEntries(p, l.rule)
 	wasOriginal := map[crdt.RecordID]bool{}
 	for _, link := range l.entryLinks {
 		wasOriginal[link.Child] = wasOriginal[link.Child] || link.CreatedHere
 	}
-	for i := 0; i < len(known) && !t.BudgetExhausted(); i++ {
+	for i := 0; i < len(known) && !p.BudgetExhausted(); i++ {
 		e := &known[i]
-		if e.deleted || e.site != t.Config.Site || shared[e.child] || in != nil && in.Child == e.child {
+		if e.deleted || e.site != p.Config.Site || shared[e.child] || in != nil && in.Child == e.child {
 			continue
 		}
-		if err := adoptOrphan(t, rc, l, e, unsent[model.Digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
-			return err
-		}
+		adoptOrphan(p, l, e, unsent[model.Digest(e.content)], wasOriginal[e.child], storeLost)
 	}
-	return nil
 }
 
 // adoptOrphan links e, unless it is linked, to the first unlinked entry of sameContent. Author and
 // time must match too, unless an old link shows that e was a local original.
-func adoptOrphan(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) error {
+func adoptOrphan(p *plan.Planner, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) {
 	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
-		diff := c.At.Add(-rc.ClockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
+		diff := c.At.Add(-p.ClockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
 		return l.isUnlinked(c) && (wasOriginal || storeLost && c.Author.Name == e.author && diff <= MaxOrphanTimeDiff)
 	})
 	if at < 0 {
-		return nil
+		return
 	}
-	if _, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, e.child); err != nil || linked {
-		return err
+	if _, linked := p.Entries.Links.Of(e.child); linked {
+		return
 	}
 	link := shadow.EntryLink{Collection: l.rule.Collection(), Key: sameContent[at].Key, Child: e.child, AtMillis: model.Millis(sameContent[at].At), CreatedHere: true}
 	l.entryLinks[link.Key] = link
-	return putEntryLink(t, rc, &link)
+	putEntryLink(p, &link)
 }
 
 // unsentEntries classifies the unlinked entries that users wrote. shared has the IDs of those that
 // are already shared under their current keys. unsent has the others by content digest. An internal
 // entry is also listed, last, under the digest that it would have if it were public.
-func unsentEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool, err error) {
+func unsentEntries(p *plan.Planner, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool) {
 	unsent, shared = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
 	for i := range l.observed {
@@ -136,10 +123,8 @@ func unsentEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (unsent map
 		if c.Author.Self || !l.isUnlinked(c) {
 			continue
 		}
-		child := childIDOf(t, rc, l, c)
-		if _, shared[child], err = loadEntry(t, rc, l.rule, child); err != nil {
-			return nil, nil, err
-		} else if shared[child] {
+		child := childIDOf(p, l, c)
+		if _, shared[child] = loadEntry(p, l.rule, child); shared[child] {
 			continue
 		}
 		content := model.Digest(sharedEntryContent(l.rule, c))
@@ -153,20 +138,15 @@ func unsentEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (unsent map
 		content := model.Digest(sharedEntryContent(l.rule, &public))
 		unsent[content] = append(unsent[content], c)
 	}
-	return unsent, shared, nil
+	return unsent, shared
 }
 
 // mayBeUnreadLocalFile reports whether a shared file of this site may be a local file that is still
 // queued for reading.
-func mayBeUnreadLocalFile(t *txn.Txn, rc *record.Context, e *entry) (bool, error) {
-	for i := range rc.Rec.Attachments() {
-		if c := &rc.Rec.Attachments()[i]; e.site == t.Config.Site && sanitizeFileName(c.Name) == e.text("name") {
-			if _, listed, err := waits.LoadWork(t, table.TransferQueue(rc.System), model.ReadFileItem(rc.Shadow.Key, c.Key)); err != nil || listed {
-				return listed, err
-			}
-		}
-	}
-	return false, nil
+func mayBeUnreadLocalFile(p *plan.Planner, e *entry) bool {
+	return e.site == p.Config.Site && slices.ContainsFunc(p.Rec.Attachments(), func(c connectors.Entry) bool {
+		return sanitizeFileName(c.Name) == e.text("name") && isTransferring(p, model.ReadFileItem(p.Shadow.Key, c.Key))
+	})
 }
 
 // isTruncatedCopy reports whether c may be a copy of input that the system truncated.

@@ -8,11 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -30,41 +27,32 @@ const (
 
 func isOverflow(child crdt.RecordID) bool { return bytes.HasPrefix(child[:], []byte(overflowTag)) }
 
-func overflowPrefix(rc *record.Context, source string) string {
-	sum := sha256.Sum256(append(rc.Shadow.ID[:], source...))
+func overflowPrefix(p *plan.Planner, source string) string {
+	sum := sha256.Sum256(append(p.Shadow.ID[:], source...))
 	return (overflowTag + string(sum[:]))[:overflowIDBytes]
 }
 
 // overflowEntry returns the entry for the file of a text. from is the text's comment, or describes its field.
-func overflowEntry(rc *record.Context, source, text string, from entry) entry {
+func overflowEntry(p *plan.Planner, source, text string, from entry) entry {
 	file := textFile(source, text)
 	file.Internal = from.internal()
 	from.content, from.overflow = entryContent(connectors.Attachments, &file), text
-	copy(from.child[:], overflowPrefix(rc, source)+string(file.Sum[:]))
+	copy(from.child[:], overflowPrefix(p, source)+string(file.Sum[:]))
 	return from
 }
 
 // overflowEntries returns the entries of the files that a record should have for its shortened texts, and
 // deleted entries for those that it has but should not.
-func overflowEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) ([]entry, error) {
-	caps := rc.Sys.Capabilities.Collections[connectors.Attachments]
-	field, bound := rc.Pact.Field(rule.Field())
-	if rule.Collection() != connectors.Attachments || !caps.Add || !bound || rc.Rec == nil {
-		return nil, nil
+func overflowEntries(p *plan.Planner, rule model.CollectionRule) []entry {
+	caps := p.Sys.Capabilities.Collections[connectors.Attachments]
+	field, bound := p.Pact.Field(rule.Field())
+	if rule.Collection() != connectors.Attachments || !caps.Add || !bound || p.Rec == nil {
+		return nil
 	}
-	written, err := writtenOverflows(t, rc)
-	if err != nil {
-		return nil, err
-	}
-	wanted, err := commentOverflows(t, rc, written)
-	if err != nil {
-		return nil, err
-	}
+	written := writtenOverflows(p)
+	wanted := commentOverflows(p, written)
 	if caps.Delete { // otherwise each edit of the field would leave a file behind
-		more, err := fieldOverflows(t, rc)
-		if err != nil {
-			return nil, err
-		}
+		more := fieldOverflows(p)
 		wanted = append(wanted, more...)
 	}
 	for i := range wanted {
@@ -76,91 +64,82 @@ func overflowEntries(t *txn.Txn, rc *record.Context, rule model.CollectionRule) 
 			wanted = append(wanted, entry{child: child, deleted: true, content: entryContent(connectors.Attachments, &connectors.Entry{Name: nameWithdrawn})})
 		}
 	}
-	return wanted, nil
+	return wanted
 }
 
 // writtenOverflows returns the IDs of the entries whose files are in the read.
-func writtenOverflows(t *txn.Txn, rc *record.Context) (ids []crdt.RecordID, err error) {
-	if !slices.ContainsFunc(rc.Rec.Attachments(), func(c connectors.Entry) bool { return textFileName.MatchString(c.Name) }) {
-		return nil, nil
+func writtenOverflows(p *plan.Planner) (ids []crdt.RecordID) {
+	if !slices.ContainsFunc(p.Rec.Attachments(), func(c connectors.Entry) bool { return textFileName.MatchString(c.Name) }) {
+		return nil
 	}
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Attachments)
-	for _, c := range rc.Rec.Attachments() {
+	links := p.Entries.Links.In(connectors.Attachments)
+	for _, c := range p.Rec.Attachments() {
 		if link, linked := links[c.Key]; linked && isOverflow(link.Child) {
 			ids = append(ids, link.Child)
 		}
 	}
-	return ids, err
+	return ids
 }
 
 // commentOverflows returns the entries for the copies of comments that are shortened.
-func commentOverflows(t *txn.Txn, rc *record.Context, written []crdt.RecordID) (out []entry, err error) {
+func commentOverflows(p *plan.Planner, written []crdt.RecordID) (out []entry) {
 	var marked []string // a format may escape the mark's parentheses
-	for _, c := range rc.Rec.Comments() {
+	for _, c := range p.Rec.Comments() {
 		if c.Author.Self && strings.Contains(c.Body, strings.Trim(model.ShortenedMark, "()")) {
 			marked = append(marked, c.Key)
 		}
 	}
-	rule := ruleOf(t, rc.System, connectors.Comments)
+	rule := RuleOf(p.Sys.Binding, connectors.Comments)
 	long, ok := rule.(model.LongTextRule)
 	if !ok || len(marked)+len(written) == 0 {
-		return nil, nil
+		return nil
 	}
-	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
-	if err != nil {
-		return nil, err
-	}
+	links := p.Entries.Links.In(connectors.Comments)
 	for _, key := range slices.Sorted(maps.Keys(links)) {
 		link := links[key]
 		source := commentSource(link.Child.String())
-		hasFile := slices.ContainsFunc(written, func(id crdt.RecordID) bool { return string(id[:overflowIDBytes]) == overflowPrefix(rc, source) })
-		if link.Gone || link.Duplicate || link.Superseded || isLocalOriginal(t, rc, &link) || !hasFile && !slices.Contains(marked, key) {
+		hasFile := slices.ContainsFunc(written, func(id crdt.RecordID) bool { return string(id[:overflowIDBytes]) == overflowPrefix(p, source) })
+		if link.Gone || link.Duplicate || link.Superseded || isLocalOriginal(p, &link) || !hasFile && !slices.Contains(marked, key) {
 			continue
 		}
-		e, ok, err := loadEntry(t, rc, rule, link.Child)
-		if err != nil {
-			return nil, err
-		}
+		e, ok := loadEntry(p, rule, link.Child)
 		if !ok || e.deleted {
 			continue
 		}
 		shown := &e
-		if c := copyOf(rc, link).entry; c != nil {
+		if c := copyOf(p, link).entry; c != nil {
 			shown = e.shownBy(c)
 		}
 		if text, ok := long.Overflow(e.author, e.source, time.UnixMilli(e.atMillis).UTC(), shown.copyText()); ok {
-			out = append(out, overflowEntry(rc, source, text, e))
+			out = append(out, overflowEntry(p, source, text, e))
 		}
 	}
-	return out, nil
+	return out
 }
 
 // fieldOverflows returns the entries for the fields that are shortened.
-func fieldOverflows(t *txn.Txn, rc *record.Context) (out []entry, err error) {
-	b := t.Config.Systems[rc.System].Binding
+func fieldOverflows(p *plan.Planner) (out []entry) {
+	b := p.Config.Systems[p.System].Binding
 	long, ok := b.(model.LongTextBinding)
 	for i := 0; ok && i < len(b.Fields()); i++ {
 		f := b.Fields()[i]
-		if !b.Receives(f) || !long.MayOverflow(f, rc.Rec.Fields) {
+		if !b.Receives(f) || !long.MayOverflow(f, p.Rec.Fields) {
 			continue
 		}
-		r, err := t.DesiredRegister(rc.Key(f))
-		if err != nil {
-			return nil, err
-		}
-		v, _ := txn.ReadableValue(t, rc.Pact, &r) // null has no overflow
-		if text, ok := fields.RecordBinding(t, rc.System, rc.Rec).(model.LongTextBinding).Overflow(f, v, rc.Rec.Fields); ok {
-			out = append(out, overflowEntry(rc, fieldSource(f), text, entry{site: r.Op.Author.Site, atMillis: r.Op.Stamp.Millis(), version: r.Op.ID()}))
+		r := p.Desired(p.Key(f))
+		v, _ := p.Readable(&r) // null has no overflow
+		if text, ok := model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec).(model.LongTextBinding).Overflow(f, v, p.Rec.Fields); ok {
+			out = append(out, overflowEntry(p, fieldSource(f), text, entry{site: r.Op.Author.Site, atMillis: r.Op.Stamp.Millis(), version: r.Op.ID()}))
 		}
 	}
-	return out, nil
+	return out
 }
 
 // loadOverflow is loadEntry for an entry of overflowEntries.
-func loadOverflow(t *txn.Txn, rc *record.Context, rule model.CollectionRule, child crdt.RecordID) (entry, bool, error) {
-	all, err := overflowEntries(t, rc, rule)
+func loadOverflow(p *plan.Planner, rule model.CollectionRule, child crdt.RecordID) (entry, bool) {
+	all := overflowEntries(p, rule)
 	if i := slices.IndexFunc(all, func(e entry) bool { return e.child == child }); i >= 0 {
-		return all[i], true, err
+		return all[i], true
 	}
-	return entry{}, false, err
+	return entry{}, false
 }

@@ -5,11 +5,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -35,15 +32,12 @@ func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
 
 // eachEntryLink calls fn for the entry links of a record's collections in key order, with the
 // observed entry or nil.
-func eachEntryLink(t *txn.Txn, rc *record.Context, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry) error) error {
-	for _, rule := range rc.Sys.Binding.Collections() {
-		entryLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, rule.Collection())
-		observed := slices.Clone(rc.Rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
-		if err == nil && rule.Collection() == connectors.Attachments {
-			err = fillFileSums(t, rc.System, rc.Shadow.Key, observed)
-		}
-		if err != nil {
-			return err
+func eachEntryLink(p *plan.Planner, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry)) {
+	for _, rule := range p.Sys.Binding.Collections() {
+		entryLinks := p.Entries.Links.In(rule.Collection())
+		observed := slices.Clone(p.Rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
+		if rule.Collection() == connectors.Attachments {
+			fillFileSums(p, observed)
 		}
 		l := &collectionCtx{rule: rule, observed: observed, entryLinks: entryLinks}
 		byKey := make(map[string][]connectors.Entry, len(observed))
@@ -53,24 +47,20 @@ func eachEntryLink(t *txn.Txn, rc *record.Context, fn func(*collectionCtx, *shad
 		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
 			link := entryLinks[key]
 			c := linkedEntry(byKey[key], &link)
-			if c == nil && (IsFullText(key) || link.Gone || link.MissingMillis != 0 || slices.Contains(rc.Rec.Partial, link.Collection)) {
+			if c == nil && (IsFullText(key) || link.Gone || link.MissingMillis != 0 || slices.Contains(p.Rec.Partial, link.Collection)) {
 				continue // never in a read, already known to be missing, or not read
 			}
-			if err := fn(l, &link, c); err != nil {
-				return err
-			}
+			fn(l, &link, c)
 		}
 	}
-	return nil
 }
 
 // CollectionsDiffer reports whether a linked entry is missing, has changed or has reappeared.
-func CollectionsDiffer(t *txn.Txn, rc *record.Context) (differ bool, err error) {
-	err = eachEntryLink(t, rc, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+func CollectionsDiffer(p *plan.Planner) (differ bool) {
+	eachEntryLink(p, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != model.Digest(entryContent(link.Collection, c))
-		return nil
 	})
-	return differ, err
+	return differ
 }
 
 // RelinkEntries updates the entry links of a local record that was restored, moved or recreated.
@@ -79,81 +69,72 @@ func CollectionsDiffer(t *txn.Txn, rc *record.Context) (differ bool, err error) 
 //
 // more reports that only one batch was done and another read is queued. The caller must not process
 // the record further.
-func RelinkEntries(t *txn.Txn, rc *record.Context, discard bool) (more bool, err error) {
+func RelinkEntries(p *plan.Planner, discard bool) (more bool) {
 	changed := 0
-	err = eachEntryLink(t, rc, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+	eachEntryLink(p, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) {
 		if more = changed == maxEntryRelinks; more {
-			return nil
+			return
 		}
 		was := *link
-		link.CreatedHere = isLocalOriginal(t, rc, link)
+		link.CreatedHere = isLocalOriginal(p, link)
 		if c == nil {
 			changed++
-			return relinkByContent(t, rc, l, *link)
+			relinkByContent(p, l, *link)
+			return
 		}
 		observed := model.Digest(entryContent(link.Collection, c))
 		switch sends, _ := l.rule.Sends(*c); {
 		case link.ObservedDigest == observed && !link.Gone:
 		case !link.CreatedHere:
-			if current, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, link.Child); err != nil {
-				return err
-			} else if linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
-				return nil // the entry has a newer copy
+			if current, linked := p.Entries.Links.Of(link.Child); linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
+				return // the entry has a newer copy
 			}
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
 		case discard && sends:
 			link.ObservedDigest, link.Gone, link.MissingMillis = observed, false, 0
-			if err := waits.CloseHold(t, rc.System, link.Child, l.rule.Field()); err != nil {
-				return err
-			}
+			p.CloseHold(link.Child, l.rule.Field())
 		}
 		if *link != was {
 			changed++
-		} else if current, _, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, link.Child); err != nil || current == was {
-			return err
+		} else if current, _ := p.Entries.Links.Of(link.Child); current == was {
+			return
 		}
-		return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, link)
+		setEntryLink(p, link)
 	})
-	if err != nil || !more {
-		return false, err
+	if !more {
+		return false
 	}
-	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
+	p.Requeue()
+	return true
 }
 
 // MoveCollections calls RelinkEntries for a record under a new key, and then moves its file hashes
 // and holds. more is as for RelinkEntries.
-func MoveCollections(t *txn.Txn, rc *record.Context) (more bool, err error) {
-	if more, err := RelinkEntries(t, rc, false); err != nil || more {
-		return more, err
+func MoveCollections(p *plan.Planner) (more bool) {
+	if RelinkEntries(p, false) {
+		return true
 	}
-	if err := copyFileSums(t, rc); err != nil {
-		return false, err
+	copyFileSums(p)
+	if moveEntryHolds(p); !p.BudgetExhausted() {
+		return false
 	}
-	if err := moveEntryHolds(t, rc); err != nil || !t.BudgetExhausted() {
-		return false, err
-	}
-	return true, waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key))
+	p.Requeue()
+	return true
 }
 
 // relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or
 // else deletes it.
-func relinkByContent(t *txn.Txn, rc *record.Context, l *collectionCtx, link shadow.EntryLink) error {
+func relinkByContent(p *plan.Planner, l *collectionCtx, link shadow.EntryLink) {
 	old := link
 	if old.AtMillis == 0 {
 		old.AtMillis = -1 // any later entry with this key is a different one
 	}
-	if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &old); err != nil {
-		return err
-	}
+	unlinkEntry(p, &old)
 	for _, f := range []crdt.Field{"", l.rule.Field()} {
-		if err := waits.CloseHold(t, rc.System, link.Child, f); err != nil {
-			return err
-		}
+		p.CloseHold(link.Child, f)
 	}
 	if link.Collection == connectors.Attachments { // a later file with this key is a different one
-		if err := table.FileSums.At(rc.System, string(rc.Shadow.Key), link.Key).Delete(t.Tx); err != nil {
-			return err
-		}
+		setFileSum(p, p.Shadow.Key, link.Key, nil)
 	}
 	delete(l.entryLinks, link.Key)
 	if l.byContent == nil {
@@ -167,37 +148,31 @@ func relinkByContent(t *txn.Txn, rc *record.Context, l *collectionCtx, link shad
 		if _, linked := l.entryLinks[c.Key]; !linked {
 			link.Key, link.AtMillis = c.Key, model.Millis(c.At)
 			l.entryLinks[c.Key] = link
-			return shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link)
+			setEntryLink(p, &link)
+			return
 		}
 	}
-	return nil
 }
 
 // UnlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may
 // have deleted them itself, so they are written again if their originals exist.
-func UnlinkMissingCopies(t *txn.Txn, rc *record.Context) error {
-	for _, rule := range rc.Sys.Binding.Collections() {
+func UnlinkMissingCopies(p *plan.Planner) {
+	for _, rule := range p.Sys.Binding.Collections() {
 		collection := rule.Collection()
-		if !rc.Sys.Capabilities.Collections[collection].Complete || slices.Contains(rc.Rec.Partial, collection) {
+		if !p.Sys.Capabilities.Collections[collection].Complete || slices.Contains(p.Rec.Partial, collection) {
 			continue
 		}
-		entryLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, collection)
-		if err != nil {
-			return err
-		}
-		for _, observed := range rc.Rec.Children[collection] {
+		entryLinks := p.Entries.Links.In(collection)
+		for _, observed := range p.Rec.Children[collection] {
 			delete(entryLinks, observed.Key)
 		}
 		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
 			link := entryLinks[key]
-			if t.BudgetExhausted() || link.Gone || link.ObservedDigest == "" || isLocalOriginal(t, rc, &link) {
+			if p.BudgetExhausted() || link.Gone || link.ObservedDigest == "" || isLocalOriginal(p, &link) {
 				continue
 			}
-			t.SpendRow()
-			if err := shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &link); err != nil {
-				return err
-			}
+			p.SpendRow()
+			unlinkEntry(p, &link)
 		}
 	}
-	return nil
 }

@@ -8,10 +8,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -31,12 +27,12 @@ const rejectedPrefix = "system."
 
 // exposesWithdrawn reports whether the copy c shows something that e no longer does. c is nil if the
 // read lacks the copy.
-func exposesWithdrawn(t *txn.Txn, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
+func exposesWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, link *shadow.EntryLink, c *connectors.Entry) bool {
 	switch {
 	case link.SharedDigest == digestWithdrawn:
 		return false
 	case c == nil:
-		return e.deleted && e.site != t.Config.Site
+		return e.deleted && e.site != p.Config.Site
 	case e.deleted:
 		return true
 	case link.SharedDigest == model.Digest(e.content) || link.SharedDigest == digestMissingImages:
@@ -46,8 +42,8 @@ func exposesWithdrawn(t *txn.Txn, rule model.CollectionRule, e *entry, link *sha
 }
 
 // exposingCopies returns those of the copies of e for which exposesWithdrawn is true.
-func exposingCopies(t *txn.Txn, rule model.CollectionRule, e *entry, copies []localCopy) []localCopy {
-	return slices.DeleteFunc(slices.Clone(copies), func(c localCopy) bool { return !exposesWithdrawn(t, rule, e, &c.link, c.entry) })
+func exposingCopies(p *plan.Planner, rule model.CollectionRule, e *entry, copies []localCopy) []localCopy {
+	return slices.DeleteFunc(slices.Clone(copies), func(c localCopy) bool { return !exposesWithdrawn(p, rule, e, &c.link, c.entry) })
 }
 
 // bringsNewWords reports whether e has words that its newest copy c lacks, other than in place of a secret.
@@ -66,9 +62,9 @@ func editOf(rule model.CollectionRule, e *entry, c *connectors.Entry) plan.TextE
 
 // removals returns the writes that can take withdrawn content out of the copy c, best first. The copy of
 // a live entry is added again after its delete.
-func removals(rc *record.Context, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
-	caps := rc.Sys.Capabilities.Collections[rule.Collection()]
-	w := connectors.Write{Key: rc.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(c))}
+func removals(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry) (writes []connectors.Write) {
+	caps := p.Sys.Capabilities.Collections[rule.Collection()]
+	w := connectors.Write{Key: p.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e.shownBy(c))}
 	w.Entry.Key, w.Entry.Internal = c.Key, c.Internal || e.internal() && !e.deleted
 	edit := editOf(rule, e, c)
 	w.Redact = caps.Redact && !e.deleted && !edit.Adds && w.Entry.Internal == c.Internal
@@ -93,61 +89,55 @@ func removals(rc *record.Context, rule model.CollectionRule, e *entry, c *connec
 
 // removeWithdrawn starts the next write that takes withdrawn content out of the exposed copies, and reports
 // whether it did. If there is none, it holds them and reports that to the author. newest is the entry's linked copy.
-func removeWithdrawn(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool, err error) {
+func removeWithdrawn(p *plan.Planner, rule model.CollectionRule, e *entry, exposed []localCopy, newest localCopy) (started bool) {
 	c := exposed[0].entry
-	old, held, err := waits.LoadHold(t, rc.System, e.child, "")
-	if err != nil {
-		return false, err
-	}
-	_, changedHere, err := waits.LoadHold(t, rc.System, e.child, rule.Field())
-	if err != nil {
-		return false, err
-	}
+	old, held := p.Hold(e.child, "")
+	_, changedHere := p.Hold(e.child, rule.Field())
 	held = held && old.Version == e.version
 	if held && old.Code == model.CodeEntryNotRemoved && !old.Refusal.Due {
-		return false, holdCopy(t, rc, rule, e, c, old)
+		holdCopy(p, rule, e, c, old)
+		return false
 	}
 	var version crdt.OpID // zero if the obstacle may go away without an operator
 	var reason string
 	switch {
-	case !mayWriteEntries(rc, rule):
+	case !mayWriteEntries(p, rule):
 		reason = "the agent no longer writes to this record"
 	case c == nil:
 		reason = "the agent cannot find it"
 	case changedHere && !e.deleted:
 		reason = "a user changed it here"
 	default:
-		writes := removals(rc, rule, e, c)
+		writes := removals(p, rule, e, c)
 		if len(writes) == 0 && rule.Collection() == connectors.Comments && bringsNewWords(rule, e, newest) {
-			return updateCopy(t, rc, rule, e, newest) // the hold follows the correction
+			return updateCopy(p, rule, e, newest) // the hold follows the correction
 		}
 		reason, version = "the system's API cannot do that", e.version
 		if held && strings.HasPrefix(old.Code, rejectedPrefix) && len(writes) > 0 {
 			writes, reason = writes[1:], refusedReason+old.Message
 		}
 		if len(writes) > 0 {
-			return startEntryWrite(t, rc, e, writes[0])
+			return startEntryWrite(p, e, writes[0])
 		}
 	}
 	h := model.Hold{
-		System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: version,
+		Record: e.child, Key: p.Shadow.Key, Version: version,
 		Code: model.CodeEntryNotRemoved, Message: notRemovedMessage(exposed, e.atMillis, reason),
 	}
 	if held && !version.IsZero() && !old.Refusal.Due {
 		h.Refusal = old.Refusal // a refused removal is retried
 	}
-	return false, holdCopy(t, rc, rule, e, c, h)
+	holdCopy(p, rule, e, c, h)
+	return false
 }
 
 // holdCopy opens the hold h for the copy c, which may be nil, and reports it to the author.
-func holdCopy(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, c *connectors.Entry, h model.Hold) error {
+func holdCopy(p *plan.Planner, rule model.CollectionRule, e *entry, c *connectors.Entry, h model.Hold) {
 	if h.Subject = rule.Field(); c != nil {
 		h.Value = c.Name
 	}
-	if err := waits.OpenHold(t, h); err != nil {
-		return err
-	}
-	return reportCopy(t, rc, rule, e, true)
+	p.OpenHold(h)
+	reportCopy(p, rule, e, true)
 }
 
 const refusedReason = "the system refused: "
@@ -162,29 +152,23 @@ func notRemovedMessage(copies []localCopy, atMillis int64, reason string) string
 }
 
 // reportCopy publishes whether this system's copy of e keeps withdrawn content.
-func reportCopy(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, keeps bool) error {
-	if isOverflow(e.child) || rc.Shadow.IsFollower() { // no other site knows of this copy
-		return nil
+func reportCopy(p *plan.Planner, rule model.CollectionRule, e *entry, keeps bool) {
+	if isOverflow(e.child) || p.Shadow.IsFollower() { // no other site knows of this copy
+		return
 	}
-	key := rc.ChildKey(rule.Field(), e.child, crdt.HeldField(t.Config.Site, rc.System))
-	r, err := t.DesiredRegister(key)
-	if err != nil {
-		return err
-	}
+	key := p.ChildKey(rule.Field(), e.child, crdt.HeldField(p.Config.Site, p.System))
+	r := p.Desired(key)
 	report := value.Null()
 	if keeps {
 		report = value.Text(e.version.String()) // so that a further withdrawal reopens an acknowledged hold
 	} else if r.IsZero() {
-		return nil
+		return
 	}
-	if old, unreadable := t.Open(&r.Op); unreadable == nil && old.Equal(report) {
-		return nil
+	if old, unreadable := p.Open(&r.Op); unreadable == nil && old.Equal(report) {
+		return
 	}
-	if err := recheckSoon(t, rc); err != nil { // to notice that an operator removes the copy
-		return err
-	}
-	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: report, System: rc.System, When: plan.EditTime{Class: crdt.EvidencePoll}})
-	return err
+	p.Do(plan.RecheckSoon) // to notice that an operator removes the copy
+	p.Overwrite(&r, &plan.Op{Key: key, Value: report, When: plan.EditTime{Class: crdt.EvidencePoll}})
 }
 
 // IsCopyReport reports whether f, a register of an entry, is a system's report about its copy. The hold
@@ -196,37 +180,29 @@ func IsCopyReport(f crdt.Field) bool {
 
 // ReceiveCopyReport opens or closes the hold for the report at key, if system has the entry's original
 // in the record sh. A report is untrusted, so only its presence counts.
-func ReceiveCopyReport(t *txn.Txn, system string, sh *shadow.Record, key crdt.Key) error {
-	r, err := t.DesiredRegister(key)
-	if err != nil {
-		return err
-	}
-	content, err := t.DesiredRegister(key.Sibling(pact.FieldEntry))
-	if err != nil {
-		return err
-	}
-	link, linked, err := shadow.EntryLinkOf(t.Tx, system, sh.ID, key.Record)
-	if err != nil {
-		return err
-	}
-	report, unreadable := t.Open(&r.Op)
-	if unreadable != nil || report.IsNull() || t.PactOf(system).CheckFeedOp(&r.Op) != "" || !t.IsOwnAuthor(content.Op.Author) || linked && !link.CreatedHere {
-		return waits.CloseHold(t, system, key.Record, key.Field)
+func ReceiveCopyReport(p *plan.Planner, key crdt.Key) {
+	r := p.Desired(key)
+	content := p.Desired(key.Sibling(pact.FieldEntry))
+	link, linked := p.Entries.Links.Of(key.Record)
+	report, unreadable := p.Open(&r.Op)
+	if unreadable != nil || report.IsNull() || p.Pact.CheckFeedOp(&r.Op) != "" || !p.IsOwnAuthor(content.Op.Author) || linked && !link.CreatedHere {
+		p.CloseHold(key.Record, key.Field)
+		return
 	}
 	link.Collection = cmp.Or(link.Collection, "entry") // the link was lost with a store
-	val, _ := txn.ReadableValue(t, t.PactOf(system), &content)
+	val, _ := p.Readable(&content)
 	site, remote, _ := key.Field.HeldOf()
-	return waits.OpenHold(t, model.Hold{
-		System: system, Record: key.Record, Field: key.Field, Subject: collectionField(t.PactOf(system), key), Key: sh.Key, Code: model.CodeEntryKeptElsewhere, Version: r.Op.ID(),
+	p.OpenHold(model.Hold{
+		Record: key.Record, Field: key.Field, Subject: collectionField(p.Pact, key), Key: p.Shadow.Key, Code: model.CodeEntryKeptElsewhere, Version: r.Op.ID(),
 		Message: fmt.Sprintf("%s was withdrawn or edited here, but its copy at %s (system %s) still has the old content; ask that site to remove it",
 			describeEntry(&link, decodeEntry(key.Record, &content, val).atMillis), site, remote),
 	})
 }
 
 // collectionField returns the field of p that has the entry at key, or "".
-func collectionField(p *pact.Pact, key crdt.Key) crdt.Field {
-	for i := range p.Fields {
-		if name := p.Fields[i].Name; p.EntriesType(name) == key.Type {
+func collectionField(view *pact.Pact, key crdt.Key) crdt.Field {
+	for i := range view.Fields {
+		if name := view.Fields[i].Name; view.EntriesType(name) == key.Type {
 			return name
 		}
 	}
@@ -234,24 +210,15 @@ func collectionField(p *pact.Pact, key crdt.Key) crdt.Field {
 }
 
 // recoverCopyReports opens the holds for the reports that a rebuilt store received before the record's link.
-func recoverCopyReports(t *txn.Txn, rc *record.Context, rule model.CollectionRule) error {
-	if !rc.IsRebuilding() {
-		return nil
+func recoverCopyReports(p *plan.Planner, rule model.CollectionRule) {
+	if !p.IsRebuilding() {
+		return
 	}
-	ids, err := inbox.Children(t.Tx, rc.Pact.Name, rc.Shadow.ID)
-	if err != nil {
-		return err
-	}
+	ids := p.Entries.Children[p.Shadow.ID]
 	for _, child := range ids {
-		reports, err := inbox.FieldsOf(t.Tx, rc.ChildKey(rule.Field(), child, ""), IsCopyReport)
-		if err != nil {
-			return err
-		}
+		reports := p.Registers(p.ChildKey(rule.Field(), child, "")).Received.Fields(IsCopyReport)
 		for _, f := range reports {
-			if err := ReceiveCopyReport(t, rc.System, rc.Shadow, rc.ChildKey(rule.Field(), child, f)); err != nil {
-				return err
-			}
+			ReceiveCopyReport(p, p.ChildKey(rule.Field(), child, f))
 		}
 	}
-	return nil
 }

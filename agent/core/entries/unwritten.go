@@ -2,49 +2,38 @@ package entries
 
 import (
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // Unwritten returns the content registers of the received entries that a linked record should have, and has not
-// been given in their current version. It needs only rc's shadow, and writes nothing.
-func Unwritten(t *txn.Txn, rc *record.Context) (keys []crdt.Key, err error) {
-	for _, rule := range rc.Sys.Binding.Collections() {
-		if !rc.Sys.Capabilities.Collections[rule.Collection()].Add || !mayWriteEntries(rc, rule) {
+// been given in their current version. It needs only the shadow, and writes nothing.
+func Unwritten(p *plan.Planner) (keys []crdt.Key) {
+	for _, rule := range p.Sys.Binding.Collections() {
+		if !p.Sys.Capabilities.Collections[rule.Collection()].Add || !mayWriteEntries(p, rule) {
 			continue
 		}
-		known, err := loadEntries(t, rc, rule)
-		if err != nil {
-			return nil, err
-		}
+		known := loadEntries(p, rule)
 		for i := range known {
-			if unwritten, err := isUnwritten(t, rc, rule, &known[i]); err != nil {
-				return nil, err
-			} else if unwritten {
-				keys = append(keys, rc.ChildKey(rule.Field(), known[i].child, pact.FieldEntry))
+			if isUnwritten(p, rule, &known[i]) {
+				keys = append(keys, p.ChildKey(rule.Field(), known[i].child, pact.FieldEntry))
 			}
 		}
 	}
-	return keys, nil
+	return keys
 }
 
-func isUnwritten(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry) (bool, error) {
+func isUnwritten(p *plan.Planner, rule model.CollectionRule, e *entry) bool {
 	if e.deleted {
-		return false, nil
+		return false
 	}
-	link, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, e.child)
-	if err != nil {
-		return false, err
-	}
+	link, linked := p.Entries.Links.Of(e.child)
 	if linked {
-		return !link.Gone && !isLocalOriginal(t, rc, &link) && link.SharedDigest != "" && link.SharedDigest != model.Digest(e.content), nil
+		return !link.Gone && !isLocalOriginal(p, &link) && link.SharedDigest != "" && link.SharedDigest != model.Digest(e.content)
 	}
-	if old, err := beforeCutoff(t, rc, e.child, e.atMillis); err != nil || old {
-		return false, err
+	if beforeCutoff(p, p.Shadow.ID, e.child, e.atMillis) {
+		return false
 	}
-	end, err := txn.SharingEnd(t, rc.ChildKey(rule.Field(), e.child, ""), "")
-	return end == nil, err
+	return p.SharingEnd(p.ChildKey(rule.Field(), e.child, ""), "") == nil
 }

@@ -8,11 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
-	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -43,8 +39,8 @@ const (
 	causeAllMissing               // two reads lack all of many entries
 )
 
-func mayWithdraw(p *pact.Pact, field *pact.Field, site crdt.Site) bool {
-	return field.Withdraw || p.MayDelete(site)
+func mayWithdraw(view *pact.Pact, field *pact.Field, site crdt.Site) bool {
+	return field.Withdraw || view.MayDelete(site)
 }
 
 // isBlank reports whether an entry has no text, time spent or file.
@@ -54,76 +50,60 @@ func (e *entry) isBlank() bool {
 }
 
 // emitWithdrawal withdraws an original entry. done is false if that is held.
-func emitWithdrawal(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (done bool, err error) {
-	if held, err := holdWithdrawal(t, rc, l, e, link, why); err != nil || held {
-		return false, err
+func emitWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (done bool) {
+	if holdWithdrawal(p, l, e, link, why) {
+		return false
 	}
-	at, when := rc.ChildKey(l.rule.Field(), e.child, pact.FieldEntry), entryEditTime(rc, time.Time{})
-	content, err := t.DesiredRegister(at)
-	if err != nil {
-		return false, err
-	}
+	at, when := p.ChildKey(l.rule.Field(), e.child, pact.FieldEntry), entryEditTime(p, time.Time{})
+	content := p.Desired(at)
 	blank := connectors.Entry{Name: nameWithdrawn}
 	if l.withheld[link.Key].excluded {
 		blank.Name = nameWithComment
 	}
-	if ok, err := emitEntryRegister(t, rc, &content, withContent(t, rc, &content, entryContent(link.Collection, &blank)), when); err != nil || !ok {
-		return false, err
+	if !emitEntryRegister(p, &content, withContent(p, &content, entryContent(link.Collection, &blank)), when) {
+		return false
 	}
-	if content, err = t.DesiredRegister(at); err != nil {
-		return false, err
-	}
-	seen, err := t.ShadowVersionOf(&content)
-	if err != nil {
-		return false, err
-	}
-	life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
-	if err != nil {
-		return false, err
-	}
+	content = p.Desired(at)
+	seen := p.VersionOf(&content)
+	life := p.Desired(at.Sibling(crdt.FieldLifecycle))
 	deleted := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{pact.FieldEntry: seen.Base()}}
-	if ok, err := emitEntryRegister(t, rc, &life, deleted.Value(), when); err != nil || !ok {
-		return false, err
+	if !emitEntryRegister(p, &life, deleted.Value(), when) {
+		return false
 	}
-	if link.Gone && link.Collection == connectors.Comments && len(rc.Rec.Attachments()) > 0 { // its files follow
-		if err := waits.EnqueueNow(t, rc.System, model.KeyItem(rc.Rec.Key)); err != nil {
-			return false, err
-		}
+	if link.Gone && link.Collection == connectors.Comments && len(p.Rec.Attachments()) > 0 { // its files follow
+		p.Requeue()
 	}
-	return true, waits.EnqueueInOtherSystems(t, rc.System, rc.Pact, rc.Shadow.ID)
+	p.Do(plan.WakeOtherSystems)
+	return true
 }
 
 // holdWithdrawal holds a withdrawal that the pact or a brake stops, and reports whether it did. The
 // withdrawals of one read count once unless many entries are missing, because a user often removes several
 // together. A redaction does not count, because no outage or wrong binding looks like one.
-func holdWithdrawal(t *txn.Txn, rc *record.Context, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) (bool, error) {
-	field, ok := rc.Pact.Field(l.rule.Field())
-	if !ok || !field.MayWrite(t.Config.Site) || !mayWithdraw(rc.Pact, field, t.Config.Site) {
+func holdWithdrawal(p *plan.Planner, l *collectionCtx, e *entry, link *shadow.EntryLink, why cause) bool {
+	field, ok := p.Pact.Field(l.rule.Field())
+	if !ok || !field.MayWrite(p.Config.Site) || !mayWithdraw(p.Pact, field, p.Config.Site) {
 		if ok {
-			if err := record.SetUnshared(t, rc.System, rc.ChildKey(l.rule.Field(), e.child, ""), true); err != nil {
-				return true, err
-			}
+			p.SetUnshared(p.ChildKey(l.rule.Field(), e.child, ""), true)
 		}
-		return true, holdEntry(t, rc, l.rule, e.child, model.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
+		holdEntry(p, l.rule, e.child, model.CodeEntryDeleteDenied, describeEntry(link, e.atMillis)+
 			" was deleted or is no longer sent, but the pact does not allow withdrawing it; ask the other sites to delete their copies", false)
+		return true
 	}
-	h, held, err := waits.LoadHold(t, rc.System, e.child, l.rule.Field())
-	if err != nil {
-		return false, err
-	}
+	h, held := p.Hold(e.child, l.rule.Field())
 	if !held && (why == causeRedacted || why <= causeMissing && l.counted) {
-		return false, nil
+		return false
 	}
 	brake := model.BrakeDeleteOut
 	if why == causeAllMissing || why >= causeMissing && h.Code == model.BrakeRestored.Code() {
 		brake = model.BrakeRestored // only an operator can release this hold
 	}
-	stopped, err := waits.ApplyBrake(t, brake, model.Hold{
-		System: rc.System, Record: e.child, Field: l.rule.Field(), Key: rc.Shadow.Key, Outgoing: true, Version: e.version,
+	stopped := p.ApplyBrake(brake, model.Hold{
+		Record: e.child, Field: l.rule.Field(), Key: p.Shadow.Key, Outgoing: true, Version: e.version,
 		Message: "the delete is not sent, because too many entries or records were deleted here at once",
 	})
 	l.counted = !stopped
-	return stopped, err
+	return stopped
 }
 
 // describeEntry names a local entry for an operator, without any of its content.
@@ -143,8 +123,8 @@ type withholding struct {
 
 // foreignEntries returns the value of collectionCtx.foreign. An entry with a correlation key was written by an agent,
 // even if its sync has been removed since.
-func foreignEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (map[string]bool, error) {
-	copies, err := rc.Origin.Copies(t, l.rule.Collection())
+func foreignEntries(p *plan.Planner, l *collectionCtx) map[string]bool {
+	copies := p.Entries.Copies[l.rule.Collection()]
 	foreign := map[string]bool{}
 	for i := range l.observed {
 		c := &l.observed[i]
@@ -152,7 +132,7 @@ func foreignEntries(t *txn.Txn, rc *record.Context, l *collectionCtx) (map[strin
 			foreign[c.Key] = true
 		}
 	}
-	return foreign, err
+	return foreign
 }
 
 // sends is CollectionRule.Sends, and also considers an entry's origin and a file's comment.
@@ -174,21 +154,15 @@ func (l *collectionCtx) excludes(c *connectors.Entry) bool {
 
 // trackFileComments stores the comment of each file, because some systems keep a file when its comment
 // is deleted. It returns the value of collectionCtx.withheld.
-func trackFileComments(t *txn.Txn, rc *record.Context) (map[string]withholding, error) {
-	rule := ruleOf(t, rc.System, connectors.Comments)
-	if rule == nil || len(rc.Rec.Attachments()) == 0 {
-		return nil, nil
+func trackFileComments(p *plan.Planner) map[string]withholding {
+	rule := RuleOf(p.Sys.Binding, connectors.Comments)
+	if rule == nil || len(p.Rec.Attachments()) == 0 {
+		return nil
 	}
-	commentLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
-	if err != nil {
-		return nil, err
-	}
-	withheld, comments := map[string]withholding{}, rc.Rec.Comments()
-	for _, file := range rc.Rec.Attachments() {
-		key, err := rememberComment(t, rc, &file)
-		if err != nil {
-			return nil, err
-		}
+	commentLinks := p.Entries.Links.In(connectors.Comments)
+	withheld, comments := map[string]withholding{}, p.Rec.Comments()
+	for _, file := range p.Rec.Attachments() {
+		key := rememberComment(p, &file)
 		if key == "" {
 			continue
 		}
@@ -204,74 +178,62 @@ func trackFileComments(t *txn.Txn, rc *record.Context) (map[string]withholding, 
 		}
 		withheld[file.Key] = w
 	}
-	return withheld, nil
+	return withheld
 }
 
 // rememberComment stores a file's Comment, or returns the stored one if the read has none.
-func rememberComment(t *txn.Txn, rc *record.Context, file *connectors.Entry) (string, error) {
-	row := table.FileSums.At(rc.System, string(rc.Shadow.Key), file.Key)
-	stored, err := row.Load(t.Tx)
-	if err != nil {
-		return "", err
-	}
-	if file.Comment == "" || file.Comment == stored.Comment || t.BudgetExhausted() {
-		return cmp.Or(file.Comment, stored.Comment), nil
+func rememberComment(p *plan.Planner, file *connectors.Entry) string {
+	stored := fileSum(p, file.Key)
+	if file.Comment == "" || file.Comment == stored.Comment || p.BudgetExhausted() {
+		return cmp.Or(file.Comment, stored.Comment)
 	}
 	stored.Comment = file.Comment
-	t.SpendRow()
-	return file.Comment, row.Put(t.Tx, stored)
+	p.SpendRow()
+	setFileSum(p, p.Shadow.Key, file.Key, stored)
+	return file.Comment
 }
 
 // WithdrawPaused handles the withdrawals of a paused record's entries. It sends no content, and writes
 // nothing to the record: a copy that should be removed is held.
-func WithdrawPaused(t *txn.Txn, rc *record.Context) error {
+func WithdrawPaused(p *plan.Planner) {
 	var attachments *collectionCtx
-	for _, rule := range rc.Sys.Binding.Collections() {
-		l, err := loadCollection(t, rc, rule)
-		if err != nil {
-			return err
-		}
+	for _, rule := range p.Sys.Binding.Collections() {
+		l := loadCollection(p, rule)
 		if rule.Collection() == connectors.Attachments {
 			attachments = l
 		}
-		for i := 0; i < len(l.observed) && !t.BudgetExhausted(); i++ {
-			if err := withdrawPausedEntry(t, rc, l, &l.observed[i]); err != nil {
-				return err
-			}
+		for i := 0; i < len(l.observed) && !p.BudgetExhausted(); i++ {
+			withdrawPausedEntry(p, l, &l.observed[i])
 		}
-		if err := captureMissingEntries(t, rc, l, nil); err != nil {
-			return err
-		}
+		captureMissingEntries(p, l, nil)
 	}
-	if len(rc.Sys.Binding.Collections()) == 0 {
-		return nil
+	if len(p.Sys.Binding.Collections()) == 0 {
+		return
 	}
-	if err := captureFullTexts(t, rc, nil, attachments); err != nil {
-		return err
-	}
-	return Reconcile(t, rc)
+	captureFullTexts(p, nil, attachments)
+	Reconcile(p)
 }
 
 // withdrawPausedEntry withdraws an original that is hidden or has lost text. The edit itself is sent
 // when the record resumes.
-func withdrawPausedEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, c *connectors.Entry) error {
+func withdrawPausedEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry) {
 	link := l.entryLinks[c.Key]
-	if l.isUnlinked(c) || link.Duplicate || !isLocalOriginal(t, rc, &link) {
-		return nil
+	if l.isUnlinked(c) || link.Duplicate || !isLocalOriginal(p, &link) {
+		return
 	}
-	e, ok, err := loadEntry(t, rc, l.rule, link.Child)
-	if err != nil || !ok {
-		return err
+	e, ok := loadEntry(p, l.rule, link.Child)
+	if !ok {
+		return
 	}
 	edited := link.ObservedDigest != model.Digest(entryContent(link.Collection, c))
 	if !e.deleted && (l.excludes(c) || edited && plan.CompareTexts(e.text("body"), l.rule.Text(c.Body, c.Format)).Loss >= plan.TextCut) {
-		if done, err := emitWithdrawal(t, rc, l, &e, &link, causeHidden); err != nil || !done {
-			return err
+		if !emitWithdrawal(p, l, &e, &link, causeHidden) {
+			return
 		}
 		link.SharedDigest = digestWithdrawn
 	}
 	if link.MissingMillis = 0; link == l.entryLinks[c.Key] {
-		return nil
+		return
 	}
-	return putEntryLink(t, rc, &link)
+	putEntryLink(p, &link)
 }

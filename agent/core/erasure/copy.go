@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -80,7 +80,7 @@ func findCopy(t *txn.Txn, system string, key connectors.Key) (*erasure, *localCo
 		views = t.Config.Pacts[name].Views()
 	}
 	for _, p := range views {
-		e, err := load(t.Tx, record.Key(p, id, ""))
+		e, err := load(t.Tx, plan.RegisterKey(p, id, ""))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -173,12 +173,12 @@ func IsCopy(tx store.Tx, cfg *model.Config, system string, rec *connectors.Recor
 		return false, err
 	}
 	e, c, err := findCopy(t, system, rec.Key)
-	return c != nil && !e.isOtherRecord(t, &record.Context{Rec: rec}, c), err
+	return c != nil && !e.isOtherRecord(t, &plan.Context{Rec: rec}, c), err
 }
 
 // HandleRead reports whether the unlinked record rc.Rec is the copy of an erased record, and so must not
 // be shared. Unless an operator keeps it, HandleRead then starts its delete or opens its task.
-func HandleRead(t *txn.Txn, rc *record.Context) (bool, error) {
+func HandleRead(t *txn.Txn, rc *plan.Context) (bool, error) {
 	key := rc.Rec.Key
 	e, c, err := findCopy(t, rc.System, key)
 	if c == nil {
@@ -203,13 +203,13 @@ func HandleRead(t *txn.Txn, rc *record.Context) (bool, error) {
 // isArchived reports whether the deleted record rc.Rec is an open copy whose data its system keeps for good.
 // That is acceptable after an expiry, which nobody has asked for. A record without fields is not in the
 // archive: it was not found, and stands for its tombstone.
-func (e *erasure) isArchived(t *txn.Txn, rc *record.Context, c *localCopy) bool {
+func (e *erasure) isArchived(t *txn.Txn, rc *plan.Context, c *localCopy) bool {
 	return rc.Sys.Capabilities.Archives && len(rc.Rec.Fields) > 0 && stateOf(c).IsOpen() && !isExpiry(t, e.tombstones)
 }
 
 // isOtherRecord reports whether rc.Rec is a new record under the key of c. A record that comes back from
 // the trash or a backup is not, if its system has creation times.
-func (e *erasure) isOtherRecord(t *txn.Txn, rc *record.Context, c *localCopy) bool {
+func (e *erasure) isOtherRecord(t *txn.Txn, rc *plan.Context, c *localCopy) bool {
 	created := model.Millis(rc.Rec.Created)
 	switch {
 	case created == 0:
@@ -217,7 +217,7 @@ func (e *erasure) isOtherRecord(t *txn.Txn, rc *record.Context, c *localCopy) bo
 	case c.CreatedMillis == 0 && rc.Rec.CreatedBy.Self && stateOf(c) != Deleted: // its create was in flight
 		return false
 	}
-	return created != c.CreatedMillis && links.CreatedAfter(t, rc, e.first())
+	return created != c.CreatedMillis && plan.CreatedAfter(&t.Env, rc, e.first())
 }
 
 // HandleReadFailed reports whether a failed read of an unlinked key concerns a copy and needs no retry.
@@ -257,51 +257,71 @@ func Release(t *txn.Txn, system string, key connectors.Key) error {
 	return e.closeCopy(t, c, Kept)
 }
 
-// AdmitAs returns the ID under which the unlinked record rc.Rec, which would get id, may be shared. That
-// differs only if id is erased. A person who comes back gets a successor of id, which is the same at all
-// sites. A record from before the erasure becomes a copy, and the result is zero.
-func AdmitAs(t *txn.Txn, rc *record.Context, id crdt.RecordID) (none crdt.RecordID, err error) {
+// Successor returns the ID under which the unlinked record in rc may be shared or linked. That is id, unless that was erased. If the
+// record may be a copy of an erased one, copyOf names that, and it must not be shared; see [AddCopy].
+func Successor(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (_, copyOf crdt.RecordID, err error) {
+	var none crdt.RecordID
 	var e *erasure
 	next := id
 	for {
-		erased, err := txn.IsErased(t, record.Key(rc.Pact, next, ""))
+		erased, err := txn.IsErased(t, plan.RegisterKey(rc.Pact, next, ""))
 		if err != nil || !erased && e == nil {
-			return id, err
+			return id, none, err
 		}
 		if !erased {
 			break
 		}
-		if e, err = load(t.Tx, record.Key(rc.Pact, next, "")); err != nil {
-			return none, err
+		if e, err = load(t.Tx, plan.RegisterKey(rc.Pact, next, "")); err != nil {
+			return none, none, err
 		}
 		sum := sha256.Sum256(append([]byte("entente successor 1\x00"), next[:]...))
 		next = crdt.RecordID(sum[:])
 	}
-	released, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key) // HandleRead has let the record pass
+	released, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key)
 	if err != nil {
-		return none, err
+		return none, none, err
 	}
 	own := t.RecordID(rc.System, rc.Rec.Key)
 	if id == own || released.IsZero() && !isExpiry(t, e.tombstones) && !e.isNewer(t, rc) {
-		if err := e.putCopy(t, newCopy(t, rc.System, rc.Rec.Key)); err != nil {
-			return none, err
-		}
-		return none, e.saveChange(t)
+		return id, e.key.Record, nil
 	}
-	if life, err := txn.DesiredID(t, record.Key(rc.Pact, next, crdt.FieldLifecycle)); err != nil || life.IsZero() {
-		return next, err
+	if life, err := txn.DesiredID(t, plan.RegisterKey(rc.Pact, next, crdt.FieldLifecycle)); err != nil || life.IsZero() {
+		return next, none, err
 	}
-	return AdmitAs(t, rc, own) // the successor has another natural key by now
+	return Successor(t, rc, own) // the successor has another natural key by now
+}
+
+// AddCopy notes that the unlinked record in rc is a copy of an erased one.
+func AddCopy(t *txn.Txn, rc *plan.Context, erased crdt.RecordID) error {
+	e, err := load(t.Tx, plan.RegisterKey(rc.Pact, erased, ""))
+	if err != nil {
+		return err
+	}
+	if err := e.putCopy(t, newCopy(t, rc.System, rc.Rec.Key)); err != nil {
+		return err
+	}
+	return e.saveChange(t)
+}
+
+// Classify returns whether an unlinked record is the copy of an erased one, as [HandleRead] will find.
+func Classify(t *txn.Txn, rc *plan.Context) (plan.ErasedCopy, error) {
+	if erased, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key); err != nil || erased.IsZero() {
+		return plan.NeverErased, err
+	}
+	if still, err := HandleRead(t.ForkDryRun(), rc); err != nil || still {
+		return plan.StillErased, err
+	}
+	return plan.ErasedBefore, nil
 }
 
 // isNewer reports whether a user added rc.Rec after the erasure. In a system without times, that is assumed
 // if the erased record had another copy there.
-func (e *erasure) isNewer(t *txn.Txn, rc *record.Context) bool {
+func (e *erasure) isNewer(t *txn.Txn, rc *plan.Context) bool {
 	if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok && named == e.key.Record {
 		return false
 	}
 	if rc.Rec.Created.IsZero() && rc.Rec.Updated.IsZero() {
 		return len(e.copiesIn(rc.System)) > 0
 	}
-	return links.CreatedAfter(t, rc, e.first())
+	return plan.CreatedAfter(&t.Env, rc, e.first())
 }

@@ -7,10 +7,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -20,7 +18,7 @@ import (
 )
 
 // deleteOrAsk starts the delete of the copy rc.Rec, or opens its task or the hold of the brake.
-func (e *erasure) deleteOrAsk(t *txn.Txn, rc *record.Context, c *localCopy) error {
+func (e *erasure) deleteOrAsk(t *txn.Txn, rc *plan.Context, c *localCopy) error {
 	if open, err := intents.WriteOpen(t.Tx, rc.System, hashOf(c)); err != nil || open {
 		return err
 	}
@@ -62,11 +60,11 @@ func (e *erasure) deleteOrAsk(t *txn.Txn, rc *record.Context, c *localCopy) erro
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	return intents.StartWrite(t, rc.System, rc.Attempts, &plan.Intent{Kind: w.Kind, Record: hashOf(c), Key: w.Key, Revision: rc.Rec.Revision}, w)
+	return intents.StartWrite(t, rc.System, rc.Attempts, &plan.Intent{Kind: w.Kind, Record: hashOf(c), Key: w.Key, Revision: rc.Rec.Revision}, w, nil)
 }
 
 // reasonAgainstAnyDelete returns why the agent cannot delete a copy even for its own operator, or "".
-func reasonAgainstAnyDelete(rc *record.Context, c *localCopy) string {
+func reasonAgainstAnyDelete(rc *plan.Context, c *localCopy) string {
 	switch {
 	case !rc.Sys.Capabilities.Deletes:
 		return "the connector cannot delete records"
@@ -79,7 +77,7 @@ func reasonAgainstAnyDelete(rc *record.Context, c *localCopy) string {
 }
 
 // reasonAgainstRemoteDelete returns why an ordinary delete by the erasing site would leave the copy, or "".
-func (e *erasure) reasonAgainstRemoteDelete(t *txn.Txn, rc *record.Context, c *localCopy) string {
+func (e *erasure) reasonAgainstRemoteDelete(t *txn.Txn, rc *plan.Context, c *localCopy) string {
 	i := slices.IndexFunc(e.tombstones, func(r crdt.Register) bool {
 		then := cmp.Or(rc.Pact.Earlier(r.Op.PactVersion), rc.Pact)
 		return !t.IsOwnAuthor(r.Op.Author) && rc.Pact.MayDelete(r.Op.Author.Site) && then.MayDelete(r.Op.Author.Site)
@@ -91,9 +89,9 @@ func (e *erasure) reasonAgainstRemoteDelete(t *txn.Txn, rc *record.Context, c *l
 		return "the pact does not let that site delete"
 	case !rc.Sys.OnDelete.Delete:
 		return "the binding's on_delete is not delete"
-	case !c.Synced || links.Admit(rc, links.Claim{Linked: true, Exempt: c.Exempt}).Verdict != links.Admitted:
+	case !c.Synced || plan.Admit(rc, plan.Claim{Linked: true, Exempt: c.Exempt}).Verdict != plan.Admitted:
 		return "it was not shared any more, or had unsent changes"
-	case lifecycle.ChangedSince(t, rc, c.WroteMillis, e.tombstones[i].Op.Stamp):
+	case lifecycle.ChangedSince(&t.Env, rc, c.WroteMillis, e.tombstones[i].Op.Stamp):
 		return "it was changed here since"
 	}
 	return ""
@@ -122,5 +120,5 @@ func HandleWritten(t *txn.Txn, w event.Written, in *plan.Intent) (bool, error) {
 	if err := waits.InvalidateRead(t, w.System, in.Key); err != nil {
 		return true, err
 	}
-	return true, waits.RetryLater(t, w.System, itemOf(c), in.Attempts, w.Fault.RetryAfter)
+	return true, waits.RetryLater(t, w.System, itemOf(c), in.Attempts, w.Fault.RetryAfter, w.Fault.Message)
 }

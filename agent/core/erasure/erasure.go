@@ -195,7 +195,7 @@ func setRegister(t *txn.Txn, key crdt.Key, v value.Value) error {
 		return nil
 	}
 	t.SpendRow()
-	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: v, Private: key.Field.IsPrivate(), When: plan.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, "", &r, &plan.Op{Key: key, Value: v, Private: key.Field.IsPrivate(), When: plan.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

@@ -3,9 +3,8 @@ package erasure
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -59,7 +58,7 @@ func deletedSince(t *txn.Txn, key crdt.Key) (millis int64, err error) {
 }
 
 func isOwnDelete(t *txn.Txn, life *crdt.Register) bool {
-	return t.IsOwnAuthor(life.Op.Author) && lifecycle.IsDeleted(life)
+	return t.IsOwnAuthor(life.Op.Author) && plan.IsDeleted(life)
 }
 
 // Expire erases the deleted records of a pact that are due. All of one day become due together, so that they
@@ -128,11 +127,11 @@ func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 
 // releaseIfRevived releases the kept copy rc.Rec of an expired record if the pact has its natural key again,
 // as when a discontinued product returns, and reports whether it did.
-func (e *erasure) releaseIfRevived(t *txn.Txn, rc *record.Context, c *localCopy) (bool, error) {
+func (e *erasure) releaseIfRevived(t *txn.Txn, rc *plan.Context, c *localCopy) (bool, error) {
 	if !isExpiry(t, e.tombstones) {
 		return false, nil
 	}
-	if _, revived, err := links.MatchByKey(t, rc, crdt.RecordID{}); err != nil || !revived {
+	if _, revived, err := links.MatchByKey(t, rc); err != nil || !revived {
 		return false, err
 	}
 	c.Released = true

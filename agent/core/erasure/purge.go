@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -181,7 +181,7 @@ func (s *scope) add(t *txn.Txn, e *erasure) error {
 	}
 	if p := t.Config.Pacts[e.key.Pact]; p != nil {
 		for _, view := range p.Views() { // most rows have no type, and a member may reuse the ID of another type's record
-			if life, err := txn.ReceivedRegister(t, record.Key(view, e.key.Record, crdt.FieldLifecycle)); err != nil || !life.IsZero() {
+			if life, err := txn.ReceivedRegister(t, plan.RegisterKey(view, e.key.Record, crdt.FieldLifecycle)); err != nil || !life.IsZero() {
 				return err
 			}
 		}

@@ -59,11 +59,11 @@ func noteForDisclosure(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
 		if !t.Config.Keyring.PredatesMember(&content.Op) {
 			return nil
 		}
-		parent, ok := entries.EntryParent(t, p, &content)
+		parent, ok := entries.EntryParent(txn.Keys(t), p, &content)
 		if !ok {
 			return nil
 		}
-		key = record.Key(p, parent, "")
+		key = plan.RegisterKey(p, parent, "")
 	}
 	return dueRow(key).Put(t.Tx, nil)
 }
@@ -321,8 +321,8 @@ func publish(t *txn.Txn, key crdt.Key, limited crdt.Field, disclosures []byte) e
 		}
 		t.SpendRow()
 		t.SpendBytes(len(page))
-		spec := record.OpSpec{Key: key, Value: value.Bytes(page), When: plan.EditTime{Class: crdt.EvidencePoll}}
-		if _, err := record.Overwrite(t, &r, spec); err != nil {
+		spec := &plan.Op{Key: key, Value: value.Bytes(page), When: plan.EditTime{Class: crdt.EvidencePoll}}
+		if _, err := record.Overwrite(t, "", &r, spec); err != nil {
 			return err
 		}
 	}

@@ -5,8 +5,8 @@
 //
 // That state is in the inbox, the outbox and the agent's identity.
 //
-// Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, lifecycle,
-// links, model, plan, record, reports, scan, txn and waits.
+// Within agent, it may import keys/..., store/..., effect, entries, erasure, event, fields, intents, links, model, pipeline,
+// plan, record, reports, scan, stages, txn and waits.
 //
 // # Sites that join later
 //
@@ -20,5 +20,5 @@
 // For each version of the pact, [AdvanceDisclosure] sweeps the systems, because many report no deletions, and then visits
 // every record. It visits a record again after [noteForDisclosure] has seen a change.
 //
-// The package owns the tables DisclosureScans and DueDisclosures.
+// The package owns the table DisclosureScans.
 package feed

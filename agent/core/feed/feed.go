@@ -9,12 +9,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/reports"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -210,7 +210,7 @@ func isAppliedEcho(t *txn.Txn, r *crdt.Register) (bool, error) {
 }
 
 // saveReplacedOrigin copies the origin of this agent's version old, which the inbox no longer has, to
-// the shadows that still have that version; see [txn.Txn.FillVersionOrigin].
+// the shadows that still have that version; see [plan.Registers.WithOrigin].
 func saveReplacedOrigin(t *txn.Txn, old *crdt.Register) error {
 	key := old.Op.Key
 	if old.Origin.IsZero() || key.Field.Reserved() || !t.IsOwnAuthor(old.Op.Author) {
@@ -284,7 +284,7 @@ func processRegister(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) erro
 	} else if !target.IsZero() { // the author had not seen the merge
 		return links.CopyToMergeTarget(t, p, key.Record, target, false)
 	}
-	if a.changed && record.IsFollowed(p, key.Field) {
+	if a.changed && plan.IsFollowed(p, key.Field) {
 		if err := links.EnqueueFollowers(t, key); err != nil {
 			return err
 		}
@@ -383,11 +383,11 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		return err
 	}
 	if r.Op.Key.Field == pact.FieldEntry {
-		if err := entries.HoldIfUnreadable(t, p, &content); err != nil {
+		if err := holdIfUnreadable(t, p, &content); err != nil {
 			return err
 		}
 	}
-	parent, ok := entries.EntryParent(t, p, &content)
+	parent, ok := entries.EntryParent(txn.Keys(t), p, &content)
 	if !ok {
 		return nil
 	}
@@ -403,7 +403,7 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		return err
 	}
 	if a.changed {
-		if err := links.EnqueueFollowers(t, record.Key(p, parent, "")); err != nil {
+		if err := links.EnqueueFollowers(t, plan.RegisterKey(p, parent, "")); err != nil {
 			return err
 		}
 	}
@@ -416,16 +416,16 @@ func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register, a arrival) error {
 		if err != nil {
 			return err
 		}
-		if sh == nil {
+		if sh == nil || sh.IsFollower() { // a follower's ID is no entry's parent
 			continue // the entry is written after its parent is created
 		}
 		if entries.IsCopyReport(key.Field) {
-			if err := entries.ReceiveCopyReport(t, system, sh, key); err != nil {
+			if err := pipeline.RunForEntry(t, system, sh.ID, key.Record, func(p *plan.Planner) { entries.ReceiveCopyReport(p, key) }); err != nil {
 				return err
 			}
 			continue
 		}
-		if changed, err := entries.NeedsSync(t, system, parent, &content, &life); err != nil {
+		if changed, err := needsSync(t, system, parent, &content, &life); err != nil {
 			return err
 		} else if !changed {
 			continue
@@ -463,7 +463,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 				return err
 			}
 		}
-		fresh := waits.IsFresh(t, life.Op.Stamp)
+		fresh := t.IsFresh(life.Op.Stamp)
 		if fresh && key.Field == crdt.FieldLifecycle {
 			if err := noticeQueued(t, system, r, crdt.RecordID{}, a); err != nil {
 				return err
@@ -483,7 +483,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		if err != nil {
 			return err
 		}
-		if !life.IsZero() && lifecycle.IsDeleted(&life) {
+		if !life.IsZero() && plan.IsDeleted(&life) {
 			return nil // deleted here and in the pact; a listing reports the record if a user restores it
 		}
 	}
@@ -496,7 +496,7 @@ func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, a arrival) e
 		}
 	}
 	if key.Field != crdt.FieldLifecycle && sh.State().IsPaused() {
-		if a.changed && !sh.State().IsDetached() && reports.IsWithdrawable(t.PactOf(system), key.Field) { // it may be a redaction
+		if a.changed && !sh.State().IsDetached() && stages.IsWithdrawable(t.PactOf(system), key.Field) { // it may be a redaction
 			return waits.EnqueueNow(t, system, model.KeyItem(sh.Key))
 		}
 		return nil

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -160,7 +161,7 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 		}
 		if !ok {
 			onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
-			if err := holdDroppedOp(t, &op, onBase, txn.CodeKeyMissing, "the change cannot be sent to the restored hub, because this agent lacks its encryption key; edit the field again"); err != nil {
+			if err := holdDroppedOp(t, &op, onBase, model.CodeKeyMissing, "the change cannot be sent to the restored hub, because this agent lacks its encryption key; edit the field again"); err != nil {
 				return err
 			}
 			continue

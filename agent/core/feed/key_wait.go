@@ -176,7 +176,7 @@ func processKeyWait(t *txn.Txn, p *pact.Pact, w inbox.KeyWait) error {
 	if err := processOpened(t, p, &r, arrival{changed: true, unseen: true}); err != nil {
 		return err
 	}
-	if !txn.AffectsSync(t, key.Field) {
+	if !t.AffectsSync(key.Field) {
 		return nil
 	}
 	return enqueueAfterKeyWait(t, key)

@@ -63,8 +63,8 @@ func ownsLease(t *txn.Txn, r *crdt.Register) bool {
 
 // emitLease emits a lease op that replaces the version r.
 func emitLease(t *txn.Txn, name crdt.Pact, r *crdt.Register, leaseValue value.Value) error {
-	_, err := record.Overwrite(t, r, record.OpSpec{
-		Key: leaseKey(t, name), Value: leaseValue, System: t.SystemsOf(name)[0], When: plan.EditTime{Class: crdt.EvidencePoll},
+	_, err := record.Overwrite(t, t.SystemsOf(name)[0], r, &plan.Op{
+		Key: leaseKey(t, name), Value: leaseValue, When: plan.EditTime{Class: crdt.EvidencePoll},
 	})
 	return err
 }

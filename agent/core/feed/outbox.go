@@ -246,7 +246,7 @@ func captureAgain(t *txn.Txn, system string, sh *shadow.Record, field crdt.Field
 		sh.Fields.Set(field, f)
 		t.MarkShadowDirty(system, sh)
 	}
-	return waits.RetryLater(t, system, model.KeyItem(sh.Key), 0, time.Minute)
+	return waits.RetryLater(t, system, model.KeyItem(sh.Key), 0, time.Minute, "the hub has refused an edit for now")
 }
 
 // dropRefusedHead drops a head that the hub refused. If only its stamp or ID was at fault, another
@@ -340,7 +340,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (versi
 			return version, false, err
 		}
 	}
-	if code, _ := record.CheckSeal(t, op.Key, v, private); code != "" {
+	if t.CheckSeal(op.Key, v, private) != nil {
 		return version, false, nil
 	}
 	op.Author, op.Seq = t.Author(), 0

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/links"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -91,7 +91,7 @@ func receiveEcho(t *txn.Txn, to *inbox.Receiver, registers []crdt.Register) (int
 		txn.ForgetRegisters(t)
 	}
 	for i := 0; i < n && err == nil && shadow.MayHaveFollowers(t.Tx); i++ {
-		if key := registers[i].Op.Key; record.IsFollowed(t.Config.View(name, key.Type), key.Field) {
+		if key := registers[i].Op.Key; plan.IsFollowed(t.Config.View(name, key.Type), key.Field) {
 			err = links.EnqueueFollowers(t, key)
 		}
 	}

@@ -101,6 +101,6 @@ func lacksValueKeys(t *txn.Txn, p *pact.Pact, key crdt.Key) (bool, error) {
 	}
 	registers, err := inbox.OfRecord(t.Tx, key)
 	return slices.ContainsFunc(registers, func(r crdt.Register) bool {
-		return txn.AffectsSync(t, r.Op.Key.Field) && t.Config.Keyring.IsWithheld(&r.Op) && t.LacksKey(&r)
+		return t.AffectsSync(r.Op.Key.Field) && t.Config.Keyring.IsWithheld(&r.Op) && t.LacksKey(&r)
 	}), err
 }

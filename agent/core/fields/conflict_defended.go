@@ -94,3 +94,15 @@ func IsMergeOf(t *txn.Txn, system string, op *crdt.Op) (bool, error) {
 	defended, err := LoadDefended(t, system, op.Key.Record, op.Key.Field)
 	return defended.Op == op.ID() && defended.Merges > 0, err
 }
+
+// LoadAllDefended returns the defended edits of a record.
+func LoadAllDefended(t *txn.Txn, system string, id crdt.RecordID) (all map[crdt.Field]*plan.DefendedEdit, err error) {
+	if defendedEdits.IsKnownEmpty(t.Tx) {
+		return nil, nil
+	}
+	all = map[crdt.Field]*plan.DefendedEdit{}
+	return all, defendedEdits.Range(system, table.ID(id)).Scan(t.Tx, func(key table.Key, edit plan.DefendedEdit) error {
+		all[crdt.Field(key.Text(2))] = &edit
+		return nil
+	})
+}

@@ -104,7 +104,7 @@ func listOverwritten(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) 
 
 // KeepOverwritten stores a value of the record in rc, unless it is stored already, as for a write that
 // is retried. It sets the System, Record, Number and AtMillis of o.
-func KeepOverwritten(t *txn.Txn, rc *record.Context, o *Overwritten) error {
+func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 	all, err := listOverwritten(t, rc.System, rc.Shadow.ID, o.Field)
 	if err != nil {
 		return err
@@ -129,7 +129,9 @@ func KeepOverwritten(t *txn.Txn, rc *record.Context, o *Overwritten) error {
 	for _, v := range o.Locals {
 		t.SpendBytes(2 * v.Size())
 	}
-	rc.JournalField(t, o.Field, journal.Overwritten, crdt.OpID{}, string(o.Reason))
+	t.AddJournalLine(rc.Pact.Name, o.Record, journal.Line{
+		Kind: journal.Overwritten, System: rc.System, Field: o.Field, Binding: rc.Sys.Binding.Revision(), Code: string(o.Reason),
+	})
 	t.AddEffect(effect.Notice{
 		Kind: effect.NoticeOverwritten, System: rc.System, Pact: rc.Pact.Name, Record: o.Record, Field: o.Field, Code: string(o.Reason),
 		Repeated: o.Reason.IsRoutine() || o.Reason == shadow.UnsharedInitial,
@@ -174,7 +176,7 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 		return restoreLocally(t, o, &current)
 	}
 	val := o.Value
-	if opened := txn.OpenRegister(t, p, &current); opened != nil {
+	if opened := plan.OpenRegister(txn.Keys(t), p, current); !opened.IsZero() {
 		val = plan.WithUnmappedParts(t.Config.Systems[o.System].Binding, p, key.Field, val, opened)
 	}
 	if refusal, err := CheckRestoredValue(t, p, key, val); err != nil || refusal.Code != "" {
@@ -184,8 +186,8 @@ func restoreOverwritten(t *txn.Txn, p *pact.Pact, key crdt.Key, o *Overwritten, 
 	if err != nil {
 		return effect.CommandResult{}, err
 	}
-	op, ok, err := record.EmitOp(t, record.OpSpec{
-		Key: key, Value: val, System: o.System, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+	op, ok, err := record.EmitOp(t, o.System, &plan.Op{
+		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
 		Base: version.Base(), Above: current.Op.Stamp,
 	})
 	if err != nil {

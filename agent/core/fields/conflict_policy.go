@@ -1,6 +1,8 @@
 package fields
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -61,17 +63,6 @@ func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
 	return nil
 }
 
-// AwaitHub marks the undecided edit at a position of the outbox, so that its record is read when the hub acknowledges
-// it, or, if that has happened, when the feed has covered it. The feed need not contain the record again: the
-// acknowledgment of a repeated op has the hub's current offset.
-func AwaitHub(t *txn.Txn, name crdt.Pact, position uint64) error {
-	o, err := t.Outbox(name)
-	if err != nil {
-		return err
-	}
-	return o.MarkAwaited(position)
-}
-
 // WakeAwaitingRecord enqueues the record that waited for an op to be acknowledged, covered or dropped.
 func WakeAwaitingRecord(t *txn.Txn, e *outbox.Entry) error {
 	if !e.Awaited {
@@ -100,19 +91,16 @@ func LoadLost(t *txn.Txn, p *pact.Pact, key crdt.Key) (lost []plan.Conflict, err
 	return lost, nil
 }
 
-// LoadConflicts returns [plan.FieldState.Conflicts] for a register.
-func LoadConflicts(t *txn.Txn, key crdt.Key) (out []plan.Conflict, err error) {
-	all, err := inbox.OfRecord(t.Tx, key)
+// AwaitHub applies a [plan.AwaitHub] for key's record.
+func AwaitHub(t *txn.Txn, key crdt.Key, op crdt.OpID) error {
+	pending, err := t.PendingEntriesOf(key)
+	i := slices.IndexFunc(pending, func(e *outbox.Entry) bool { return e.Op.ID() == op })
+	if err != nil || i < 0 {
+		return err
+	}
+	o, err := t.Outbox(key.Pact)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for i := range all {
-		if field, ok := all[i].Op.Key.Field.ConflictOf(); !ok || field != key.Field {
-			continue
-		}
-		if c, malformed := crdt.DecodeConflict(&all[i].Op); malformed == nil {
-			out = append(out, plan.Conflict{Conflict: c, Origin: all[i].Origin})
-		}
-	}
-	return out, nil
+	return o.MarkAwaited(pending[i].Position)
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/crdt"
@@ -77,5 +76,8 @@ func CheckRestoredValue(t *txn.Txn, p *pact.Pact, key crdt.Key, v value.Value) (
 	if err := pact.CheckRegister(field, key, v); err != nil {
 		return refuse(pact.ReasonValue, "the pact no longer allows the value")
 	}
-	return refuse(record.CheckSeal(t, key, v, false))
+	if problem := t.CheckSeal(key, v, false); problem != nil {
+		return refuse(problem.Code, problem.Message)
+	}
+	return effect.Refusal{}, nil
 }

@@ -1,13 +1,9 @@
 package fields
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -17,71 +13,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// loadCounter returns the baseline and the shares of the counter that key names.
-func loadCounter(t *txn.Txn, p *pact.Pact, key crdt.Key) (parts []*plan.Register, err error) {
-	all, err := t.PartRegisters(key)
-	if err != nil {
-		return nil, err
-	}
-	for i := range all {
-		if strings.HasPrefix(string(all[i].Op.Key.Field), string(key.Field)+"/") {
-			parts = append(parts, txn.OpenRegister(t, p, &all[i]))
-		}
-	}
-	return parts, nil
-}
-
 // CounterTotal returns the value of a counter. ok is false if it is unknown.
 func CounterTotal(tx store.Tx, cfg *model.Config, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
-	parts, err := loadCounter(txn.New(tx, cfg, 0), p, record.Key(p, id, f))
+	t := txn.New(tx, cfg, 0)
+	all, err := t.Registers(plan.RegisterKey(p, id, f))
 	if err != nil {
 		return 0, false, err
 	}
-	c, problem := plan.SumCounter(parts)
+	c, problem := plan.SumCounter(all.Counter(txn.Keys(t), p, f))
 	return c.Sum, problem == nil && !c.Newest.IsZero(), nil
-}
-
-// ConvertToDeltas replaces the counters in an update with deltas where the system accepts those. It
-// reports whether an absolute number remains that only the revision check protects.
-func ConvertToDeltas(rc *record.Context, w *connectors.Write) (replaces bool) {
-	for _, f := range rc.Sys.Binding.Fields() {
-		if !model.IsCounter(rc.Pact, f) {
-			continue
-		}
-		local := rc.Sys.Binding.Locals(f)[0]
-		total, written := w.Fields[local]
-		observed := rc.Rec.Fields[local]
-		switch {
-		case !written:
-		case slices.Contains(rc.Sys.Capabilities.Deltas, local):
-			if w.Deltas == nil {
-				w.Deltas = map[string]connectors.Delta{}
-			}
-			w.Deltas[local] = connectors.Delta{By: total.AsInt() - observed.AsInt()}
-			delete(w.Fields, local)
-		default:
-			replaces = replaces || !plan.Covers(&rc.Sys.Capabilities, []string{local})
-		}
-	}
-	return replaces
-}
-
-// SeparateDeltas keeps the counters that a system takes as idempotent deltas out of an update of
-// other fields, because only an update without other content can be repeated. The counters follow
-// in the next one. It reports whether in consists of such counters.
-func SeparateDeltas(rc *record.Context, in *plan.Intent) bool {
-	caps := &rc.Sys.Capabilities
-	if !caps.IdempotentDeltas {
-		return false
-	}
-	others := in.Fields.Clone()
-	others.DeleteFunc(func(f crdt.Field, _ plan.FieldWrite) bool {
-		return model.IsCounter(rc.Pact, f) && slices.Contains(caps.Deltas, rc.Sys.Binding.Locals(f)[0])
-	})
-	if others.Len() > 0 {
-		in.Fields = others
-	}
-	return others.Len() == 0
 }
 
 // MoveToOwnShare converts a refused op on the share of an earlier incarnation to an op that adds

@@ -15,16 +15,20 @@ func loopRow(system string, id crdt.RecordID, f crdt.Field) table.Row[*agentv1.S
 	return table.SyncLoops.At(system, table.ID(id), string(f))
 }
 
-// loadLoop returns the count of the loop detector for a field, or nil.
-func loadLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) (*plan.Loop, error) {
-	row, ok, err := loopRow(system, id, f).Get(t.Tx)
-	if err != nil || !ok {
-		return nil, err
+// LoadLoops returns the counts of the loop detector for the fields of a record.
+func LoadLoops(t *txn.Txn, system string, id crdt.RecordID) (loops map[crdt.Field]*plan.Loop, err error) {
+	if table.SyncLoops.IsKnownEmpty(t.Tx) {
+		return nil, nil
 	}
-	return &plan.Loop{Count: row.Count, Written: crdt.Stamp(row.Written), HeldDigest: row.HeldDigest}, nil
+	loops = map[crdt.Field]*plan.Loop{}
+	return loops, table.SyncLoops.Range(system, table.ID(id)).Scan(t.Tx, func(key table.Key, row *agentv1.SyncLoop) error {
+		loops[crdt.Field(key.Text(2))] = &plan.Loop{Count: row.Count, Written: crdt.Stamp(row.Written), HeldDigest: row.HeldDigest}
+		return nil
+	})
 }
 
-func setLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, l *plan.Loop) error {
+// SetLoop applies a [plan.SetLoop].
+func SetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, l *plan.Loop) error {
 	if l == nil {
 		return loopRow(system, id, f).Delete(t.Tx)
 	}
@@ -33,7 +37,7 @@ func setLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, l *plan.
 
 // ResetLoop clears the loop detector's count of a field and enqueues its record, so that it syncs again.
 func ResetLoop(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field, key connectors.Key) error {
-	if err := setLoop(t, system, id, f, nil); err != nil {
+	if err := SetLoop(t, system, id, f, nil); err != nil {
 		return err
 	}
 	return waits.EnqueueAt(t, system, model.KeyItem(key), t.Now)

@@ -1,11 +1,11 @@
 // Package intents stores the writes to a system that are not confirmed yet, so that a crash or a
 // lost response neither loses nor repeats a write.
 //
-// [StartWrite] stores an [plan.Intent] in the same transaction that requests the write. The intent stays
+// [StartWrite] stores a [plan.Intent] in the same transaction that requests the write. The intent stays
 // open until a read shows the outcome. Then it is deleted, or, if its result is ambiguous and its
-// effect is not visible, kept as an unconfirmed write (see [Abandon]).
+// effect is not visible, kept as an unconfirmed write (see [plan.Planner.Abandon]).
 //
-// The package owns the tables Intents, SuspendedIntents, UnconfirmedIntents and BackfillTimes.
+// The package owns the tables Intents, SuspendedIntents, UnconfirmedIntents, Duplicates and BackfillTimes.
 //
 // Within agent, it may import store/..., effect, event, model, plan, txn and waits.
 //

@@ -15,23 +15,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// waitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
-// takes effect twice.
-func waitsBeforeRetry(in *plan.Intent, c *connectors.Capabilities) bool {
-	if !in.Ambiguous() {
-		return false
-	}
-	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
-}
-
-// WorkItem returns the work item that determines the outcome of a write.
-func WorkItem(in *plan.Intent) model.Item {
-	if in.Key == "" {
-		return model.RecordItem(in.Record)
-	}
-	return model.KeyItem(in.Key)
-}
-
 // Load returns the open intent of a record, or nil. Callers share it, so one that changes it must
 // Save or Delete it.
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*plan.Intent, error) {
@@ -47,20 +30,10 @@ func LoadByRef(t *txn.Txn, system string, ref model.IntentRef) (*plan.Intent, er
 	return in, nil
 }
 
-// StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of
-// the work item, so that the backoff keeps growing if this write fails too.
-func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write) error {
-	return StartUnguardedWrite(t, system, attempts, in, w, nil)
-}
-
-// StartUnguardedWrite is StartWrite for a write that could overwrite a user's edit unnoticed; see
-// [effect.Unguarded]. u may be nil.
-func StartUnguardedWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write, u *effect.Unguarded) error {
+// StartWrite stores a new intent and adds its Write effect. attempts counts the earlier failures of the work item, so that the
+// backoff keeps growing if this write fails too. u is nil unless the write could overwrite a user's edit unnoticed.
+func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w connectors.Write, u *effect.Unguarded) error {
 	if err := Add(t, system, attempts, in); err != nil {
-		return err
-	}
-	var err error
-	if w.Quiet, err = isQuietWrite(t, system, in); err != nil {
 		return err
 	}
 	e := effect.Write{System: system, Intent: in.Ref(), Write: w, Entry: in.Child, Unguarded: u}
@@ -98,16 +71,6 @@ func MarkInDoubt(t *txn.Txn, system string, in *plan.Intent) error {
 	in.State, in.SinceMillis = plan.IntentInDoubt, t.Now
 	t.AddEffect(effect.Notice{Kind: effect.NoticeInDoubt, System: system, Record: in.Record})
 	JournalWrite(t, system, in, journal.InDoubt, nil)
-	return Save(t, system, in)
-}
-
-// ClampTime restarts the wait of an intent that began in the future. The clock went back, so
-// the elapsed time is unknown.
-func ClampTime(t *txn.Txn, system string, in *plan.Intent) error {
-	if in.SinceMillis <= t.Now {
-		return nil
-	}
-	in.SinceMillis = t.Now
 	return Save(t, system, in)
 }
 
@@ -152,4 +115,14 @@ func valueBytes(in *plan.Intent) (n int) {
 		}
 	}
 	return n
+}
+
+// LookUp searches for the result of a create by its correlation key.
+func LookUp(t *txn.Txn, system string, in *plan.Intent) error {
+	in.State, in.CalledMillis = plan.IntentLookingUp, t.Now
+	t.AddEffect(effect.Find{System: system, Intent: in.Ref(), Correlation: t.Correlation(t.PactOf(system), in.Record)})
+	if err := waits.AddInFlight(t, system, t.Config.Cost(system, model.CallFind)); err != nil {
+		return err
+	}
+	return Save(t, system, in)
 }

@@ -1,11 +1,9 @@
 package intents
 
 import (
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -78,67 +76,4 @@ func ForgetFirstLoad(t *txn.Txn, name crdt.Pact) error {
 		}
 	}
 	return nil
-}
-
-// backfillBounds returns the times, on the hub's clock, at which a record was created, at which its
-// origin marked it as backfill (0 if it did not), and just before the system was first connected.
-func backfillBounds(t *txn.Txn, system string, id crdt.RecordID) (created, marked, connected int64, err error) {
-	p := t.PactOf(system)
-	life, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
-	if err != nil {
-		return 0, 0, 0, err
-	}
-	mark, err := t.DesiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
-	if err != nil {
-		return 0, 0, 0, err
-	}
-	times, err := LoadBackfillTimes(t, system)
-	if err != nil {
-		return 0, 0, 0, err
-	}
-	return life.Op.Stamp.Millis(), mark.Op.Stamp.Millis(), times.ConnectedMillis - t.Self.AheadMillis - 1, nil
-}
-
-// BackfilledUntil returns the time, on the hub's clock, up to which the content of a record certainly
-// counts as backfill, or 0 if none does.
-func BackfilledUntil(t *txn.Txn, system string, id crdt.RecordID) (millis int64, err error) {
-	created, marked, connected, err := backfillBounds(t, system, id)
-	if err != nil {
-		return 0, err
-	}
-	times, err := LoadBackfillTimes(t, system)
-	if err != nil {
-		return 0, err
-	}
-	if times.ClockSetBack {
-		connected = 0
-	}
-	// A system that reports whole seconds makes a record look older than it is.
-	if millis = max(marked, connected-plan.MinClockCorrection.Milliseconds()); created > millis {
-		return 0, nil
-	}
-	return millis, nil
-}
-
-// isQuietWrite reports whether a write contains only backfilled content.
-func isQuietWrite(t *txn.Txn, system string, in *plan.Intent) (bool, error) {
-	created, marked, connected, err := backfillBounds(t, system, in.Record)
-	if err != nil {
-		return false, err
-	}
-	pastMillis := max(marked, connected)
-	switch in.Kind {
-	case connectors.WriteCreate:
-		return created <= pastMillis, nil
-	case connectors.WriteAddEntry:
-		return created <= pastMillis && !in.Entry.At.IsZero() && model.Millis(in.Entry.At) <= pastMillis, nil
-	case connectors.WriteUpdate: // such as the transitions to a status
-		for _, f := range in.Fields.All() {
-			if f.Version.Stamp == 0 || f.Version.Stamp.Millis() > pastMillis {
-				return false, nil
-			}
-		}
-		return true, nil
-	}
-	return false, nil
 }

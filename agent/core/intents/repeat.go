@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -18,17 +17,13 @@ import (
 // A system with Capabilities.IdempotentDeltas applies the deltas of one correlation key once. If the
 // outcome of such an update is unknown, the agent repeats it until the system responds.
 
-// repeatWindow is how long after its first attempt an update may be repeated. Systems remember a
-// correlation key for a day.
-const repeatWindow = 23 * time.Hour
-
 // StartDeltas is StartWrite for an update that only adds to numbers, in a system with
 // Capabilities.IdempotentDeltas. Each field of in has one local value.
 func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) error {
 	// The generation and the time distinguish the intents of a store from those of its backup.
 	sum := sha256.Sum256(fmt.Appendln(nil, t.Author(), t.Self.Generation, t.Self.NextIntent, t.Now, system, in.Record))
 	in.Correlation = hex.EncodeToString(sum[:16])
-	return StartWrite(t, system, attempts, in, deltaWrite(in))
+	return StartWrite(t, system, attempts, in, deltaWrite(in), nil)
 }
 
 // deltaWrite returns the write of an intent from StartDeltas. It has no IfRevision, because deltas
@@ -41,13 +36,6 @@ func deltaWrite(in *plan.Intent) connectors.Write {
 		}
 	}
 	return w
-}
-
-// CanRepeat reports whether in is an ambiguous update from StartDeltas that the system still
-// recognizes.
-func CanRepeat(t *txn.Txn, system string, in *plan.Intent) bool {
-	return in.Correlation != "" && in.Ambiguous() && in.Fields.Len() > 0 &&
-		t.Config.Systems[system].Capabilities.IdempotentDeltas && t.Now-in.CalledMillis < repeatWindow.Milliseconds()
 }
 
 // Repeat sends an update for which CanRepeat holds again.

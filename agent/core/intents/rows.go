@@ -93,3 +93,20 @@ func encodeValues(values model.Tuple) string {
 	}
 	return string(shadow.ValuesOf(values))
 }
+
+var duplicates = table.Convert(table.Duplicates,
+	func(d *plan.Duplicate) *agentv1.Duplicate {
+		return &agentv1.Duplicate{Create: Encode(d.Create), CreatedMillis: d.CreatedMillis, Deleted: d.Deleted}
+	},
+	func(d *table.Decoder, m *agentv1.Duplicate) *plan.Duplicate {
+		if m.Create == nil {
+			d.Fail("a duplicate without its write")
+			return nil
+		}
+		return &plan.Duplicate{Create: Decode(d, m.Create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
+	})
+
+// DuplicateRow returns the row that marks a local record as the duplicate that a late create has made.
+func DuplicateRow(system string, key connectors.Key) table.Row[*plan.Duplicate] {
+	return duplicates.At(system, string(key))
+}

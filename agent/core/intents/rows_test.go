@@ -33,6 +33,7 @@ func TestRowsRoundTrip(t *testing.T) {
 		}),
 	}
 	storetest.CheckRows(t, openIntents, in)
+	storetest.CheckRows(t, duplicates, &plan.Duplicate{Create: in, CreatedMillis: 2, Deleted: true})
 	storetest.CheckSchema(t, openIntents, in, table.Intents, &agentv1.Intent{
 		Id: 4, Kind: uint32(in.Kind), State: uint32(plan.IntentInDoubt), Record: in.Record[:], Child: in.Child[:],
 		Key: "12", Revision: "r1", Mark: "7", CalledMillis: 10, SinceMillis: 20, Attempts: 1, MayExist: true, Correlation: "c",

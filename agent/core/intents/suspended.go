@@ -5,7 +5,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -28,16 +27,18 @@ func Resume(t *txn.Txn, system string, sh *shadow.Record) error {
 	if err != nil || !ok {
 		return err
 	}
-	if in.Key != sh.Key { // revisions of different records are not comparable
-		in.Key, in.Revision, in.Receipt, in.Correlation = sh.Key, "", connectors.Receipt{}, ""
-	}
 	if err := row.Delete(t.Tx); err != nil {
 		return err
 	}
-	return Save(t, system, in)
+	return Save(t, system, in.For(sh.Key))
 }
 
 // DropSuspended deletes the suspended intent of a record, if there is one.
 func DropSuspended(t *txn.Txn, system string, id crdt.RecordID) error {
 	return suspendedIntents.At(system, table.ID(id)).Delete(t.Tx)
+}
+
+// LoadSuspended returns the suspended intent of a record, or nil.
+func LoadSuspended(t *txn.Txn, system string, id crdt.RecordID) (*plan.Intent, error) {
+	return suspendedIntents.At(system, table.ID(id)).Load(t.Tx)
 }

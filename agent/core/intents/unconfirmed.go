@@ -1,14 +1,10 @@
 package intents
 
 import (
-	"time"
-
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -20,9 +16,6 @@ import (
 //   - A write that is not idempotent is retried only after System.AmbiguousWait.
 //   - An ambiguous write whose effect was not seen is kept as an unconfirmed write, so that the
 //     effect is recognized as the agent's own when it appears.
-
-// UnconfirmedRetention is how long after System.AmbiguousWait an unconfirmed write is kept.
-const UnconfirmedRetention = 24 * time.Hour
 
 // WaitingWrite is an ambiguous write that is retried unless its effect appears first.
 type WaitingWrite struct {
@@ -43,8 +36,8 @@ func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrit
 	caps := cfg.Systems[system].Capabilities
 	var out []WaitingWrite
 	for _, in := range open {
-		if waitsBeforeRetry(in, &caps) {
-			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Collection: in.Collection, RetryMillis: retryAt(cfg, system, in)})
+		if plan.WaitsBeforeRetry(in, &caps) {
+			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Collection: in.Collection, RetryMillis: plan.AmbiguityDeadline(cfg, system, in)})
 		}
 	}
 	return out, nil
@@ -74,17 +67,6 @@ func SaveUnconfirmed(t *txn.Txn, system string, in *plan.Intent) error {
 	return unconfirmedRow(system, in).Put(t.Tx, in)
 }
 
-// Abandon closes an intent whose effect is not visible. An ambiguous one becomes an
-// unconfirmed write.
-func Abandon(t *txn.Txn, system string, in *plan.Intent) error {
-	if in.Ambiguous() {
-		if err := SaveUnconfirmed(t, system, in); err != nil {
-			return err
-		}
-	}
-	return Delete(t, system, in)
-}
-
 // Redirect closes an intent whose local key now belongs to the record id. An update that is in flight
 // may change that record, and so becomes one of its unconfirmed writes, without versions.
 func Redirect(t *txn.Txn, system string, in *plan.Intent, id crdt.RecordID) error {
@@ -98,79 +80,4 @@ func Redirect(t *txn.Txn, system string, in *plan.Intent, id crdt.RecordID) erro
 		}
 	}
 	return Delete(t, system, in)
-}
-
-// keylessStalenessFactor multiplies Capabilities.MaxStaleness for a create without a correlation
-// key. Only a listing can find such a record, and a listing has a record only at the position of
-// its newest change, so each edit can hide it for another MaxStaleness.
-const keylessStalenessFactor = 3
-
-// minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received
-// file. It keeps storing the file after the sender has crashed or timed out.
-const minStoredBytesPerSecond = 1 << 20
-
-// AmbiguityDeadline returns the time from which a write that is not visible counts as failed.
-func AmbiguityDeadline(t *txn.Txn, system string, in *plan.Intent) int64 {
-	return retryAt(t.Config, system, in)
-}
-
-// NextCheckTime returns when to look again for the effect of a write whose deadline is waitMillis
-// away. It is after a quarter of that time, so that an early effect is noticed soon with few calls.
-func NextCheckTime(t *txn.Txn, waitMillis int64) int64 {
-	return t.Now + min(waitMillis, max(model.MinRetryDelay.Milliseconds(), waitMillis/4))
-}
-
-// VisibleBy returns the time by which a write is visible if it took effect at once.
-func VisibleBy(c *model.Config, system string, in *plan.Intent) int64 {
-	caps := c.Systems[system].Capabilities
-	stale := max(caps.MaxStaleness, model.MinAmbiguousWait)
-	if in.Kind == connectors.WriteCreate && !caps.Correlation {
-		stale *= keylessStalenessFactor
-	}
-	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
-}
-
-// retryAt returns the time from which a write that is not visible counts as failed.
-func retryAt(c *model.Config, system string, in *plan.Intent) int64 {
-	sys := c.Systems[system]
-	if in.Reply == plan.ReplyBounced { // if it took effect after all, it is recognized as an unconfirmed write
-		return in.SinceMillis + model.MinAmbiguousWait.Milliseconds()
-	}
-	at := VisibleBy(c, system, in)
-	sentByOtherCopy := c.Failover && in.MayExist && in.SinceMillis != 0 && !sys.Capabilities.IdempotentCreate
-	if waitsBeforeRetry(in, &sys.Capabilities) || sentByOtherCopy {
-		at = max(at, in.SinceMillis+sys.AmbiguousWait.Milliseconds())
-	}
-	return at
-}
-
-// MayPredateRestore reports whether the version in r may have been written here during the time that a
-// restored or rebuilt store has lost.
-func MayPredateRestore(feed *inbox.Feed, r *crdt.Register) bool {
-	return feed.RestoreHead != 0 && (r.Origin.Epoch != feed.Epoch || r.Origin.Offset <= feed.RestoreHead) // other epochs are older
-}
-
-// TakeoverDeadline returns until when a write of the register key may still take effect that the
-// previously active copy of the agent has sent. It returns 0 if there can be none.
-func TakeoverDeadline(t *txn.Txn, system string, key crdt.Key) (int64, error) {
-	if !t.Config.Failover {
-		return 0, nil
-	}
-	st, err := waits.LoadSystemState(t.Tx, system)
-	if err != nil {
-		return 0, err
-	}
-	deadline := st.TakeoverMillis + t.Config.Systems[system].AmbiguousWait.Milliseconds()
-	if t.Now >= deadline || t.Now < st.TakeoverMillis {
-		return 0, nil
-	}
-	feed, err := inbox.GetFeed(t.Tx, key.Pact)
-	if err != nil {
-		return 0, err
-	}
-	r, err := t.DesiredRegister(key)
-	if err != nil || !MayPredateRestore(&feed, &r) {
-		return 0, err
-	}
-	return deadline, nil
 }

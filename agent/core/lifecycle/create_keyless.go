@@ -2,18 +2,10 @@ package lifecycle
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -29,112 +21,86 @@ const (
 	maxClockError   = 2 * time.Minute
 )
 
-// isForeignTo reports whether rc.Rec, which the gate does not admit by itself, cannot be the result of a
+// isForeignTo reports whether p.Rec, which the gate does not admit by itself, cannot be the result of a
 // create: it is older than that, or it is linked in another pact as the agent's own copy.
-func isForeignTo(t *txn.Txn, rc *record.Context, create *plan.Intent) (bool, error) {
-	if !needsEvidence(rc) {
-		return false, nil
+func isForeignTo(p *plan.Planner, create *plan.Intent) bool {
+	if !needsEvidence(p) {
+		return false
 	}
-	if predates(rc, create, maxClockError) {
-		return true, nil
+	if predates(p, create, maxClockError) {
+		return true
 	}
-	return isCopyInOtherPact(t, rc)
+	return p.Local.OtherPactsCopy
 }
 
-// predates reports whether rc.Rec was created more than margin before a create was sent.
-func predates(rc *record.Context, create *plan.Intent, margin time.Duration) bool {
-	created := model.Millis(rc.Rec.Created)
-	return !create.MayExist && created != 0 && created-rc.ClockAhead.Milliseconds() < create.CalledMillis-margin.Milliseconds()
+// predates reports whether p.Rec was created more than margin before a create was sent.
+func predates(p *plan.Planner, create *plan.Intent, margin time.Duration) bool {
+	created := model.Millis(p.Rec.Created)
+	return !create.MayExist && created != 0 && created-p.ClockAhead.Milliseconds() < create.CalledMillis-margin.Milliseconds()
 }
 
-// calledInTime returns the records for which one of creates was sent early enough to have made rc.Rec. It skips nil.
-func calledInTime(rc *record.Context, creates []*plan.Intent) map[crdt.RecordID]bool {
+// calledInTime returns the records for which one of creates was sent early enough to have made p.Rec. It skips nil.
+func calledInTime(p *plan.Planner, creates []*plan.Intent) map[crdt.RecordID]bool {
 	records := map[crdt.RecordID]bool{}
 	for _, in := range creates {
-		if in != nil && !predates(rc, in, usualClockError) {
+		if in != nil && !predates(p, in, usualClockError) {
 			records[in.Record] = true
 		}
 	}
 	return records
 }
 
-// isCopyInOtherPact reports whether the agent has linked rc.Rec in another pact, as the copy of a partner's record.
-func isCopyInOtherPact(t *txn.Txn, rc *record.Context) (bool, error) {
-	created := model.Millis(rc.Rec.Created)
-	for _, other := range slices.Sorted(maps.Keys(t.Config.Systems)) {
-		if p := t.PactOf(other); p == nil || p.Name == rc.Pact.Name {
-			continue
-		}
-		id, _, err := t.RecordByKey(other, rc.Rec.Key)
-		if err != nil {
-			return false, err
-		}
-		sh, err := t.LoadShadow(other, id)
-		if err != nil {
-			return false, err
-		}
-		// Equal times distinguish one record from two with the same key in different systems.
-		if sh != nil && created != 0 && sh.Created == created && id != t.RecordID(other, sh.Key) {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// needsEvidence reports whether rc.Rec may be linked only if a create of this pact made it, and has no
+// needsEvidence reports whether p.Rec may be linked only if a create of this pact made it, and has no
 // correlation key to prove that.
-func needsEvidence(rc *record.Context) bool {
-	return !rc.Sys.Capabilities.Correlation && !isAdmittedByItself(rc)
+func needsEvidence(p *plan.Planner) bool {
+	return !p.Sys.Capabilities.Correlation && !isAdmittedByItself(p)
 }
 
-func isAdmittedByItself(rc *record.Context) bool {
-	return links.Admit(rc, links.Claim{Unselected: rc.Sys.Manual}).Verdict == links.Admitted
+func isAdmittedByItself(p *plan.Planner) bool {
+	return plan.Admit(p.Context, plan.Claim{Unselected: p.Sys.Manual}).Verdict == plan.Admitted
 }
 
-// isUncertain reports whether only an operator can confirm that a create made rc.Rec: the store has no
+// isUncertain reports whether only an operator can confirm that a create made p.Rec: the store has no
 // record of sending it, no attempt was sent in time, or the values differ.
-func isUncertain(rc *record.Context, create *plan.Intent, inTime bool) bool {
-	return needsEvidence(rc) && (create.MayExist || !inTime || mismatches(rc, create) > 0)
+func isUncertain(p *plan.Planner, create *plan.Intent, inTime bool) bool {
+	return needsEvidence(p) && (create.MayExist || !inTime || mismatches(p, create) > 0)
 }
 
-// RevokeIfUpserted ends the link of rc.Rec if the system answered a create with that record, although it
+// RevokeIfUpserted ends the link of p.Rec if the system answered a create with that record, although it
 // existed before and the gate does not admit it. Some APIs update a record with the same unique value, which
 // a partner chooses. RevokeIfUpserted reports whether it ended the link.
-func RevokeIfUpserted(t *txn.Txn, rc *record.Context) (bool, error) {
-	if !rc.Shadow.Exempt {
-		return false, nil
+func RevokeIfUpserted(p *plan.Planner) bool {
+	if !p.Shadow.Exempt {
+		return false
 	}
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.Receipt.Key == "" || !predates(rc, in, maxClockError) {
-		return false, err
+	in := p.Record(p.Shadow.ID).Write
+	if in == nil || in.Kind != connectors.WriteCreate || in.Receipt.Key == "" || !predates(p, in, maxClockError) {
+		return false
 	}
-	if named, ok := t.CorrelatedID(rc.Pact, rc.Rec.Correlation); ok && named == in.Record && rc.Rec.CreatedBy.Self {
-		return false, nil
+	if named, ok := p.CorrelatedID(p.Pact, p.Rec.Correlation); ok && named == in.Record && p.Rec.CreatedBy.Self {
+		return false
 	}
-	if excluded, err := shadow.IsMarkedUnlinked(t.Tx, rc.System, rc.Rec.Key); err != nil || !excluded && isAdmittedByItself(rc) {
-		return false, err
+	if excluded := p.Local.Excluded; !excluded && isAdmittedByItself(p) {
+		return false
 	}
-	if rc.Rec.CreatedBy.Self { // the binding may have written the time of creation
-		if foreign, err := isCopyInOtherPact(t, rc); err != nil || !foreign {
-			return false, err
+	if p.Rec.CreatedBy.Self { // the binding may have written the time of creation
+		if foreign := p.Local.OtherPactsCopy; !foreign {
+			return false
 		}
 	}
-	if err := links.Revoke(t, rc.System, rc.Shadow); err != nil {
-		return false, err
-	}
-	rc.LinkDue = false
-	return true, holdUncertain(t, rc, in, "the system answered the create with this older record, and may have changed it")
+	p.Do(plan.Unlink{Record: p.ID})
+	p.LinkDue = plan.LinkNotDue
+	holdUncertain(p, in, "the system answered the create with this older record, and may have changed it")
+	return true
 }
 
-// holdUncertain ends a create whose result may be rc.Rec. The record is neither linked nor created again
+// holdUncertain ends a create whose result may be p.Rec. The record is neither linked nor created again
 // until an operator decides.
-func holdUncertain(t *txn.Txn, rc *record.Context, create *plan.Intent, reason string) error {
-	if err := intents.Delete(t, rc.System, create); err != nil {
-		return err
-	}
-	return waits.OpenHold(t, model.Hold{
-		System: rc.System, Record: create.Record, Code: model.CodeLinkUncertain,
-		Message: "local record " + cmp.Or(rc.Rec.Number, string(rc.Rec.Key)) + " may be the copy of this record, but it does not match the binding, " +
+func holdUncertain(p *plan.Planner, create *plan.Intent, reason string) {
+	p.CloseWrite(create)
+	p.OpenHold(model.Hold{
+		Record: create.Record, Code: model.CodeLinkUncertain,
+		Message: "local record " + cmp.Or(p.Rec.Number, string(p.Rec.Key)) + " may be the copy of this record, but it does not match the binding, " +
 			"and " + reason + "; if it is the copy, run entente record link, and otherwise retry this hold",
 	})
 }

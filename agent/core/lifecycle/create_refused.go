@@ -1,18 +1,13 @@
 package lifecycle
 
 import (
+	"cmp"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -88,15 +83,15 @@ func nextOmission(search *agentv1.CreateSearch, suspects []suspect, stages []fie
 }
 
 // suspectOf describes the register f of a create whose error names the local field blamed.
-func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
-	p, s := t.PactOf(system), suspect{name: string(f)}
-	field, ok := p.FieldForRegister(f)
+func suspectOf(p *plan.Planner, f crdt.Field, blamed string) suspect {
+	s := suspect{name: string(f)}
+	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
 		return s
 	}
-	s.named = blamed != "" && slices.Contains(t.Config.Systems[system].Binding.Locals(field.Name), blamed)
+	s.named = blamed != "" && slices.Contains(p.Sys.Binding.Locals(field.Name), blamed)
 	// Many systems create records only in some statuses, so even a required enum may follow later.
-	s.optional = (!field.Required || field.Type == pact.TypeEnum) && !slices.Contains(p.Key, field.Name) &&
+	s.optional = (!field.Required || field.Type == pact.TypeEnum) && !slices.Contains(p.Pact.Key, field.Name) &&
 		field.Type != pact.TypeCounter && field.Type != pact.TypeConsent && !field.Exact
 	switch field.Type {
 	case pact.TypePerson:
@@ -106,7 +101,7 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 	case pact.TypeTextSet, pact.TypeDate, pact.TypeDateTime, pact.TypeNumber, pact.TypeDecimal, pact.TypeBool:
 		s.kind = details
 	case pact.TypeRef, pact.TypeRefSet:
-		if p.Target(field) == p.Record {
+		if p.Pact.Target(field) == p.Pact.Record {
 			s.kind = details
 		}
 	case pact.TypeText, pact.TypeRichText:
@@ -117,79 +112,55 @@ func suspectOf(t *txn.Txn, system string, f crdt.Field, blamed string) suspect {
 
 // HandleRefusedCreate handles a create, or the lookup before it, that the system refused. It tries again with
 // fewer fields, or else holds the record.
-func HandleRefusedCreate(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) error {
+func HandleRefusedCreate(p *plan.Planner, in *plan.Intent, fault model.Fault) {
 	if fault.Taken && !fault.KeyTaken {
-		if err := refs.ClaimUniqueValues(t, system, in); err != nil {
-			return err
-		}
+		p.Do(plan.ClaimUniqueValues{Intent: in})
 	}
 	if in.MayExist || fault.Taken { // without a taken value, the system would make one up
-		return holdRefused(t, system, in, fault)
+		holdRefused(p, in, &fault)
+		return
 	}
-	switch missing, required, err := links.AwaitMissingTargets(t, system, in); {
-	case err != nil:
-		return err
-	case required:
-		return holdRefused(t, system, in, fault)
-	case len(missing) > 0 && fault.ForeignKey: // rows of a cycle are created first, and refer to each other later
-		if _, searching, err := loadSearch(t, system, in.Record); err != nil {
-			return err
-		} else if searching { // the system has refused the row without them too
-			return holdRefused(t, system, in, fault)
-		}
-		if err := deferFields(t, system, in, missing, fault.Message); err != nil {
-			return err
-		}
-		return enqueueFirst(t, system, in.Record)
+	var missing []string
+	for _, d := range p.Shared.MissingKeys { // the arrival of its target retries the create
+		p.Do(plan.Await{Until: d.Until[0], Referrer: plan.SharedPlace(p.System, p.ID)})
+		missing = append(missing, string(d.Field))
 	}
-	switch cause, err := refs.ExplainRefusal(t, system, in, fault.Field); {
-	case err != nil:
-		return err
-	case cause == refs.TargetArrived:
-		return enqueueFirst(t, system, in.Record)
-	case cause == refs.TargetMissing || fault.ForeignKey: // without its type, a subtask would become a task
-		return holdRefused(t, system, in, fault)
+	cyclic := len(missing) > 0 && fault.ForeignKey // rows of a cycle are created first, and refer to each other later
+	switch {
+	case p.Shared.KeyRequired, cyclic && p.Record(p.ID).Holds.Search != nil: // the system has refused the row without them too
+		holdRefused(p, in, &fault)
+	case cyclic:
+		deferFields(p, in, missing, fault.Message)
+		enqueueFirst(p)
+	case p.Shared.Arrived != "":
+		p.CloseHold(p.ID, p.Shared.Arrived)
+		enqueueFirst(p)
+	case p.Shared.TargetMissing, fault.ForeignKey, !retryWithFewerFields(p, in, &fault): // without its type, a subtask would become a task
+		holdRefused(p, in, &fault)
 	}
-	if repeated, err := retryWithFewerFields(t, system, in, fault); err != nil || repeated {
-		return err
-	}
-	return holdRefused(t, system, in, fault)
-}
-
-func loadSearch(t *txn.Txn, system string, id crdt.RecordID) (*agentv1.CreateSearch, bool, error) {
-	s, err := waits.LoadHolds(t.Tx, system, id)
-	if s.Search == nil {
-		return new(agentv1.CreateSearch), false, err
-	}
-	return proto.CloneOf(s.Search), true, err
 }
 
 // retryWithFewerFields schedules the next attempt of a create, and reports whether there is one. After a
 // search has failed, other records with the same error skip theirs until they are retried, so that one
 // missing setting does not multiply the calls of a bulk load.
-func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) (bool, error) {
-	search, started, err := loadSearch(t, system, in.Record)
-	if err != nil {
-		return false, err
-	}
-	held, err := waits.HoldsOfRecord(t.Tx, system, in.Record)
-	if err != nil {
-		return false, err
-	}
+func retryWithFewerFields(p *plan.Planner, in *plan.Intent, fault *model.Fault) bool {
+	started := p.Record(p.ID).Holds.Search != nil
+	search := cmp.Or(proto.CloneOf(p.Record(p.ID).Holds.Search), new(agentv1.CreateSearch))
+	held := p.Record(in.Record).Holds.Open
 	if !started {
 		search.Message = fault.Message
-		failed, ok, err := loadSearch(t, system, crdt.RecordID{})
-		if err != nil || ok && failed.Message == fault.Message && !slices.ContainsFunc(held, func(h model.Hold) bool { return h.Refusal.Due }) {
-			return false, err
+		failed := p.Record(crdt.RecordID{}).Holds.Search // the last search that failed
+		if failed != nil && failed.Message == fault.Message && !slices.ContainsFunc(held, func(h *model.Hold) bool { return h.Refusal.Due }) {
+			return false
 		}
 	}
 	var suspects []suspect
 	for _, f := range in.Fields.Keys() {
-		suspects = append(suspects, suspectOf(t, system, f, fault.Field))
+		suspects = append(suspects, suspectOf(p, f, fault.Field))
 	}
 	for _, h := range held {
 		if h.Code == model.CodeDeferred {
-			s := suspectOf(t, system, h.Field, fault.Field)
+			s := suspectOf(p, h.Field, fault.Field)
 			s.omitted = true
 			suspects = append(suspects, s)
 		}
@@ -201,64 +172,45 @@ func retryWithFewerFields(t *txn.Txn, system string, in *plan.Intent, fault *mod
 	omit, ok := nextOmission(search, suspects, stages)
 	if !ok {
 		fault.Message = search.Message // later errors may be about the omitted fields
-		return false, waits.SetSearch(t, system, crdt.RecordID{}, &agentv1.CreateSearch{Message: search.Message})
+		p.SetSearch(crdt.RecordID{}, &agentv1.CreateSearch{Message: search.Message})
+		return false
 	}
-	if err := deferFields(t, system, in, omit, search.Message); err != nil {
-		return false, err
-	}
-	if err := waits.SetSearch(t, system, in.Record, search); err != nil {
-		return false, err
-	}
-	return true, enqueueFirst(t, system, in.Record)
-}
-
-// enqueueFirst queues a create ahead of the backlog.
-func enqueueFirst(t *txn.Txn, system string, id crdt.RecordID) error {
-	return waits.EnqueueItem(t, system, model.RecordItem(id), t.Now, true, waits.CauseOther)
+	deferFields(p, in, omit, search.Message)
+	p.SetSearch(in.Record, search)
+	enqueueFirst(p)
+	return true
 }
 
 // deferFields makes the next attempt of the create in leave out exactly the fields in omit.
-func deferFields(t *txn.Txn, system string, in *plan.Intent, omit []string, reason string) error {
-	held, err := waits.HoldsOfRecord(t.Tx, system, in.Record)
-	if err != nil {
-		return err
-	}
+func deferFields(p *plan.Planner, in *plan.Intent, omit []string, reason string) {
+	held := p.Record(in.Record).Holds.Open
 	for _, h := range held {
 		if h.Code != model.CodeDeferred || slices.Contains(omit, string(h.Field)) {
 			continue
 		}
-		if err := waits.CloseHold(t, system, in.Record, h.Field); err != nil {
-			return err
-		}
+		p.CloseHold(in.Record, h.Field)
 	}
 	for f, w := range in.Fields.All() {
 		if !slices.Contains(omit, string(f)) {
 			continue
 		}
-		if err := waits.OpenHold(t, model.Hold{
-			System: system, Record: in.Record, Field: f, Code: model.CodeDeferred, Quiet: true, Version: w.Version.ID,
+		p.OpenHold(model.Hold{
+			Record: in.Record, Field: f, Code: model.CodeDeferred, Quiet: true, Version: w.Version.ID,
 			Message: "the field is set after the create, because the system rejected the create with it: " + reason,
-		}); err != nil {
-			return err
-		}
+		})
 	}
-	return nil
 }
 
 // holdRefused holds a record whose create the system refused. Its retry starts with all fields again.
-func holdRefused(t *txn.Txn, system string, in *plan.Intent, fault *model.Fault) error {
-	if err := endSearch(t, system, in); err != nil {
-		return err
-	}
-	return holdCreate(t, system, in, model.CodeCreateRefused, fault)
+func holdRefused(p *plan.Planner, in *plan.Intent, fault *model.Fault) {
+	endSearch(p, in)
+	holdCreate(p, in, model.CodeCreateRefused, fault)
 }
 
 // endSearch makes the next attempt of a create have all fields.
-func endSearch(t *txn.Txn, system string, in *plan.Intent) error {
-	if err := deferFields(t, system, in, nil, ""); err != nil {
-		return err
-	}
-	return forgetSearch(t, system, in.Record)
+func endSearch(p *plan.Planner, in *plan.Intent) {
+	deferFields(p, in, nil, "")
+	p.SetSearch(p.ID, nil)
 }
 
 // maxFailedCreates is the number of ambiguous attempts without an effect after which a create is held.
@@ -269,61 +221,40 @@ const failedMessage = "the system failed to create the record, with a server err
 // holdIfKeepsFailing treats a create as refused if several attempts, of which in is the last, were ambiguous
 // and had no effect. Each attempt waits for its deadline, so the fields are searched only once, and the
 // record is held meanwhile.
-func holdIfKeepsFailing(t *txn.Txn, system string, in *plan.Intent) error {
+func holdIfKeepsFailing(p *plan.Planner, in *plan.Intent) {
 	if !in.Ambiguous() || in.Reply == plan.ReplyBounced {
-		return nil
+		return
 	}
-	attempts, err := intents.UnconfirmedWrites(t, system, in.Record)
-	if err != nil {
-		return err
-	}
-	attempts = slices.DeleteFunc(attempts, func(a *plan.Intent) bool {
+	attempts := p.Record(in.Record).Unconfirmed
+	attempts = slices.DeleteFunc(slices.Clone(attempts), func(a *plan.Intent) bool {
 		return a.Kind != connectors.WriteCreate || a.Reply == plan.ReplyBounced
 	})
 	if len(attempts) < maxFailedCreates {
-		return nil
+		return
 	}
 	// After a timeout or a crash, which say nothing about the fields, these attempts have all of them.
 	repeat := len(attempts) <= maxFailedCreates+len(invalidStages)
 	if repeat && in.Reply == plan.ReplyFailed {
-		if repeat, err = retryWithFewerFields(t, system, in, &model.Fault{Message: failedMessage}); err != nil {
-			return err
-		}
+		repeat = retryWithFewerFields(p, in, &model.Fault{Message: failedMessage})
 	}
-	if err := holdCreate(t, system, in, model.CodeFailed, &model.Fault{Message: failedMessage}); err != nil {
-		return err
-	}
+	holdCreate(p, in, model.CodeFailed, &model.Fault{Message: failedMessage})
 	if !repeat {
-		return endSearch(t, system, in)
+		endSearch(p, in)
+		return
 	}
-	h, _, err := waits.LoadHold(t, system, in.Record, "")
-	if err != nil {
-		return err
-	}
-	_, err = waits.Release(t, h)
-	return err
+	h, _ := p.Hold(in.Record, "")
+	p.Release(h)
 }
 
 // holdCreate opens or renews the hold of a create, which is then retried as a refused write.
-func holdCreate(t *txn.Txn, system string, in *plan.Intent, code string, fault *model.Fault) error {
-	life, err := t.DesiredRegister(record.Key(t.PactOf(system), in.Record, crdt.FieldLifecycle))
-	if err != nil {
-		return err
-	}
-	h := model.Hold{System: system, Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
-	if err := waits.Refuse(t, h, model.RefusalCause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()}); err != nil {
-		return err
-	}
-	return waits.EnqueueNow(t, system, intents.WorkItem(in)) // to alert the records that wait for this one
+func holdCreate(p *plan.Planner, in *plan.Intent, code string, fault *model.Fault) {
+	life := p.Life(in.Record)
+	h := model.Hold{Record: in.Record, Key: in.Key, Code: code, Message: fault.Message, Version: life.Op.ID()}
+	p.Refuse(h, model.RefusalCause{Parent: in.Record, Denied: fault.Class == connectors.ClassDenied, Blocked: fault.IsBlocked()})
+	p.Enqueue(plan.WorkItem(in)) // to alert the records that wait for this one
 }
 
-// forgetSearch deletes the searches of the given records. The zero ID stands for the last one that failed.
-func forgetSearch(t *txn.Txn, system string, ids ...crdt.RecordID) error {
-
-	for _, id := range ids {
-		if err := waits.SetSearch(t, system, id, nil); err != nil {
-			return err
-		}
-	}
-	return nil
+// enqueueFirst queues the create ahead of the backlog.
+func enqueueFirst(p *plan.Planner) {
+	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: p.Now, Fresh: true})
 }

@@ -2,176 +2,119 @@ package lifecycle
 
 import (
 	"slices"
+	"time"
 
-	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // CaptureDelete handles a record that the system reports as deleted. It emits the delete if the
 // pact and the binding permit that, and opens a hold otherwise.
-func CaptureDelete(t *txn.Txn, rc *record.Context) error {
-	if err := adoptCreatedValues(t, rc); err != nil {
-		return err
+func CaptureDelete(p *plan.Planner) {
+	adoptCreatedValues(p)
+	cleanUpAfterDelete(p)
+	if p.Shadow.State() != shadow.Synced {
+		return
 	}
-	if err := cleanUpAfterDelete(t, rc); err != nil {
-		return err
+	p.EditShadow().Updated, p.EditShadow().Revision = model.Millis(p.Rec.Updated), p.Rec.Revision
+	life := p.Life(p.ID)
+	if newKey := p.Deletion.Replacement; newKey != "" {
+		detach(p, model.CodeMaybeMoved)
+		p.Enqueue(model.KeyItem(newKey))
+		return
 	}
-	if rc.Shadow.State() != shadow.Synced {
-		return nil
+	if plan.IsDeleted(&life) {
+		detach(p, model.BrakeDeleteOut.Code(), model.CodeMaybeMoved, model.CodeDeletedElsewhere, model.CodeReferenced)
+		p.DropApproval(p.Shadow.ID, "")
+		return
 	}
-	rc.Shadow.Updated, rc.Shadow.Revision = model.Millis(rc.Rec.Updated), rc.Rec.Revision
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
-	if err != nil {
-		return err
+	sends := p.Deletion.Sends
+	if holdDelete(p, &life, sends) {
+		return
 	}
-	newKey, moved, err := links.FindReplacement(t, rc.System, rc.Pact, rc.Shadow.ID)
-	if err != nil {
-		return err
-	}
-	if moved {
-		if err := detach(t, rc, model.CodeMaybeMoved); err != nil {
-			return err
-		}
-		return waits.EnqueueNow(t, rc.System, model.KeyItem(newKey))
-	}
-	if IsDeleted(&life) {
-		if err := detach(t, rc, model.BrakeDeleteOut.Code(), model.CodeMaybeMoved, model.CodeDeletedElsewhere, model.CodeReferenced); err != nil {
-			return err
-		}
-		return waits.DropPass(t, rc.System, rc.Shadow.ID, "")
-	}
-	sends, err := rc.SendsDelete(t)
-	if err != nil {
-		return err
-	}
-	if held, err := holdDelete(t, rc, &life, sends); err != nil || held {
-		return err
-	}
-	if err := detach(t, rc); err != nil {
-		return err
-	}
+	detach(p)
 	if sends {
-		return emitDelete(t, rc, &life)
+		emitDelete(p, &life)
+		return
 	}
-	if !rc.Sys.KeepsDeletes { // otherwise not even that leaves the system
-		if err := links.ReportAbsent(t, rc.System, rc.Shadow.ID); err != nil {
-			return err
-		}
+	if !p.Sys.KeepsDeletes { // otherwise not even that leaves the system
+		p.Do(plan.ReportAbsent{})
 	}
-	return waits.OpenHold(t, rc.OutgoingHold(model.CodeDeletedHere,
+	p.OpenHold(p.OutgoingHold(model.CodeDeletedHere,
 		"the record was deleted here, but the deletion is not synced; the other systems keep it"))
-}
-
-// IsDeleted reports whether a lifecycle register marks its record as deleted. An unreadable value
-// counts as deleted.
-func IsDeleted(life *crdt.Register) bool {
-	l, err := crdt.DecodeLifecycle(life.Op.Value)
-	return err != nil || l.Deleted
 }
 
 // detach marks the local record as deleted in its shadow, and closes the record's hold if it has
 // one of the codes.
-func detach(t *txn.Txn, rc *record.Context, codes ...string) error {
-	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalDelete); err != nil {
-		return err
-	}
-	if err := refs.CloseHolds(t, rc.System, rc.Shadow.ID); err != nil {
-		return err
-	}
-	return closeRecordHold(t, rc, codes...)
-}
-
-// closeRecordHold closes the hold of the whole record if it has one of the codes.
-func closeRecordHold(t *txn.Txn, rc *record.Context, codes ...string) error {
-	h, _, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || !slices.Contains(codes, h.Code) {
-		return err
-	}
-	return waits.CloseHold(t, rc.System, rc.Shadow.ID, "")
+func detach(p *plan.Planner, codes ...string) {
+	p.Transition(shadow.OnLocalDelete)
+	closeReferenceHolds(p)
+	p.CloseHoldWithCode(p.Shadow.ID, codes...)
 }
 
 // holdDelete opens a hold if a local deletion must not be processed yet, and reports whether it did.
-func holdDelete(t *txn.Txn, rc *record.Context, life *crdt.Register, sends bool) (bool, error) {
-	if held, err := holdLateDelete(t, rc); err != nil || held || !sends {
-		return held, err
+func holdDelete(p *plan.Planner, life *crdt.Register, sends bool) bool {
+	if held := holdLateDelete(p); held || !sends {
+		return held
 	}
-	if held, err := deferDeleteIfMoving(t, rc); err != nil || held {
-		return held, err
+	if deferDeleteIfMoving(p) {
+		return true
 	}
-	if rc.Released && rc.Sys.Capabilities.Table { // an operator has approved it
-		return false, nil
+	if p.Released && p.Sys.Capabilities.Table { // an operator has approved it
+		return false
 	}
-	h := rc.OutgoingHold("", "more records were deleted here within an hour than the brake allows")
+	h := p.OutgoingHold("", "more records were deleted here within an hour than the brake allows")
 	h.Version = life.Op.ID()
-	return waits.ApplyBrake(t, model.BrakeDeleteOut, h)
+	return p.ApplyBrake(model.BrakeDeleteOut, h)
 }
 
 // emitDelete emits a record's delete, with the version of each field that the system had.
-func emitDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
-	seen, err := fields.SeenVersions(t, rc)
-	if err != nil {
-		return err
-	}
-	_, err = record.Overwrite(t, life, record.OpSpec{
-		Key: rc.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(), System: rc.System,
-		Ahead: rc.ClockAhead, When: plan.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit},
+func emitDelete(p *plan.Planner, life *crdt.Register) {
+	seen := plan.SeenVersions(p)
+	p.Overwrite(life, &plan.Op{
+		Key: p.Key(crdt.FieldLifecycle), Value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(),
+		Ahead: p.ClockAhead, When: plan.EditTime{At: p.Rec.Updated, Class: crdt.EvidenceCommit},
 	})
-	return err
 }
 
 // adoptCreatedValues fills the shadow of a record that was deleted before the agent's create was read
 // back. The user who deleted it saw the versions that the create wrote.
-func adoptCreatedValues(t *txn.Txn, rc *record.Context) error {
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err != nil || in == nil || in.Kind != connectors.WriteCreate || in.MayExist {
-		return err
+func adoptCreatedValues(p *plan.Planner) {
+	in := p.Record(p.Shadow.ID).Write
+	if in == nil || in.Kind != connectors.WriteCreate || in.MayExist {
+		return
 	}
-	return fields.AdoptCreated(t, rc, in)
+	plan.AdoptCreated(p, in)
 }
 
 // cleanUpAfterDelete closes the intent of a deleted record, which cannot be read back, and the
 // holds that the delete makes obsolete.
-func cleanUpAfterDelete(t *txn.Txn, rc *record.Context) error {
-	if err := links.StopSyncing(t, rc.System, rc.Shadow.ID); err != nil {
-		return err
-	}
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err == nil && in != nil && !in.AwaitsDriver() {
-		if len(rc.Pact.Key) > 0 { // it may have moved
-			err = intents.Suspend(t, rc.System, in)
+func cleanUpAfterDelete(p *plan.Planner) {
+	p.Do(plan.StopSyncing)
+	in := p.Record(p.Shadow.ID).Write
+	if in != nil && !in.AwaitsDriver() {
+		if len(p.Pact.Key) > 0 { // it may have moved
+			p.SuspendWrite(in)
 		} else {
-			err = intents.Delete(t, rc.System, in)
+			p.CloseWrite(in)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	return closeRecordHold(t, rc, model.CodeNotFound, model.CodeDenied, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeMatchFailed)
+	p.CloseHoldWithCode(p.Shadow.ID, model.CodeNotFound, model.CodeDenied, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug, model.CodeMatchFailed)
 }
 
 // holdLateDelete holds a local deletion that an unconfirmed delete of the agent may have caused.
 // Another site may have restored the record since, and sending the deletion would undo that.
-func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
-	writes, err := intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID)
-	if err != nil {
-		return false, err
-	}
+func holdLateDelete(p *plan.Planner) (held bool) {
+	writes := p.Record(p.Shadow.ID).Unconfirmed
 	suspect := slices.ContainsFunc(writes, func(in *plan.Intent) bool {
-		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
+		return in.Kind == connectors.WriteDelete && !plan.IsExpired(p, in)
 	})
-	return waits.HoldUnrecognized(t, model.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
+	return p.HoldUnrecognized(model.Hold{
+		Record: p.Shadow.ID, Key: p.Shadow.Key,
 		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not sent",
 	}, suspect)
 }
@@ -183,104 +126,106 @@ func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
 
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.
-func deferDeleteIfMoving(t *txn.Txn, rc *record.Context) (bool, error) {
-	if len(rc.Pact.Key) == 0 || rc.Pact.PrimaryKey { // a row's local key is its primary key
-		return false, nil
+func deferDeleteIfMoving(p *plan.Planner) bool {
+	if len(p.Pact.Key) == 0 || p.Pact.PrimaryKey { // a row's local key is its primary key
+		return false
 	}
-	h, _, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || h.Code == model.BrakeDeleteOut.Code() { // the wait is already over
-		return false, err
+	h, _ := p.Hold(p.Shadow.ID, "")
+	if h.Code == model.BrakeDeleteOut.Code() { // the wait is already over
+		return false
 	}
-	stale := max(rc.Sys.Capabilities.MaxStaleness, model.MinAmbiguousWait)
-	if h.Code != model.CodeMaybeMoved || h.SinceMillis > t.Now { // not waiting yet, or the clock stepped back
-		if err := closeRecordHold(t, rc, model.CodeMaybeMoved); err != nil { // restarts the wait
-			return false, err
-		}
-		h = rc.OutgoingHold(model.CodeMaybeMoved, "the record was deleted here; the deletion is sent unless the next listing shows the record under another key")
+
+	if h.Code != model.CodeMaybeMoved || h.SinceMillis > p.Now { // not waiting yet, or the clock stepped back
+		p.CloseHoldWithCode(p.Shadow.ID, model.CodeMaybeMoved) // restarts the wait
+		h = p.OutgoingHold(model.CodeMaybeMoved, "the record was deleted here; the deletion is sent unless the next listing shows the record under another key")
 		h.Quiet = true
-		if err := waits.OpenHold(t, h); err != nil {
-			return false, err
-		}
-		return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), 0, stale)
+		p.OpenHold(h)
+		p.BackOff(0, MoveWait(&p.Sys.Capabilities), "the next listing may show the record under another key")
+		return true
 	}
-	done, err := waits.PollListingProcessed(t, rc.System, h.SinceMillis+stale.Milliseconds())
-	if err != nil {
-		return false, err
-	}
+	done := p.Deletion.Listed
 	if !done {
-		return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), rc.Attempts, 0)
+		p.WaitLonger("the next listing may show the record under another key")
+		return true
 	}
-	return false, waits.CloseHold(t, rc.System, rc.Shadow.ID, "")
+	p.CloseHold(p.Shadow.ID, "")
+	return false
 }
 
 // SkipLocalDelete keeps the held deletion h from being sent, at an operator's request. The record
 // stays live in the pact. A table that receives rows gets it back; in any other system it is no longer synced.
-func SkipLocalDelete(t *txn.Txn, h *model.Hold) error {
-	sh, err := t.LoadShadow(h.System, h.Record)
-	if err != nil {
-		return err
+func SkipLocalDelete(p *plan.Planner, h *model.Hold) {
+	p.CloseHold(h.Record, h.Field)
+	switch {
+	case p.Shadow == nil:
+	case p.Sys.Capabilities.Table && !p.Sys.LinkOnly && slices.ContainsFunc(p.Sys.Binding.Fields(), p.Sys.Binding.Receives):
+		recreateRow(p)
+	default:
+		p.Transition(shadow.OnDeleteSkipped)
+		p.Do(plan.ReportAbsent{})
 	}
-	if err := waits.CloseHold(t, h.System, h.Record, h.Field); err != nil {
-		return err
-	}
-	if sh == nil {
-		return nil
-	}
-	if sys := t.Config.Systems[h.System]; sys.Capabilities.Table && !sys.LinkOnly && slices.ContainsFunc(sys.Binding.Fields(), sys.Binding.Receives) {
-		return recreateRow(t, h.System, sh)
-	}
-	if err := record.Transition(t, h.System, sh, shadow.OnDeleteSkipped); err != nil {
-		return err
-	}
-	return links.ReportAbsent(t, h.System, sh.ID)
 }
 
 // CaptureUndelete marks a record as live again if this agent sent its delete and the local record is
 // back. It must precede the capture of edits, because the hub treats an edit of a deleted record as a
 // conflict. in is the open write, or nil.
-func CaptureUndelete(t *txn.Txn, rc *record.Context, in *plan.Intent) error {
-	if rc.Shadow.State() != shadow.Detached || in != nil && in.AppliesDelete() { // the read may predate that write
-		return nil
+func CaptureUndelete(p *plan.Planner, in *plan.Intent) {
+	if p.Shadow.State() != shadow.Detached || in != nil && in.AppliesDelete() { // the read may predate that write
+		return
 	}
-	life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
-	if err != nil {
-		return err
-	}
+	life := p.Life(p.ID)
 	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
-	if invalid != nil || !l.Deleted || !t.IsOwnAuthor(life.Op.Author) || rc.Pact.CheckFeedOp(&life.Op) != "" {
-		return nil
+	if invalid != nil || !l.Deleted || !p.IsOwnAuthor(life.Op.Author) || p.Pact.CheckFeedOp(&life.Op) != "" {
+		return
 	}
-	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnLocalUndelete); err != nil {
-		return err
-	}
-	return EmitUndelete(t, rc, &life)
+	p.Transition(shadow.OnLocalUndelete)
+	EmitUndelete(p, &life)
 }
 
 // MarkPresent withdraws the absence report and closes the holds of a record that was missing or
 // deleted and can be read again. stale reports that the read predates the record's deletion, and
 // must be ignored. Otherwise a detached record was restored by a user, and [CaptureUndelete] or
 // [Reconcile] reattaches it.
-func MarkPresent(t *txn.Txn, rc *record.Context) (stale bool, err error) {
-	detached, updated := rc.Shadow.State().IsDetached(), model.Millis(rc.Rec.Updated)
-	stale = detached && updated != 0 && updated < rc.Shadow.Updated
+func MarkPresent(p *plan.Planner) (stale bool) {
+	detached, updated := p.Shadow.State().IsDetached(), model.Millis(p.Rec.Updated)
+	stale = detached && updated != 0 && updated < p.Shadow.Updated
 	if !stale {
-		if err := links.ReportPresent(t, rc); err != nil {
-			return false, err
+		reportPresent(p)
+	}
+	h, held := p.Hold(p.Shadow.ID, "")
+	if !held && !detached {
+		return false
+	}
+	p.ResumeWrite()
+	p.CloseHoldWithCode(p.Shadow.ID, model.CodeMaybeMoved, model.CodeNotFound, model.CodeMergedHere, model.CodeDenied, model.CodeDeletedHere, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug,
+		model.CodeUnrecognized, model.BrakeDeleteOut.Code())
+	if h.Code == model.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
+		p.BackOff(0, p.Sys.Capabilities.MaxStaleness, "the read that showed the deleted record may have been stale")
+	}
+	return stale
+}
+
+// reportPresent withdraws the report that the system lacks the record, if there is one.
+func reportPresent(p *plan.Planner) {
+	p.Do(plan.ForgetMerge)
+	p.SetRegister(p.Key(crdt.AbsenceField(p.Config.Site, p.System)), value.Null())
+}
+
+// closeReferenceHolds closes the holds that a deleted record has because of its references.
+func closeReferenceHolds(p *plan.Planner) {
+	for _, h := range p.Record(p.ID).Holds.Open {
+		if h.Code == model.CodeReferenced {
+			p.Do(plan.WithdrawOffers)
+		}
+		field, _ := p.Pact.Field(h.PactField())
+		ofReference := field != nil && len(field.Dependencies()) > 0 && (h.Code == model.CodeRefUnresolved || h.IsUnapplied() || h.IsRefusal())
+		if ofReference || h.Code == model.CodeRefWaiting || h.Code == model.CodeReferenced {
+			p.CloseHold(p.ID, h.Field)
 		}
 	}
-	h, held, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, "")
-	if err != nil || !held && !detached {
-		return false, err
-	}
-	if err := intents.Resume(t, rc.System, rc.Shadow); err != nil {
-		return false, err
-	}
-	if err := closeRecordHold(t, rc, model.CodeMaybeMoved, model.CodeNotFound, model.CodeMergedHere, model.CodeDenied,
-		model.CodeDeletedHere, model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeUnrecognized, model.BrakeDeleteOut.Code()); err != nil {
-		return false, err
-	}
-	if h.Code == model.CodeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
-		return stale, waits.RetryLater(t, rc.System, model.KeyItem(rc.Shadow.Key), 0, rc.Sys.Capabilities.MaxStaleness)
-	}
-	return stale, nil
+}
+
+// MoveWait returns how long after a deletion a listing must have started that would show the record under another key.
+func MoveWait(c *connectors.Capabilities) time.Duration {
+	return max(c.MaxStaleness, model.MinAmbiguousWait)
 }

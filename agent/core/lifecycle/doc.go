@@ -1,25 +1,22 @@
-// Package lifecycle handles the beginning and the end of a local record: its create, its deletion, and its leaving
+// Package lifecycle has the rules for the beginning and the end of a local record: its create, its deletion, and its leaving
 // the scope.
 //
-// Within agent, it may import store/..., effect, entries, event, fields, intents, links, model, plan, record,
-// refs, txn and waits.
+// Within agent, it may import store/inbox, store/journal, store/shadow, effect, entries, model and plan.
 //
 // # Creates
 //
-// The package lifecycle local copies of shared records, and keeps a create whose outcome is unknown
+// The package creates local copies of shared records, and keeps a create whose outcome is unknown
 // from leaving two of them.
 //
-// [SyncRemoteRecord] plans and starts a create, and [LinkCreatedRecord] links its result. A create
+// [SyncRemoteRecord] plans and starts a create. A create
 // that is in doubt is retried only after a lookup or a listing shows that it did not happen. For each
 // unlinked record that is read, [FindOwnCreate] decides whether one of the agent's creates made it.
 // If an abandoned create takes effect after its retry, the duplicate is deleted or held.
 // [HoldOutOfScope] handles the records whose natural key belongs to a local record out of scope.
 //
-// The package owns the table Duplicates.
-//
 // # Linked records
 //
-// The package decides whether a linked record is synced. It handles deletions here and at
+// The package handles deletions here and at
 // other sites, records that leave the scope or become restricted, and reads that show a restored
 // backup or a reused key.
 //

@@ -1,13 +1,10 @@
 package lifecycle
 
 import (
-	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/links"
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -25,14 +22,13 @@ const (
 )
 
 // AdmitLinked passes a linked record through the gate. It ends the exemption of a record that matches,
-// and of a user's copy that a lookup took for the result of a create. in is the open write, or nil.
-func AdmitLinked(t *txn.Txn, rc *record.Context, in *plan.Intent) links.Admission {
-	sh, by := rc.Shadow, rc.Rec.CreatedBy
+// and of a user's copy that a lookup took for the result of a create.
+func AdmitLinked(p *plan.Planner) plan.Admission {
+	sh, by, in := p.Shadow, p.Rec.CreatedBy, p.OpenWrite()
 	copied := in != nil && in.Kind == connectors.WriteCreate && in.Receipt.Key == "" && !by.Self && by != connectors.Actor{}
-	a := links.Admit(rc, links.Claim{Linked: !copied && !sh.State().IsOutOfScope(), Exempt: sh.Exempt && !copied})
+	a := plan.Admit(p.Context, plan.Claim{Linked: !copied && !sh.State().IsOutOfScope(), Exempt: sh.Exempt && !copied})
 	if sh.Exempt && (a.Matches || copied) {
-		sh.Exempt = false
-		t.MarkShadowDirty(rc.System, sh)
+		p.EditShadow().Exempt = false
 	}
 	return a
 }
@@ -40,116 +36,103 @@ func AdmitLinked(t *txn.Txn, rc *record.Context, in *plan.Intent) links.Admissio
 // UpdateScope pauses or resumes a local record that exists and is not restricted. A record is
 // paused while the gate does not admit it, and from the time that the delete policy was applied to it
 // until it is undeleted. a is the result of [AdmitLinked], and in is the open write, or nil.
-func UpdateScope(t *txn.Txn, rc *record.Context, a links.Admission, in *plan.Intent) (ScopeResult, error) {
-	wasPaused := rc.Shadow.State().IsPaused()
-	if rc.Shadow.State().IsDeletedElsewhere() {
-		life, err := t.DesiredRegister(rc.Key(crdt.FieldLifecycle))
-		if err != nil {
-			return Excluded, err
+func UpdateScope(p *plan.Planner, a plan.Admission, in *plan.Intent) ScopeResult {
+	wasPaused := p.Shadow.State().IsPaused()
+	if p.Shadow.State().IsDeletedElsewhere() {
+		life := p.Life(p.ID)
+		if plan.IsDeleted(&life) {
+			plan.SaveRevisionOnly(p)
+			return Excluded
 		}
-		if IsDeleted(&life) {
-			record.SaveRevisionOnly(t, rc)
-			return Excluded, nil
-		}
-		if err := resume(t, rc, shadow.OnRemoteUndelete); err != nil {
-			return Excluded, err
-		}
+		resume(p, shadow.OnRemoteUndelete)
 	}
-	admitted := a.Verdict == links.Admitted
-	switch out := rc.Shadow.State().IsOutOfScope(); {
+	admitted := a.Verdict == plan.Admitted
+	switch out := p.Shadow.State().IsOutOfScope(); {
 	case admitted && !out:
-		return Included, nil
+		return Included
 	case admitted:
-		return Reentered, enterScope(t, rc)
+		enterScope(p)
+		return Reentered
 	case out:
-		record.SaveRevisionOnly(t, rc)
-		return Excluded, ReportMatch(t, rc, rc.Shadow.ID, a)
+		plan.SaveRevisionOnly(p)
+		ReportMatch(p, p.Shadow.ID, a)
+		return Excluded
 	case in != nil:
-		return Excluded, nil // confirm the open write first, and emit nothing meanwhile
+		return Excluded // confirm the open write first, and emit nothing meanwhile
 	case !wasPaused:
-		if unsent, err := fields.CaptureUnsubscribes(t, rc); err != nil || unsent {
-			return Excluded, err // pausing would close its hold
+		if plan.CaptureUnsubscribes(p) {
+			return Excluded // pausing would close its hold
 		}
 	}
-	return Excluded, leaveScope(t, rc, a)
+	leaveScope(p, a)
+	return Excluded
 }
 
-func enterScope(t *txn.Txn, rc *record.Context) error {
-	if err := closeRecordHold(t, rc, model.CodeMatchFailed, model.CodeOtherPact); err != nil {
-		return err
-	}
-	if err := resume(t, rc, shadow.OnEnteredScope); err != nil {
-		return err
-	}
-	return links.Emit(t, rc.System, rc.Shadow)
+func enterScope(p *plan.Planner) {
+	p.CloseHoldWithCode(p.Shadow.ID, model.CodeMatchFailed, model.CodeOtherPact)
+	resume(p, shadow.OnEnteredScope)
+	p.Do(plan.PublishPlainLink)
 }
 
-func leaveScope(t *txn.Txn, rc *record.Context, a links.Admission) error {
-	record.SaveRevisionOnly(t, rc)
-	rc.JournalField(t, "", journal.LeftScope, crdt.OpID{}, "")
-	if err := pause(t, rc, shadow.OnLeftScope); err != nil {
-		return err
-	}
-	if err := ReportMatch(t, rc, rc.Shadow.ID, a); err != nil {
-		return err
-	}
-	return links.EmitNullLink(t, rc)
+func leaveScope(p *plan.Planner, a plan.Admission) {
+	plan.SaveRevisionOnly(p)
+	p.Note("", journal.LeftScope, crdt.OpID{}, "")
+	pause(p, shadow.OnLeftScope)
+	ReportMatch(p, p.Shadow.ID, a)
+	p.Do(plan.PublishNullLink)
 }
 
 // ReportMatch opens or closes the hold that shows why the gate refuses a record that a user may expect to be shared.
 // id is the record's ID for holds.
-func ReportMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, a links.Admission) error {
-	h := model.Hold{System: rc.System, Record: id, Key: rc.Rec.Key, Number: rc.Rec.Number, Outgoing: true}
+func ReportMatch(p *plan.Planner, id crdt.RecordID, a plan.Admission) {
+	h := model.Hold{Record: id, Key: p.Rec.Key, Number: p.Rec.Number, Outgoing: true}
 	switch a.Verdict {
-	case links.MatchFailed:
+	case plan.MatchFailed:
 		h.Code, h.Message = model.CodeMatchFailed, a.Problem.Message+"; the record is not synced until the expression gives true"
-	case links.OtherPact:
-		h.Code, h.Message = model.CodeOtherPact, "the record is not shared in "+string(rc.Pact.Name)+", because it belongs to "+string(rc.Claimant())
+	case plan.OtherPact:
+		h.Code, h.Message = model.CodeOtherPact, "the record is not shared in "+string(p.Pact.Name)+", because it belongs to "+string(p.Claimant())
 	default:
-		old, _, err := waits.LoadHold(t, rc.System, id, "")
-		if err != nil || old.Code != model.CodeMatchFailed && old.Code != model.CodeOtherPact {
-			return err
+		old, _ := p.Hold(id, "")
+		if old.Code != model.CodeMatchFailed && old.Code != model.CodeOtherPact {
+			return
 		}
-		return waits.CloseHold(t, rc.System, id, "")
+		p.CloseHold(id, "")
+		return
 	}
-	return waits.OpenHold(t, h)
+	p.OpenHold(h)
 }
 
 // pause applies OnLeftScope or OnRemoteDelete, and closes the record's holds. They are opened again
 // on resuming if they still apply. The hold of an ambiguous counter cannot be rediscovered, and stays
 // while the record is out of scope: the difference would be taken for a delta.
-func pause(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
-	if err := record.Transition(t, rc.System, rc.Shadow, trigger); err != nil {
-		return err
-	}
-	err := record.ForEachRecordHold(t, rc, func(h *model.Hold) error {
+func pause(p *plan.Planner, trigger shadow.Trigger) {
+	p.Transition(trigger)
+	for _, h := range syncHolds(p) {
 		if h.Code == model.CodeCounterAmbiguous {
 			if trigger == shadow.OnLeftScope {
-				return nil
+				continue
 			}
-			rc.Shadow.Fields.Delete(h.Field) // forces an initial sync if the record is undeleted
+			p.EditShadow().Fields.Delete(h.Field) // forces an initial sync if the record is undeleted
 		}
-		return waits.CloseHold(t, h.System, h.Record, h.Field)
-	})
-	if err != nil {
-		return err
+		p.CloseHold(p.ID, h.Field)
 	}
-	if err := waits.DropPass(t, rc.System, rc.Shadow.ID, ""); err != nil {
-		return err
-	}
+	p.DropApproval(p.ID, "")
 	if trigger == shadow.OnRemoteDelete { // nothing else shows a rebuilt store that the row was kept
-		if err := links.EmitIfMissing(t, rc.System, rc.Shadow); err != nil {
-			return err
-		}
+		p.Do(plan.EnsureLink)
 	}
-	return links.StopSyncing(t, rc.System, rc.Shadow.ID)
+	p.Do(plan.StopSyncing)
 }
 
 // resume ends a pause. Syncing continues as if the record had merely not been read for a while.
-func resume(t *txn.Txn, rc *record.Context, trigger shadow.Trigger) error {
-	if err := record.Transition(t, rc.System, rc.Shadow, trigger); err != nil {
-		return err
-	}
-	rc.JournalField(t, "", journal.ReenteredScope, crdt.OpID{}, "")
-	return links.OpenAbsenceHolds(t, rc.System, rc.Shadow.ID)
+func resume(p *plan.Planner, trigger shadow.Trigger) {
+	p.Transition(trigger)
+	p.Note("", journal.ReenteredScope, crdt.OpID{}, "")
+	p.Do(plan.ResumeSyncing)
+}
+
+// syncHolds returns the holds of the linked record and of its fields, without those that only report something.
+func syncHolds(p *plan.Planner) []*model.Hold {
+	return slices.DeleteFunc(slices.Clone(p.Record(p.ID).Holds.Open), func(h *model.Hold) bool {
+		return h.Field != "" && !p.Shadow.Fields.Has(h.Field) && !slices.Contains(p.Sys.Binding.Fields(), h.Field)
+	})
 }

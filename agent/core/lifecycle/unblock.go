@@ -7,12 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
-	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -23,75 +19,63 @@ import (
 // then updates the row first. That update is never sent, and is undone if the row is restored.
 
 // planUnblocking returns the update that must precede the next attempt to delete the row in rc, if any.
-func planUnblocking(t *txn.Txn, rc *record.Context) (model.Tuple, error) {
+func planUnblocking(p *plan.Planner) model.Tuple {
 	writes := model.Tuple{}
-	if !rc.Sys.Capabilities.Conditional {
-		return writes, nil
+	if !p.Sys.Capabilities.Conditional {
+		return writes
 	}
-	claimed, err := refs.OfferUniqueValues(t, rc)
-	if err != nil {
-		return nil, err
+	p.Do(plan.OfferUniqueValues)
+	for _, constraint := range p.Deletion.Claimed {
+		maps.Copy(writes, freeUniqueValue(p, constraint, uint64(p.Self.NextIntent)))
 	}
-	for _, constraint := range claimed {
-		maps.Copy(writes, freeUniqueValue(rc, constraint, uint64(t.Self.NextIntent)))
+	if p.Attempts%2 == 0 { // a system that rejects the update must still get the delete
+		return writes
 	}
-	if rc.Attempts%2 == 0 { // a system that rejects the update must still get the delete
-		return writes, nil
-	}
-	for _, k := range refs.ForeignKeys(t, rc.System) {
-		target, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields)
-		if !ok || rc.Pact.Precedes(k.Field.To) || !isNullable(k.Field) || !mayOverwrite(rc, k.Field) {
+	for _, name := range p.Deletion.DeadTargets { // such a target may refer to this row
+		if f, _ := p.Pact.Field(name); p.Pact.Precedes(f.To) || !isNullable(f) || !mayOverwrite(p, f) {
 			continue
 		}
-		owner, former, err := links.Owner(t, t.PactOf(k.System), target)
-		if err != nil {
-			return nil, err
-		}
-		if !owner.IsZero() || len(former) == 0 {
-			continue
-		}
-		// The target is deleted too, and may refer to this row.
-		if local, problem := rc.Sys.Binding.Put(k.Field.Name, value.Null(), rc.Rec.Fields); problem == nil {
+		if local, problem := p.Sys.Binding.Put(name, value.Null(), p.Rec.Fields); problem == nil {
 			maps.Copy(writes, local)
 		}
 	}
-	return writes, nil
+	return writes
 }
 
 func isNullable(f *pact.Field) bool { return !f.Required && (f.Column == nil || !f.Column.NotNull) }
 
 // mayOverwrite reports whether f can be changed without changing other rows, as ON UPDATE CASCADE would.
-func mayOverwrite(rc *record.Context, f *pact.Field) bool {
-	for _, view := range rc.Pact.Whole().Views() {
+func mayOverwrite(p *plan.Planner, f *pact.Field) bool {
+	for _, view := range p.Pact.Whole().Views() {
 		if view.Table != nil && slices.ContainsFunc(view.Table.ForeignKeys, func(k pact.ForeignKey) bool {
-			return k.To == rc.Pact.Record && slices.Contains(k.Targets, f.Name)
+			return k.To == p.Pact.Record && slices.Contains(k.Targets, f.Name)
 		}) {
 			return false
 		}
 	}
-	return rc.Sys.Binding.Receives(f.Name) && !slices.Contains(rc.Pact.Key, f.Name) && (f.Column == nil || f.Column.Generate != "computed")
+	return p.Sys.Binding.Receives(f.Name) && !slices.Contains(p.Pact.Key, f.Name) && (f.Column == nil || f.Column.Generate != "computed")
 }
 
 // freeUniqueValue returns the local values that change one field of a unique constraint, or nil if none can change.
 // Each seed gives another result, because the system may reject any.
-func freeUniqueValue(rc *record.Context, constraint []crdt.Field, seed uint64) map[string]value.Value {
-	b := rc.Sys.Binding
+func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[string]value.Value {
+	b := p.Sys.Binding
 	for _, name := range slices.Backward(constraint) { // the first fields tend to name a group, such as a tenant
-		f, ok := rc.Pact.Field(name)
-		if !ok || !mayOverwrite(rc, f) {
+		f, ok := p.Pact.Field(name)
+		if !ok || !mayOverwrite(p, f) {
 			continue
 		}
 		var candidates []value.Value
 		if isNullable(f) {
 			candidates = append(candidates, value.Null())
 		}
-		if !f.IsForeignKey() && !slices.ContainsFunc(rc.Pact.Table.ForeignKeys, func(k pact.ForeignKey) bool { return slices.Contains(k.Fields, name) }) {
-			observed, _ := model.TupleOf(rc.Rec.Fields, b.Locals(name))
+		if !f.IsForeignKey() && !slices.ContainsFunc(p.Pact.Table.ForeignKeys, func(k pact.ForeignKey) bool { return slices.Contains(k.Fields, name) }) {
+			observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(name))
 			current, _ := b.Get(name, observed) // null if there is a problem
 			candidates = append(candidates, temporaryValues(current, seed)...)
 		}
 		for _, v := range candidates {
-			if local, problem := b.Put(name, v, rc.Rec.Fields); problem == nil {
+			if local, problem := b.Put(name, v, p.Rec.Fields); problem == nil {
 				return local
 			}
 		}
@@ -143,18 +127,17 @@ func scramble(text string, noise uint64) string {
 
 // adoptUnblocking keeps the effects of the update in from counting as edits, and reports whether the read shows it.
 // The fields lose their versions, so that a restore writes the pact's values.
-func adoptUnblocking(t *txn.Txn, rc *record.Context, in *plan.Intent) (applied bool) {
+func adoptUnblocking(p *plan.Planner, in *plan.Intent) (applied bool) {
 	writes := in.Fields.Get(crdt.FieldLifecycle).Writes
-	untouched := in.State == plan.IntentDone && in.Receipt.Revision == rc.Rec.Revision // any change is an effect of the update
-	for _, f := range rc.Sys.Binding.Fields() {
-		locals := rc.Sys.Binding.Locals(f)
-		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if !complete || rc.Shadow.Fields.Get(f).Observed.Matches(rc.Rec.Fields, locals) {
+	untouched := in.State == plan.IntentDone && in.Receipt.Revision == p.Rec.Revision // any change is an effect of the update
+	for _, f := range p.Sys.Binding.Fields() {
+		locals := p.Sys.Binding.Locals(f)
+		observed, complete := model.TupleOf(p.Rec.Fields, locals)
+		if !complete || p.Shadow.Fields.Get(f).Observed.Matches(p.Rec.Fields, locals) {
 			continue
 		}
-		if written, ok := model.TupleOf(writes, locals); untouched || ok && len(model.ChangedValues(written, rc.Rec.Fields)) == 0 {
-			rc.Shadow.Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed), WroteMillis: model.Millis(rc.Rec.Updated)})
-			t.MarkShadowDirty(rc.System, rc.Shadow)
+		if written, ok := model.TupleOf(writes, locals); untouched || ok && len(model.ChangedValues(written, p.Rec.Fields)) == 0 {
+			p.EditShadow().Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed), WroteMillis: model.Millis(p.Rec.Updated)})
 			applied = true
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -91,7 +91,7 @@ func firstIDs(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) (ids []crdt.Recor
 	if !p.PrimaryKey {
 		return []crdt.RecordID{natural}, nil
 	}
-	_, err = inbox.FieldsOf(t.Tx, record.Key(p, crdt.LeaseRecord(), ""), func(f crdt.Field) bool {
+	_, err = inbox.FieldsOf(t.Tx, plan.RegisterKey(p, crdt.LeaseRecord(), ""), func(f crdt.Field) bool {
 		if site, system, ok := f.LoadOf(); ok {
 			ids = append(ids, rowID(t, p, natural, site, system, 0))
 		}
@@ -132,7 +132,7 @@ func EmitIfMissing(t *txn.Txn, system string, sh *shadow.Record) error {
 // FormerRecord returns the record that an unlinked row may have had through an implied link, if that record has lost the row's key
 // while the store was lost: it was erased, or got another natural key. The result is zero otherwise. Unless certain is set, it
 // is an erased record, and the row may be a newer one.
-func FormerRecord(t *txn.Txn, rc *record.Context) (none crdt.RecordID, certain bool, err error) {
+func FormerRecord(t *txn.Txn, rc *plan.Context) (none crdt.RecordID, certain bool, err error) {
 	st, err := waits.LoadSystemState(t.Tx, rc.System)
 	if err != nil || st.RecoveryMillis == 0 || !st.ImpliesLinks {
 		return none, false, err
@@ -149,7 +149,7 @@ func FormerRecord(t *txn.Txn, rc *record.Context) (none crdt.RecordID, certain b
 		return none, false, err
 	}
 	for _, id := range ids {
-		handled, err := inbox.FieldsOf(t.Tx, record.Key(rc.Pact, id, ""), func(f crdt.Field) bool {
+		handled, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, id, ""), func(f crdt.Field) bool {
 			return f == crdt.LinkField(t.Config.Site, rc.System) || f == crdt.ErasureReportField(t.Config.Site, t.Config.Agent)
 		})
 		if err != nil {
@@ -158,7 +158,7 @@ func FormerRecord(t *txn.Txn, rc *record.Context) (none crdt.RecordID, certain b
 		if len(handled) > 0 {
 			continue
 		}
-		if erased, err := txn.IsErased(t, record.Key(rc.Pact, id, "")); err != nil || erased {
+		if erased, err := txn.IsErased(t, plan.RegisterKey(rc.Pact, id, "")); err != nil || erased {
 			return id, rc.Rec.Unchanged, err
 		}
 		if renamed, err := isRenamed(t, rc, id); err != nil || renamed {
@@ -169,7 +169,7 @@ func FormerRecord(t *txn.Txn, rc *record.Context) (none crdt.RecordID, certain b
 }
 
 // isRenamed reports whether the record id, whose ID follows from the natural key of rc.Rec, has another key and no row.
-func isRenamed(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
+func isRenamed(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (bool, error) {
 	_, hasKey, err := sharedNaturalKey(t, rc.Pact, id)
 	if err != nil || !hasKey || rc.Pact.PrimaryKey {
 		return false, err

@@ -2,17 +2,16 @@
 //
 // A link exists in two places: in the store, as a shadow, and at the hub, as a sealed link register
 // from which a lost or stale store recovers it ([RestoreLink]). [Link] creates the first and [Emit]
-// the second. [Admit] decides which local records may be linked and synced. The package also
+// the second. The package also
 //
 //   - matches unlinked records by natural key ([MatchByKey]), and passes a link on to a record that
 //     moved or was recreated ([InheritLink]);
 //   - keeps the followers of a record ([Follow]);
-//   - detects that another agent of the site uses a system's name ([CheckOtherAgent]);
 //   - relinks local records when an operator merges two shared records ([SyncMergeState]);
-//   - reports records that their system no longer returns to the other sites ([HoldAbsent]), and
+//   - reports records that their system no longer returns to the other sites ([ReportAbsent]), and
 //     tracks the local records that they were merged into ([SurvivorOf]).
 //
-// It owns the tables Survivors, MergedRecords and RefRewrites.
+// It owns the tables Survivors and MergedRecords.
 //
 // Within agent, it may import keys/..., store/..., effect, event, fields, intents, model, plan, record, refs, txn
 // and waits.
@@ -31,15 +30,13 @@
 //
 // A natural key needs neither, because two sites that share it at once share one record.
 //
-// The package owns table.ExistingRecords.
-//
 // # Foreign keys
 //
 // The package orders the rows that hold each other's primary keys; see pact.Field.IsForeignKey.
 //
 // A foreign key is a plain value, so it is always sent and written as it is, even if its target does not exist.
-// A row only waits, with a quiet hold, for a target that is known to be on its way or held: [DeferSharingForKeys] at the
-// site that has the row, [DeferCreateForKeys] and [DeferWriteForKeys] at the others. That also keeps a row from being attached to
+// A row only waits, with a quiet hold, for a target that is known to be on its way or held: [NewTarget] at the
+// site that has the row, [MissingKeyTarget] and [OutdatedKeyTargets] at the others. That also keeps a row from being attached to
 // a different row with the same key. Rows of a cycle do not wait for each other. Package refs orders the deletes.
 //
 // The package stores its waits through package refs, under the natural ID of the target's key.

@@ -34,7 +34,7 @@ type announcement struct {
 }
 
 func loadKey(t *txn.Txn, system string) crdt.Key {
-	return record.Key(t.PactOf(system), crdt.LeaseRecord(), crdt.LoadField(t.Config.Site, system))
+	return plan.RegisterKey(t.PactOf(system), crdt.LeaseRecord(), crdt.LoadField(t.Config.Site, system))
 }
 
 func readAnnouncement(t *txn.Txn, key crdt.Key) (a announcement, err error) {
@@ -120,8 +120,8 @@ func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 	if err != nil {
 		return err
 	}
-	_, err = record.Overwrite(t, &r, record.OpSpec{
-		Key: loadKey(t, system), System: system, When: plan.EditTime{Class: crdt.EvidencePoll},
+	_, err = record.Overwrite(t, system, &r, &plan.Op{
+		Key: loadKey(t, system), When: plan.EditTime{Class: crdt.EvidencePoll},
 		Value: value.Map(model.Tuple{"loading": value.Bool(loading), "choice": value.Text(choice), "link_by": value.List(linkBy...)}),
 	})
 	return err
@@ -129,10 +129,10 @@ func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 
 // finishIfShared ends the load of a system once its first listing is read and its existing records are shared.
 func finishIfShared(t *txn.Txn, system string) (finished bool, err error) {
-	if scanned, err := PollInitialScan(t, system); err != nil || !scanned {
+	if scanned, err := pollInitialScan(t, system); err != nil || !scanned {
 		return false, err
 	}
-	if open, err := has(t, system, waiting, released, indexed); err != nil || open {
+	if open, err := has(t, system, model.ExistingWaiting, model.ExistingReleased, model.ExistingIndexed); err != nil || open {
 		return false, err
 	}
 	own, err := ownAnnouncement(t, system)
@@ -159,12 +159,12 @@ func MayRead(t *txn.Txn, system string) (bool, error) {
 		return true, nil
 	}
 	st, err := loadExisting(t, system)
-	return st.GetFinished() || phase(st.GetPhase()) == phaseFirst, err
+	return st.GetFinished() || model.Phase(st.GetPhase()) == model.PhaseFirst, err
 }
 
 // advanceTable is Advance for a primary key.
 func advanceTable(t *txn.Txn, system string, st *state) error {
-	if finished, err := finishIfShared(t, system); err != nil || finished || phase(st.GetPhase()) == phaseFirst {
+	if finished, err := finishIfShared(t, system); err != nil || finished || model.Phase(st.GetPhase()) == model.PhaseFirst {
 		return err
 	}
 	feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name)
@@ -184,7 +184,7 @@ func advanceTable(t *txn.Txn, system string, st *state) error {
 			return err
 		}
 	}
-	return update(t, system, func(st *state) { st.Phase = string(phaseFirst) })
+	return update(t, system, func(st *state) { st.Phase = string(model.PhaseFirst) })
 }
 
 // awaitTurn reports whether a table must not read its rows yet. It announces the table once those that precede it

@@ -2,17 +2,16 @@ package links
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -26,7 +25,7 @@ const (
 
 // A target is the row that a foreign key names.
 type target struct {
-	refs.ForeignKey
+	plan.ForeignKey
 	natural crdt.RecordID
 }
 
@@ -47,70 +46,20 @@ func isLinked(t *txn.Txn, g target) (linked bool, owner crdt.RecordID, err error
 	return false, owner, nil
 }
 
-// DeferSharingForKeys reports whether the local row in rc must not be shared or linked yet, or, if it is linked, whether
-// its changes must not be sent yet. That is so while the target of a new foreign key is held or has not been read.
-// A target that a whole listing does not show is missing, and delays nothing. brief reports that the wait ends with
-// that listing at the latest.
-func DeferSharingForKeys(t *txn.Txn, rc *record.Context) (waiting, brief bool, err error) {
-	if len(rc.Sys.KeyTargets) == 0 || txn.IsDryRun(t) { // a dry run has only this record
-		return false, false, nil
-	}
-	h := model.Hold{System: rc.System, Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRefWaiting, Outgoing: true, Quiet: true}
-	referrer := model.KeyItem(rc.Rec.Key)
-	if rc.Shadow == nil {
-		h.Record = t.RecordID(rc.System, rc.Rec.Key)
-	} else {
-		h.Record, referrer = rc.Shadow.ID, model.RecordItem(rc.Shadow.ID)
-	}
-	old, _, err := waits.LoadHold(t, rc.System, h.Record, "")
-	if err != nil {
-		return false, false, err
-	}
-	since := t.Now
-	switch {
-	case rc.Existing:
-		since = firstListing
-	case old.Code == h.Code:
-		since = old.SinceMillis
-	}
-	for _, g := range newTargets(t, rc) {
-		if waiting, brief, err = awaitLocalTarget(t, rc, g, since); err != nil {
-			return false, false, err
-		}
-		if !waiting {
-			continue
-		}
-		if err := refs.Await(t, g.System, g.natural, rc.System, referrer); err != nil {
-			return false, false, err
-		}
-		if brief {
-			if err := awaitListing(t, g.System, since, rc.System, referrer); err != nil {
-				return false, false, err
-			}
-		}
-		h.Message = fmt.Sprintf("not sent yet: field %s refers to a row of system %s that is synced first, or is held", g.Field.Name, g.System)
-		return true, brief, waits.OpenHold(t, h)
-	}
-	if old.Code != h.Code {
-		return false, false, nil
-	}
-	return false, false, waits.CloseHold(t, rc.System, h.Record, "")
-}
-
 // newTargets returns the targets of a local row, other than itself. Of a linked row, only edits count.
-func newTargets(t *txn.Txn, rc *record.Context) (all []target) {
-	for _, k := range refs.ForeignKeys(t, rc.System) {
+func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
+	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
 		if rc.Shadow != nil {
 			if was := rc.Shadow.Fields.Get(k.Field.Name).Observed; was == "" || was.Matches(rc.Rec.Fields, rc.Sys.Binding.Locals(k.Field.Name)) {
 				continue
 			}
 		}
-		natural, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields)
+		natural, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)
 		if !ok {
 			continue
 		}
 		if k.System == rc.System {
-			if own, _ := LocalKeyID(t, rc); own == natural {
+			if own, _ := localKeyID(t, rc); own == natural {
 				continue
 			}
 		}
@@ -119,8 +68,8 @@ func newTargets(t *txn.Txn, rc *record.Context) (all []target) {
 	return all
 }
 
-// awaitLocalTarget is DeferSharingForKeys for one target. The listing must have started at or after sinceMillis.
-func awaitLocalTarget(t *txn.Txn, rc *record.Context, g target, sinceMillis int64) (waiting, brief bool, err error) {
+// awaitLocalTarget is NewTarget for one target. The listing must have started at or after sinceMillis.
+func awaitLocalTarget(t *txn.Txn, rc *plan.Context, g target, sinceMillis int64) (waiting, brief bool, err error) {
 	if linked, _, err := isLinked(t, g); err != nil || linked {
 		return false, false, err
 	}
@@ -143,19 +92,9 @@ func awaitLocalTarget(t *txn.Txn, rc *record.Context, g target, sinceMillis int6
 
 func pollListing(t *txn.Txn, system string, sinceMillis int64) (bool, error) {
 	if sinceMillis == firstListing {
-		return PollInitialScan(t, system)
+		return pollInitialScan(t, system)
 	}
 	return waits.PollListingProcessed(t, system, sinceMillis)
-}
-
-// awaitListing makes Advance wake a row. The zero ID stands for the listing of a system.
-func awaitListing(t *txn.Txn, system string, sinceMillis int64, referrerSystem string, referrer model.Item) error {
-	if err := refs.AwaitListing(t, system, referrerSystem, referrer); err != nil {
-		return err
-	}
-	return waits.UpdateSystemState(t, system, func(st *waits.SystemState) {
-		st.AwaitedMillis = min(cmp.Or(st.AwaitedMillis, sinceMillis), sinceMillis)
-	})
 }
 
 // AdvanceForeignKeys enqueues the rows that have waited for a listing of a system, once it is processed.
@@ -174,11 +113,11 @@ func AdvanceForeignKeys(t *txn.Txn, system string) error {
 }
 
 // WakeForeignKeys enqueues the rows and records that wait for the linked row in rc.
-func WakeForeignKeys(t *txn.Txn, rc *record.Context) error {
+func WakeForeignKeys(t *txn.Txn, rc *plan.Context) error {
 	if !refs.IsKeyTarget(t, rc.System) {
 		return nil
 	}
-	natural, ok := LocalKeyID(t, rc)
+	natural, ok := localKeyID(t, rc)
 	if !ok {
 		return nil
 	}
@@ -203,9 +142,9 @@ func WakeByLink(t *txn.Txn, key crdt.Key) error {
 
 // sharedTarget returns the target of a foreign key of the shared record id, and the version of that field. ok is
 // false if the field is empty or not written to the system.
-func sharedTarget(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey) (g target, r crdt.Register, ok bool, err error) {
+func sharedTarget(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey) (g target, r crdt.Register, ok bool, err error) {
 	p := t.PactOf(system)
-	if r, err = t.DesiredRegister(record.Key(p, id, k.Field.Name)); err != nil {
+	if r, err = t.DesiredRegister(plan.RegisterKey(p, id, k.Field.Name)); err != nil {
 		return g, r, false, err
 	}
 	v, ok := txn.ReadableValue(t, p, &r)
@@ -226,7 +165,7 @@ type blocker struct {
 }
 
 // findBlocker returns what the foreign key k of the shared record id waits for, or nil.
-func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey) (*blocker, error) {
+func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k plan.ForeignKey) (*blocker, error) {
 	g, r, ok, err := sharedTarget(t, system, id, k)
 	if err != nil || !ok {
 		return nil, err
@@ -245,14 +184,14 @@ func findBlocker(t *txn.Txn, system string, id crdt.RecordID, k refs.ForeignKey)
 	}
 	site := r.Op.Author.Site
 	for _, rival := range rivals {
-		life, err := txn.DesiredID(t, record.Key(p, rival, crdt.FieldLifecycle))
+		life, err := txn.DesiredID(t, plan.RegisterKey(p, rival, crdt.FieldLifecycle))
 		if err != nil {
 			return nil, err
 		}
 		if life.Author.Site != site || site == t.Config.Site {
 			continue
 		}
-		linked, err := inbox.FieldsOf(t.Tx, record.Key(p, owner, ""), func(f crdt.Field) bool {
+		linked, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(p, owner, ""), func(f crdt.Field) bool {
 			by, _, ok := f.LinkOf()
 			return ok && by == site
 		})
@@ -270,7 +209,7 @@ func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordI
 		return b.id == goal, nil
 	}
 	*visited = append(*visited, b.id)
-	for _, k := range refs.ForeignKeys(t, b.system) {
+	for _, k := range plan.ForeignKeys(&t.Env, b.system) {
 		if t.PactOf(b.system).Precedes(k.Field.To) {
 			continue
 		}
@@ -288,108 +227,128 @@ func leadsTo(t *txn.Txn, b *blocker, goal crdt.RecordID, visited *[]crdt.RecordI
 	return false, nil
 }
 
-// DeferCreateForKeys reports whether the shared record id must not be created yet, because the target of a foreign key is
-// shared, but not linked here. life is the version of the record's lifecycle register.
-func DeferCreateForKeys(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID) (bool, error) {
-	for _, k := range refs.ForeignKeys(t, rc.System) {
-		b, err := findBlocker(t, rc.System, id, k)
+// NewTarget returns the target of a new foreign key of the local row in rc that is held or has not been read, or nil. A target that a
+// whole listing does not show is missing, and delays nothing. old is the row's hold.
+func NewTarget(t *txn.Txn, rc *plan.Context, old *model.Hold) (*plan.Dependency, error) {
+	since := t.Now
+	switch {
+	case rc.Existing:
+		since = firstListing
+	case old.Code == model.CodeRefWaiting:
+		since = old.SinceMillis
+	}
+	for _, g := range newTargets(t, rc) {
+		waiting, brief, err := awaitLocalTarget(t, rc, g, since)
 		if err != nil {
-			return false, err
+			return nil, err
 		}
-		if b == nil {
+		if !waiting {
 			continue
 		}
-		if !rc.Pact.Precedes(k.Field.To) {
-			if cyclic, err := leadsTo(t, b, id, new([]crdt.RecordID)); err != nil {
-				return false, err
-			} else if cyclic {
-				continue
-			}
+		d := g.dependency("a row of system " + g.System + " that is synced first, or is held")
+		if brief {
+			d.ListingMillis = since
 		}
-		return true, hold(t, b, model.RecordItem(id), model.Hold{
-			System: rc.System, Record: id, Code: model.CodeRefWaiting, Version: life, Message: fmt.Sprintf("not created yet: field %s refers to ", k.Field.Name),
-		})
+		return d, nil
 	}
-	return false, nil
+	return nil, nil
 }
 
-// DeferLinkForKeys reports whether the unlinked row in rc must not be linked to the shared record id yet, because their
-// equal foreign keys may mean different rows.
-func DeferLinkForKeys(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
-	for _, k := range refs.ForeignKeys(t, rc.System) {
-		b, err := findBlocker(t, rc.System, id, k)
-		if err != nil {
-			return false, err
-		}
-		if b != nil && b.disputed {
-			return true, hold(t, b, model.KeyItem(rc.Rec.Key), model.Hold{
-				System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number, Code: model.CodeRefWaiting,
-				Outgoing: true, Message: fmt.Sprintf("not linked yet: field %s refers to ", k.Field.Name),
-			})
-		}
-	}
-	return false, nil
+func (g target) dependency(reason string) *plan.Dependency {
+	return &plan.Dependency{Field: g.Field.Name, Reason: reason, Underway: true, Until: []wait.Until{plan.SharedPlace(g.System, g.natural).Until(wait.Linked)}}
 }
 
-// DeferWriteForKeys is like DeferCreateForKeys for the update of the field f of the linked row in rc.
-func DeferWriteForKeys(t *txn.Txn, rc *record.Context, f crdt.Field) (bool, error) {
-	field, known := rc.Pact.Field(f)
-	if !known || !field.IsForeignKey() || rc.Sys.KeyTargets[field.To] == "" {
-		return false, nil
+// AwaitListing applies a [plan.AwaitListing]; see [AdvanceForeignKeys].
+func AwaitListing(t *txn.Txn, a plan.AwaitListing) error {
+	if err := refs.Await(t, wait.Until{Owner: a.System, Event: wait.Listed}, a.Referrer); err != nil {
+		return err
 	}
-	want, err := txn.DesiredID(t, rc.Key(f))
-	if err != nil || want == rc.Shadow.Fields.Get(f).Version.ID {
-		return false, err
-	}
-	b, err := findBlocker(t, rc.System, rc.Shadow.ID, refs.ForeignKey{Field: field, System: rc.Sys.KeyTargets[field.To]})
-	if err != nil || b == nil {
-		return false, err
-	}
-	if old, _, err := waits.LoadHold(t, rc.System, rc.Shadow.ID, f); err != nil || old.Outgoing {
-		return true, err
-	}
-	return true, hold(t, b, model.RecordItem(rc.Shadow.ID), model.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: model.CodeRefUnresolved, Version: want, Message: "not written yet: the new value refers to ",
+	return waits.UpdateSystemState(t, a.System, func(st *waits.SystemState) {
+		st.AwaitedMillis = min(cmp.Or(st.AwaitedMillis, a.SinceMillis), a.SinceMillis)
 	})
 }
 
-// hold opens h, whose message lacks its end, as a quiet hold until b is linked.
-func hold(t *txn.Txn, b *blocker, referrer model.Item, h model.Hold) error {
-	if err := refs.Await(t, b.system, b.natural, h.System, referrer); err != nil {
-		return err
-	}
+func (b *blocker) dependency(k plan.ForeignKey) *plan.Dependency {
+	d := target{k, b.natural}.dependency(b.reason)
 	if b.disputed { // see WakeByLink
-		if err := refs.Await(t, b.system, b.id, h.System, referrer); err != nil {
-			return err
-		}
+		d.Until = append(d.Until, plan.SharedPlace(b.system, b.id).Until(wait.Linked))
 	}
-	h.Quiet, h.Message = true, h.Message+b.reason
-	return waits.OpenHold(t, h)
+	return d
 }
 
-// AwaitMissingTargets makes the arrival of a missing target retry the refused create in. It returns the fields of in
-// whose targets are missing, and whether the record cannot be created without one of them.
-func AwaitMissingTargets(t *txn.Txn, system string, in *plan.Intent) (missing []string, required bool, err error) {
-	for _, k := range refs.ForeignKeys(t, system) {
+// MissingKeyTarget returns the first target of a foreign key of the shared record id that is shared but not linked here, or nil. Rows of
+// a cycle do not wait for each other. With onlyDisputed, it returns one whose key means another row at the site that set it.
+func MissingKeyTarget(t *txn.Txn, rc *plan.Context, id crdt.RecordID, onlyDisputed bool) (*plan.Dependency, error) {
+	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
+		b, err := findBlocker(t, rc.System, id, k)
+		if err != nil {
+			return nil, err
+		}
+		if b == nil || onlyDisputed && !b.disputed {
+			continue
+		}
+		if onlyDisputed || rc.Pact.Precedes(k.Field.To) {
+			return b.dependency(k), nil
+		}
+		if cyclic, err := leadsTo(t, b, id, new([]crdt.RecordID)); err != nil || !cyclic {
+			return b.dependency(k), err
+		}
+	}
+	return nil, nil
+}
+
+// OutdatedKeyTargets returns the targets that keep new values of foreign keys from being written to the linked row in rc.
+func OutdatedKeyTargets(t *txn.Txn, rc *plan.Context) (all map[crdt.Field]*plan.Dependency, err error) {
+	all = map[crdt.Field]*plan.Dependency{}
+	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
+		want, err := txn.DesiredID(t, rc.Key(k.Field.Name))
+		if err != nil {
+			return nil, err
+		}
+		if want == rc.Shadow.Fields.Get(k.Field.Name).Version.ID {
+			continue
+		}
+		if b, err := findBlocker(t, rc.System, rc.Shadow.ID, k); err != nil {
+			return nil, err
+		} else if b != nil {
+			all[k.Field.Name] = b.dependency(k)
+		}
+	}
+	return all, nil
+}
+
+// ExplainRefusal sets MissingKeys and KeyRequired for the refused create in.
+func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.SharedFacts) error {
+	for _, k := range plan.ForeignKeys(&t.Env, system) {
 		g, _, ok, err := sharedTarget(t, system, in.Record, k)
 		if err != nil {
-			return nil, false, err
+			return err
 		}
 		if !ok || !in.Fields.Has(k.Field.Name) {
 			continue
 		}
-		linked, owner, err := isLinked(t, g)
-		if err != nil {
-			return nil, false, err
+		if linked, owner, err := isLinked(t, g); err != nil {
+			return err
+		} else if !linked && owner != in.Record {
+			facts.MissingKeys = append(facts.MissingKeys, *g.dependency(""))
+			facts.KeyRequired = facts.KeyRequired || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
 		}
-		if linked || owner == in.Record {
+	}
+	return nil
+}
+
+// DeadTargets returns the foreign keys of the row in rc whose targets are deleted or no longer shared.
+func DeadTargets(t *txn.Txn, rc *plan.Context) (dead []crdt.Field, err error) {
+	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
+		target, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)
+		if !ok {
 			continue
 		}
-		if err := refs.Await(t, g.System, g.natural, system, model.RecordItem(in.Record)); err != nil {
-			return nil, false, err
+		if owner, former, err := Owner(t, t.PactOf(k.System), target); err != nil {
+			return nil, err
+		} else if owner.IsZero() && len(former) > 0 {
+			dead = append(dead, k.Field.Name)
 		}
-		missing = append(missing, string(k.Field.Name))
-		required = required || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
 	}
-	return missing, required, nil
+	return dead, nil
 }

@@ -1,15 +1,12 @@
 package links
 
 import (
-	"bytes"
-	"cmp"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -23,7 +20,7 @@ func identifiersOf(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (id
 	if field, ok := p.Field(f); !ok || !field.Identifies {
 		return nil, nil
 	}
-	r, err := t.DesiredRegister(record.Key(p, id, f))
+	r, err := t.DesiredRegister(plan.RegisterKey(p, id, f))
 	if err != nil {
 		return nil, err
 	}
@@ -48,47 +45,9 @@ func IndexIdentifiers(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) 
 	return nil
 }
 
-// MergeWithSameRecord reports whether the shared record id must not be created, because the system has it
-// already under another natural key; see pact.Field.Identifies. The two shared records are then merged. If
-// the site may not merge, or several local records match, it opens a hold. life is the version of the
-// record's lifecycle register.
-func MergeWithSameRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID) (bool, error) {
-	same, field, err := findSameRecords(t, rc, id)
-	if err != nil || len(same) == 0 {
-		return false, err
-	}
-	other, advice := same[0], ""
-	switch {
-	case len(same) > 1:
-		advice = ", and so has " + cmp.Or(same[1].Number, string(same[1].Key)) + "; change one of them and retry this hold"
-	case !slices.Contains(rc.Pact.Merges, t.Config.Site):
-		advice = "; if it is the same record, add this site to merge.grant in the pact and retry this hold"
-	}
-	if advice != "" {
-		return true, waits.OpenHold(t, model.Hold{
-			System: rc.System, Record: id, Code: model.CodeDuplicateKey, Version: life, Rival: other.Key,
-			Message: "not created: local record " + cmp.Or(other.Number, string(other.Key)) + " has some of the same " + string(field) + advice,
-		})
-	}
-	for _, system := range t.SystemsFor(rc.Pact.Name, rc.Pact.Record) {
-		for _, one := range []crdt.RecordID{id, other.ID} {
-			if in, err := intents.Load(t, system, one); err != nil {
-				return true, err
-			} else if in != nil {
-				return true, waits.EnqueueSoon(t, rc.System, model.RecordItem(id))
-			}
-		}
-	}
-	source, target := id, other.ID
-	if bytes.Compare(source[:], target[:]) < 0 {
-		source, target = target, source
-	}
-	return true, SetMerged(t, rc.Pact, source, target, true)
-}
-
 // findSameRecords returns the local records that have an identifier of the shared record id, and the
 // field of those identifiers.
-func findSameRecords(t *txn.Txn, rc *record.Context, id crdt.RecordID) (same []*shadow.Record, field crdt.Field, err error) {
+func findSameRecords(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (same []*shadow.Record, field crdt.Field, err error) {
 	for i := range rc.Pact.Fields {
 		f := rc.Pact.Fields[i].Name
 		identifiers, err := identifiersOf(t, rc.Pact, id, f)
@@ -122,7 +81,7 @@ func findSameRecords(t *txn.Txn, rc *record.Context, id crdt.RecordID) (same []*
 // localRecordIfSame returns the shadow of other if that record syncs here and still has one of the
 // identifiers of id. Two records that one system has side by side are not the same, and neither are two
 // whose merge was undone.
-func localRecordIfSame(t *txn.Txn, rc *record.Context, id, other crdt.RecordID, f crdt.Field, identifiers []crdt.RecordID) (*shadow.Record, error) {
+func localRecordIfSame(t *txn.Txn, rc *plan.Context, id, other crdt.RecordID, f crdt.Field, identifiers []crdt.RecordID) (*shadow.Record, error) {
 	sh, err := t.LoadShadow(rc.System, other)
 	if err != nil || sh == nil || sh.State().IsDetached() || sh.State().IsPaused() {
 		return nil, err
@@ -136,7 +95,7 @@ func localRecordIfSame(t *txn.Txn, rc *record.Context, id, other crdt.RecordID, 
 		if _, merged, err := t.MergeTargetOf(rc.Pact, one); err != nil || merged {
 			return nil, err
 		}
-		linked, err := inbox.FieldsOf(t.Tx, record.Key(rc.Pact, one, ""), func(f crdt.Field) bool {
+		linked, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(rc.Pact, one, ""), func(f crdt.Field) bool {
 			_, _, isLink := f.LinkOf()
 			return isLink
 		})
@@ -146,4 +105,19 @@ func localRecordIfSame(t *txn.Txn, rc *record.Context, id, other crdt.RecordID, 
 		systems = linked
 	}
 	return sh, nil
+}
+
+// LoadSame sets the facts about the local records that the shared record id may be, under another natural key; see pact.Field.Identifies.
+func LoadSame(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.SharedFacts) (err error) {
+	if facts.Same, facts.SameField, err = findSameRecords(t, rc, id); err != nil || len(facts.Same) == 0 {
+		return err
+	}
+	for _, system := range t.SystemsFor(rc.Pact.Name, rc.Pact.Record) {
+		for _, one := range []crdt.RecordID{id, facts.Same[0].ID} {
+			if facts.SameBusy, err = intents.WriteOpen(t.Tx, system, one); err != nil || facts.SameBusy {
+				return err
+			}
+		}
+	}
+	return nil
 }

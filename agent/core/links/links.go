@@ -5,7 +5,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -18,7 +17,7 @@ import (
 // Link creates a shadow and closes the holds that the two records had while unlinked. generation is
 // the agent's, or 0 if the fields must be recovered as after a lost store.
 //
-// A link grants nothing by itself: the record syncs only while [Admit] admits it. See [Exempt].
+// A link grants nothing by itself: the record syncs only while [plan.Admit] admits it. See [Exempt].
 func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	b := t.Config.Systems[system].Binding
 	r := &shadow.Record{ID: id, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
@@ -43,7 +42,7 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	return r, OpenAbsenceHolds(t, system, id)
 }
 
-// Exempt lets a newly linked record sync without matching the binding. The caller must have a [Claim] to
+// Exempt lets a newly linked record sync without matching the binding. The caller must have a [plan.Claim] to
 // that effect, and emit the link afterward.
 func Exempt(t *txn.Txn, system string, sh *shadow.Record) {
 	sh.Exempt = true
@@ -56,20 +55,13 @@ func Register(t *txn.Txn, system string, id crdt.RecordID) (crdt.Register, error
 }
 
 func registerKey(t *txn.Txn, system string, id crdt.RecordID) crdt.Key {
-	return record.Key(t.PactOf(system), id, crdt.LinkField(t.Config.Site, system))
-}
-
-// Open returns the content of a link register. readable is false if the register is unwritten or null, or
-// was sealed with a key that this store lacks.
-func Open(t *txn.Txn, r *crdt.Register) (l model.Link, readable bool) {
-	v, err := t.LinkKey().Open(&r.Op)
-	return model.ParseLink(v), err == nil
+	return plan.RegisterKey(t.PactOf(system), id, crdt.LinkField(t.Config.Site, system))
 }
 
 // load returns the content of a record's link register, or zero if that is not readable.
 func load(t *txn.Txn, system string, id crdt.RecordID) (model.Link, error) {
 	r, err := Register(t, system, id)
-	l, _ := Open(t, &r)
+	l, _ := t.OpenLink(&r)
 	return l, err
 }
 
@@ -92,11 +84,11 @@ func emitNoKey(t *txn.Txn, system string, id crdt.RecordID) error {
 func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value) error {
 	key := registerKey(t, system, id)
 	r, err := t.DesiredRegister(key)
-	if err != nil || isOfOtherAgent(t, &r) {
+	if err != nil || t.IsOfOtherAgent(&r) {
 		return err
 	}
 	if !r.IsZero() {
-		old, readable := Open(t, &r)
+		old, readable := t.OpenLink(&r)
 		if readable && old == model.ParseLink(link) {
 			return nil
 		}
@@ -104,19 +96,19 @@ func EmitLinkValue(t *txn.Txn, system string, id crdt.RecordID, link value.Value
 			return err
 		}
 	}
-	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: link, Private: true, System: system, When: plan.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, system, &r, &plan.Op{Key: key, Value: link, Private: true, When: plan.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
 // EmitNullLink reports to the other members that a record is no longer synced here. It sets the
 // link register to a null that every member can read. The local key stays in the shadow.
-func EmitNullLink(t *txn.Txn, rc *record.Context) error {
+func EmitNullLink(t *txn.Txn, rc *plan.Context) error {
 	key := registerKey(t, rc.System, rc.Shadow.ID)
 	r, err := t.DesiredRegister(key)
-	if err != nil || isOfOtherAgent(t, &r) {
+	if err != nil || t.IsOfOtherAgent(&r) {
 		return err
 	}
-	_, err = record.Overwrite(t, &r, record.OpSpec{Key: key, Value: value.Null(), System: rc.System, When: plan.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, rc.System, &r, &plan.Op{Key: key, Value: value.Null(), When: plan.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -138,10 +130,10 @@ func UnlinkIfDetached(t *txn.Txn, system string, id crdt.RecordID) error {
 	return unlinkRecord(t, system, sh)
 }
 
-// UnlinkReusedKey ends the link of the record that had key before a create of record id received
+// unlinkReusedKey ends the link of the record that had key before a create of record id received
 // it. That happens when a system reuses keys, as after it was restored from a backup. The record is
 // enqueued, so that lifecycle.CheckEarlierLink holds it.
-func UnlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
+func unlinkReusedKey(t *txn.Txn, system string, key connectors.Key, id crdt.RecordID) error {
 	other, taken, err := t.RecordByKey(system, key)
 	if err != nil || !taken || other == id {
 		return err
@@ -256,12 +248,43 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	return emitNoKey(t, system, id)
 }
 
-// HasLiveLink reports whether a record is linked to a local record that is not known to be gone.
-func HasLiveLink(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
-	sh, err := t.LoadShadow(system, id)
-	if err != nil || sh == nil {
-		return false, err
+// LinkCreated links a record to the local key that the agent's create returned. Without a
+// key, the create is in doubt.
+func LinkCreated(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) error {
+	if key == "" {
+		in.State = plan.IntentInDoubt
+		return nil
 	}
-	gone, err := refs.IsLocalRecordGone(t, system, sh)
-	return !gone, err
+	sh, err := LinkUnpublished(t, system, in, key)
+	if err != nil {
+		return err
+	}
+	return Emit(t, system, sh)
+}
+
+// LinkUnpublished is LinkCreated for a key that is not empty. The caller must emit the link in
+// the same step.
+func LinkUnpublished(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) (*shadow.Record, error) {
+	in.Key = key
+	generation := t.Self.Generation
+	if in.MayExist {
+		generation = 0 // ops may have been lost: see plan.InitialScalar
+	}
+	if err := unlinkReusedKey(t, system, key, in.Record); err != nil {
+		return nil, err
+	}
+	sh, err := Link(t, system, in.Record, key, generation)
+	if err != nil {
+		return nil, err
+	}
+	Exempt(t, system, sh)
+	for _, id := range []crdt.RecordID{in.Record, {}} { // the zero ID has the last search that failed
+		if err := waits.SetSearch(t, system, id, nil); err != nil {
+			return nil, err
+		}
+	}
+	if err := waits.DropApproval(t, system, in.Record); err != nil {
+		return nil, err
+	}
+	return sh, enqueueIfMerged(t, system, in.Record)
 }

@@ -26,13 +26,13 @@ func SetMerged(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, merged bo
 	if !merged {
 		val, line = value.Null(), journal.Line{Kind: journal.Unlinked, Note: "unmerged from " + target.String()}
 	}
-	at := record.Key(p, source, crdt.FieldMergedInto)
+	at := plan.RegisterKey(p, source, crdt.FieldMergedInto)
 	was, err := t.DesiredRegister(at)
 	if err != nil {
 		return err
 	}
-	if _, err := record.Overwrite(t, &was, record.OpSpec{
-		Key: at, Value: val, System: t.SystemsFor(p.Name, p.Record)[0], When: plan.EditTime{Class: crdt.EvidenceCommit},
+	if _, err := record.Overwrite(t, t.SystemsFor(p.Name, p.Record)[0], &was, &plan.Op{
+		Key: at, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit},
 	}); err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 }
 
 func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, error) {
-	merge, err := t.DesiredRegister(record.Key(p, source, crdt.FieldMergedInto))
+	merge, err := t.DesiredRegister(plan.RegisterKey(p, source, crdt.FieldMergedInto))
 	return t.IsOwnAuthor(merge.Op.Author) && len(t.SystemsFor(p.Name, p.Record)) > 0, err
 }
 
@@ -125,7 +125,7 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
 			continue
 		}
-		at := record.Key(p, source, f.Name)
+		at := plan.RegisterKey(p, source, f.Name)
 		from, err := t.DesiredRegister(at)
 		if err != nil {
 			return false, err
@@ -156,8 +156,8 @@ func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, by
 		if !byOperator && (!known || !current.Equal(val)) {
 			base = shadow.Version{} // without a base, the hub keeps the replaced value as a conflict
 		}
-		if _, _, err := record.EmitOp(t, record.OpSpec{
-			Key: at, Value: val, System: system, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
+		if _, _, err := record.EmitOp(t, system, &plan.Op{
+			Key: at, Value: val, Base: base.Base(), Above: max(to.Op.Stamp, from.Op.Stamp),
 			When: plan.EditTime{At: time.UnixMilli(from.Op.Stamp.Millis() + t.Self.AheadMillis), Class: from.Op.Evidence.Class},
 		}); err != nil {
 			return false, err
@@ -247,17 +247,17 @@ func rivalInMerge(t *txn.Txn, system string, source, target crdt.RecordID, sh *s
 	if model.IsNullLink(t.Config.Keyring, &r) {
 		return "a record outside the binding's match", nil
 	}
-	link, _ := Open(t, &r)
-	merge, err := t.DesiredRegister(record.Key(t.PactOf(system), source, crdt.FieldMergedInto))
+	link, _ := t.OpenLink(&r)
+	merge, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), source, crdt.FieldMergedInto))
 	if !link.Unlinked || link.Merged || merge.Op.Author.Site == t.Config.Site {
 		return "", err
 	}
 	return string(link.Key), err
 }
 
-// EnqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
+// enqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
 // open when the merge arrived.
-func EnqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
+func enqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
 	target, _, err := t.MergeTargetOf(t.PactOf(system), id)
 	if err != nil || target.IsZero() {
 		return err
@@ -361,7 +361,7 @@ func completeRelink(t *txn.Txn, system string, sh, previous *shadow.Record) erro
 		return err
 	}
 	if sh.State().IsOutOfScope() {
-		return EmitNullLink(t, &record.Context{System: system, Shadow: sh})
+		return EmitNullLink(t, &plan.Context{System: system, Shadow: sh})
 	}
 	return Emit(t, system, sh)
 }

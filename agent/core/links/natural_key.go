@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -19,7 +19,7 @@ import (
 
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
-func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
+func localNaturalKey(t *txn.Txn, rc *plan.Context) (natural crdt.RecordID, ok bool) {
 	values, ok := localKeyValues(rc)
 	if !ok {
 		return natural, false
@@ -28,7 +28,7 @@ func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok 
 }
 
 // localKeyValues is localNaturalKey for the values of the key.
-func localKeyValues(rc *record.Context) (values []value.Value, ok bool) {
+func localKeyValues(rc *plan.Context) (values []value.Value, ok bool) {
 	for _, f := range rc.Pact.Key {
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
 		if !complete {
@@ -60,7 +60,7 @@ func naturalKeyIn(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key
 // keyValues is naturalKeyIn for the values of the key.
 func keyValues(t *txn.Txn, p *pact.Pact, id crdt.RecordID, load func(crdt.Key) (crdt.Register, error)) (values []value.Value, ok bool, err error) {
 	for _, f := range p.Key {
-		r, err := load(record.Key(p, id, f))
+		r, err := load(plan.RegisterKey(p, id, f))
 		if err != nil {
 			return nil, false, err
 		}
@@ -149,24 +149,24 @@ func otherRecordsWithKey(t *txn.Txn, p *pact.Pact, natural, except crdt.RecordID
 
 // MatchByKey returns the shared record that has a local record's natural key, and whether there is
 // one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
-// is derived from the key. It is own instead if the record has no natural key, or if the derived ID
+// is derived from the key. It is zero instead if the record has no natural key, or if the derived ID
 // belongs to a record whose key has since changed.
-func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
+func MatchByKey(t *txn.Txn, rc *plan.Context) (id crdt.RecordID, known bool, err error) {
 	natural, ok := localNaturalKey(t, rc)
 	if !ok {
-		return own, false, nil
+		return crdt.RecordID{}, false, nil
 	}
 	if rc.Pact.PrimaryKey {
 		return matchByPrimaryKey(t, rc, natural)
 	}
 	all, err := recordsWithKey(t, rc.Pact, natural)
 	if err != nil {
-		return own, false, err
+		return crdt.RecordID{}, false, err
 	}
 	if len(all) == 0 {
-		life, err := t.DesiredRegister(record.Key(rc.Pact, natural, crdt.FieldLifecycle))
+		life, err := t.DesiredRegister(plan.RegisterKey(rc.Pact, natural, crdt.FieldLifecycle))
 		if err != nil || !life.IsZero() {
-			return own, false, err
+			return crdt.RecordID{}, false, err
 		}
 		return natural, false, nil
 	}
@@ -178,7 +178,7 @@ func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.Reco
 		}
 		gone, err := refs.IsLocalRecordGone(t, rc.System, sh)
 		if err != nil {
-			return own, false, err
+			return crdt.RecordID{}, false, err
 		}
 		if gone && !foundGone {
 			best, foundGone = id, true
@@ -190,7 +190,7 @@ func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.Reco
 // MayMatchSealedKey reports whether a local record may have the natural key of a shared record whose
 // key fields wait for their encryption key. That is a record whose ID was derived from this natural
 // key or that had it before, or any record that the agent has not read since it began to catch up.
-func MayMatchSealedKey(t *txn.Txn, rc *record.Context) (bool, error) {
+func MayMatchSealedKey(t *txn.Txn, rc *plan.Context) (bool, error) {
 	waits, err := inbox.CountKeyWaits(t.Tx, rc.Pact.Name)
 	if err != nil || waits.All == 0 {
 		return false, err
@@ -205,7 +205,7 @@ func MayMatchSealedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	}
 	for _, id := range append(known, natural) {
 		for _, f := range rc.Pact.Key {
-			r, err := t.DesiredRegister(record.Key(rc.Pact, id, f))
+			r, err := t.DesiredRegister(plan.RegisterKey(rc.Pact, id, f))
 			if err != nil || t.LacksKey(&r) {
 				return err == nil, err
 			}
@@ -214,16 +214,9 @@ func MayMatchSealedKey(t *txn.Txn, rc *record.Context) (bool, error) {
 	return false, nil
 }
 
-// CreatedAfter reports whether a local record was created after the version r. If the system has no
-// creation times, as in a SQL table, the last change counts.
-func CreatedAfter(t *txn.Txn, rc *record.Context, r *crdt.Register) bool {
-	created := cmp.Or(model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated))
-	return created != 0 && created-rc.ClockAhead.Milliseconds()-t.Self.AheadMillis > r.Op.Stamp.Millis()
-}
-
 // IndexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
 // record was deleted, it enqueues the shared records that have the old key.
-func IndexUnlinked(t *txn.Txn, rc *record.Context, outOfScope bool) error {
+func IndexUnlinked(t *txn.Txn, rc *plan.Context, outOfScope bool) error {
 	if len(rc.Pact.Key) == 0 {
 		return nil
 	}
@@ -277,92 +270,6 @@ func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) 
 	return "", false, err
 }
 
-// awaitInitialScan postpones a record until the system's existing records may have been read. The
-// wait is a millisecond per queued item, so that a small first load is not delayed and a large one
-// is not slowed down by retries.
-func awaitInitialScan(t *txn.Txn, system string, id crdt.RecordID) error {
-	st, err := waits.LoadSystemState(t.Tx, system)
-	if err != nil {
-		return err
-	}
-	wait := max(min(st.Items, t.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
-	return waits.EnqueueAt(t, system, model.RecordItem(id), t.Now+wait)
-}
-
-// DeferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
-// record may have the same natural key. If so, it schedules a retry or opens a hold.
-func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
-	if len(rc.Pact.Key) == 0 {
-		return false, nil
-	}
-	natural, ok, err := sharedNaturalKey(t, rc.Pact, id)
-	if err != nil || !ok {
-		return false, err
-	}
-	scanned, err := PollInitialScan(t, rc.System)
-	if err != nil {
-		return false, err
-	}
-	if !scanned {
-		return true, awaitInitialScan(t, rc.System, id)
-	}
-	if rc.Pact.PrimaryKey {
-		if waits, err := deferCreateOfRow(t, rc, id, natural, attempts); err != nil || waits {
-			return true, err
-		}
-	}
-	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
-	if err != nil {
-		return false, err
-	}
-	if len(unlinked) > 0 {
-		local := unlinked[0]
-		if err := waits.EnqueueNow(t, rc.System, model.KeyItem(local.Key)); err != nil || local.OutOfScope {
-			return true, err // the read of a record that is out of scope opens the hold
-		}
-		if rc.Pact.PrimaryKey {
-			return true, AwaitUnlinkedRow(t, rc.System, id)
-		}
-		return true, waits.RetryLater(t, rc.System, model.RecordItem(id), attempts, 0)
-	}
-	if rc.Pact.PrimaryKey {
-		return false, nil
-	}
-	all, err := otherRecordsWithKey(t, rc.Pact, natural, id)
-	for i := 0; err == nil && i < len(all); i++ {
-		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
-			return false, err
-		} else if sh != nil {
-			return true, waits.OpenHold(t, model.Hold{
-				System: rc.System, Record: id, Code: model.CodeDuplicateKey, Version: life, Rival: sh.Key,
-				Message: "not created: local record " + cmp.Or(sh.Number, string(sh.Key)) + " has the same natural key, but is linked to another shared record",
-			})
-		}
-	}
-	return false, err
-}
-
-// BlockedByKey returns the shared records without a local record for which [DeferCreateOnKeyMatch]
-// finds the unlinked record rc.Rec.
-func BlockedByKey(t *txn.Txn, rc *record.Context) (blocked []crdt.RecordID, err error) {
-	natural, ok := localNaturalKey(t, rc)
-	if !ok {
-		return nil, nil
-	}
-	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
-	if err != nil || len(unlinked) == 0 || unlinked[0].Key != rc.Rec.Key {
-		return nil, err
-	}
-	all, err := recordsWithKey(t, rc.Pact, natural)
-	for i := 0; err == nil && i < len(all); i++ {
-		var sh *shadow.Record
-		if sh, err = t.LoadShadow(rc.System, all[i]); err == nil && sh == nil {
-			blocked = append(blocked, all[i])
-		}
-	}
-	return blocked, err
-}
-
 // RecheckOutOfScope enqueues a record in the systems that hold it as model.CodeKeyOutOfScope, after
 // it has left the scope of another system.
 func RecheckOutOfScope(t *txn.Txn, key crdt.Key) error {
@@ -378,9 +285,9 @@ func RecheckOutOfScope(t *txn.Txn, key crdt.Key) error {
 	return nil
 }
 
-// PollInitialScan reports whether every record of the system's first listing has been read, and
+// pollInitialScan reports whether every record of the system's first listing has been read, and
 // stores a positive result.
-func PollInitialScan(t *txn.Txn, system string) (bool, error) {
+func pollInitialScan(t *txn.Txn, system string) (bool, error) {
 	st, err := waits.LoadSystemState(t.Tx, system)
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
 		return st.InitialScanDone, err
@@ -405,4 +312,45 @@ func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
 // order of p.Key.
 func FindByKey(t *txn.Txn, p *pact.Pact, values ...value.Value) ([]crdt.RecordID, error) {
 	return recordsWithKey(t, p, t.NaturalID(p, values))
+}
+
+// LoadKeyMatches sets the facts about the records that have the natural key of the shared record id.
+func LoadKeyMatches(t *txn.Txn, rc *plan.Context, id crdt.RecordID, facts *plan.SharedFacts) (err error) {
+	var natural crdt.RecordID
+	if natural, facts.HasKey, err = sharedNaturalKey(t, rc.Pact, id); err != nil || !facts.HasKey {
+		return err
+	}
+	if facts.Scanned, err = pollInitialScan(t, rc.System); err != nil || !facts.Scanned {
+		return err
+	}
+	if facts.Unlinked, err = shadow.ListUnlinked(t.Tx, rc.System, natural); err != nil {
+		return err
+	}
+	if rc.Pact.PrimaryKey {
+		facts.Owner, facts.Rivals, err = Owner(t, rc.Pact, natural)
+	} else {
+		facts.Rivals, err = otherRecordsWithKey(t, rc.Pact, natural, id)
+	}
+	return err
+}
+
+// BlockedByKey returns the shared records without a local record that have the natural key of the unlinked record rc.Rec, unless an
+// earlier unlinked record has that too.
+func BlockedByKey(t *txn.Txn, rc *plan.Context) (blocked []crdt.RecordID, err error) {
+	natural, ok := localNaturalKey(t, rc)
+	if !ok {
+		return nil, nil
+	}
+	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
+	if key := rc.Rec.Key; err != nil || len(unlinked) > 0 && cmp.Or(cmp.Compare(len(unlinked[0].Key), len(key)), cmp.Compare(unlinked[0].Key, key)) < 0 {
+		return nil, err
+	}
+	all, err := recordsWithKey(t, rc.Pact, natural)
+	for i := 0; err == nil && i < len(all); i++ {
+		var sh *shadow.Record
+		if sh, err = t.LoadShadow(rc.System, all[i]); err == nil && sh == nil {
+			blocked = append(blocked, all[i])
+		}
+	}
+	return blocked, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -15,67 +16,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// FollowMove handles an unlinked record that a user may have moved here from a peer, in which it is linked. It
-// either gives rc the peer's link, or reports that the record waits for the peer, or does nothing. Without this, the
-// partners would get the record a second time.
-func FollowMove(t *txn.Txn, rc *record.Context) (waiting bool, err error) {
-	for _, peer := range rc.Sys.Peers {
-		id, linked, err := t.RecordByKey(peer, rc.Rec.Key)
-		if err != nil {
-			return false, err
-		}
-		if !linked || t.PactOf(peer) == nil || rc.Rec.Deleted {
-			continue
-		}
-		sh, err := t.LoadShadow(peer, id)
-		if err != nil {
-			return false, err
-		}
-		// Two repositories may use the same keys.
-		if sh.Created != 0 && sh.Created != model.Millis(rc.Rec.Created) || Admit(rc, Claim{Linked: true, Exempt: sh.Exempt || sh.IsFollower()}).Verdict != Admitted {
-			continue
-		}
-		left, unknown, err := hasLeft(t, rc, peer, sh)
-		switch {
-		case err != nil:
-			return false, err
-		case unknown:
-			return true, waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0)
-		case left:
-			return false, takeLink(t, rc, peer, sh)
-		}
-	}
-	return false, nil
-}
-
-// hasLeft reports whether a peer no longer returns its record sh, or that this is not known yet. It
-// makes the peer read the record when it is first asked.
-func hasLeft(t *txn.Txn, rc *record.Context, peer string, sh *shadow.Record) (left, unknown bool, err error) {
-	if busy, err := intents.WriteInFlight(t, peer, sh.Key); err != nil || busy {
-		return false, true, err
-	}
-	if leftover, err := shadow.DropLeftoverEntries(t.Tx, rc.System, sh.ID); err != nil || leftover {
-		return false, true, err
-	}
-	r, err := t.DesiredRegister(record.Key(rc.Pact, sh.ID, crdt.AbsenceField(t.Config.Site, peer)))
-	if err != nil {
-		return false, false, err
-	}
-	if a, absent := decodeAbsence(t, &r); absent {
-		return !a.merged, false, nil
-	}
-	if rc.Attempts == 0 {
-		return false, true, waits.EnqueueNow(t, peer, model.KeyItem(sh.Key))
-	}
-	pending, err := waits.ReadPending(t.Tx, peer, sh.Key)
-	return false, pending, err
-}
-
-// takeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system.
-func takeLink(t *txn.Txn, rc *record.Context, peer string, old *shadow.Record) error {
-	if taken, err := t.LoadShadow(rc.System, old.ID); err != nil || taken != nil {
-		return err
-	}
+// TakeLink moves a link, with its shadow, entry links and open write, from a peer to rc's system.
+func TakeLink(t *txn.Txn, rc *plan.Context, peer string, old *shadow.Record) error {
 	sh, err := Link(t, rc.System, old.ID, old.Key, old.Generation)
 	if err != nil {
 		return err
@@ -131,14 +73,10 @@ func moveIntent(t *txn.Txn, from, to string, id crdt.RecordID) error {
 
 // moveRegisters withdraws what one system has published about a record. The other one gets its cutoff, and
 // publishes the rest when it syncs.
-func moveRegisters(t *txn.Txn, from, to *record.Context) error {
+func moveRegisters(t *txn.Txn, from, to *plan.Context) error {
 	site := t.Config.Site
 	for _, f := range []crdt.Field{crdt.NumberField(site, from.System), crdt.AbsenceField(site, from.System)} {
-		r, err := t.DesiredRegister(from.Key(f))
-		if err == nil && !r.IsZero() {
-			err = record.SetRegister(t, from, f, value.Null())
-		}
-		if err != nil {
+		if err := record.SetRegister(t, from.System, from.Key(f), value.Null()); err != nil {
 			return err
 		}
 	}
@@ -147,7 +85,69 @@ func moveRegisters(t *txn.Txn, from, to *record.Context) error {
 	}
 	r, err := t.DesiredRegister(from.Key(crdt.CutoffField(site, from.System)))
 	if cutoff, ok := txn.ReadableValue(t, from.Pact, &r); err == nil && ok {
-		return record.SetRegister(t, to, crdt.CutoffField(site, to.System), cutoff)
+		return record.SetRegister(t, to.System, to.Key(crdt.CutoffField(site, to.System)), cutoff)
 	}
+	return err
+}
+
+// IsCopyInOtherPact reports whether the agent has linked rc.Rec in another pact, as the copy of a partner's record.
+func IsCopyInOtherPact(t *txn.Txn, rc *plan.Context) (bool, error) {
+	created := model.Millis(rc.Rec.Created)
+	for _, other := range slices.Sorted(maps.Keys(t.Config.Systems)) {
+		if p := t.PactOf(other); p == nil || p.Name == rc.Pact.Name {
+			continue
+		}
+		id, _, err := t.RecordByKey(other, rc.Rec.Key)
+		if err != nil {
+			return false, err
+		}
+		sh, err := t.LoadShadow(other, id)
+		if err != nil {
+			return false, err
+		}
+		// Equal times distinguish one record from two with the same key in different systems.
+		if sh != nil && created != 0 && sh.Created == created && id != t.RecordID(other, sh.Key) {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// Moves describes the links that the unlinked record in rc has in the system's peers.
+func Moves(t *txn.Txn, rc *plan.Context) (moves []plan.Move, err error) {
+	for _, peer := range rc.Sys.Peers {
+		id, linked, err := t.RecordByKey(peer, rc.Rec.Key)
+		if err != nil {
+			return nil, err
+		}
+		if !linked || t.PactOf(peer) == nil {
+			continue
+		}
+		m := plan.Move{Peer: peer}
+		if m.Shadow, err = t.LoadShadow(peer, id); err != nil {
+			return nil, err
+		}
+		if err := describeMove(t, rc, &m); err != nil {
+			return nil, err
+		}
+		moves = append(moves, m)
+	}
+	return moves, nil
+}
+
+func describeMove(t *txn.Txn, rc *plan.Context, m *plan.Move) (err error) {
+	if m.Busy, err = intents.WriteInFlight(t, m.Peer, m.Shadow.Key); err != nil || m.Busy {
+		return err
+	}
+	if m.Busy, err = shadow.HasLeftoverEntries(t.Tx, rc.System, m.Shadow.ID); err != nil {
+		return err
+	}
+	r, err := t.DesiredRegister(plan.RegisterKey(rc.Pact, m.Shadow.ID, crdt.AbsenceField(t.Config.Site, m.Peer)))
+	if err != nil {
+		return err
+	}
+	a, absent := decodeAbsence(t, &r)
+	m.Absent, m.Merged = absent, a.Merged
+	m.Queued, err = waits.ReadPending(t.Tx, m.Peer, m.Shadow.Key)
 	return err
 }

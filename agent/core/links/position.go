@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -99,7 +100,7 @@ func listUnsettled(t *txn.Txn, system string) (ids []crdt.RecordID, busy bool, e
 	if keys, err := inbox.CountKeyWaits(t.Tx, p.Name); err != nil || keys.CatchUp > 0 {
 		return nil, true, err
 	}
-	if parked, err := has(t, system, incoming); err != nil || parked {
+	if parked, err := has(t, system, model.ExistingIncoming); err != nil || parked {
 		return nil, true, err
 	}
 	if ids, busy, err = waits.SharedRecords(t.Tx, system, maxUnsettled); err != nil || busy {
@@ -169,7 +170,7 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if _, implied := Open(t, &link); st.Generation != t.Self.Generation {
+	if _, implied := t.OpenLink(&link); st.Generation != t.Self.Generation {
 		linked, _, err := shadow.Count(t.Tx, system)
 		if err != nil {
 			return false, err
@@ -180,7 +181,7 @@ func AdvanceRecovery(t *txn.Txn, system string) (ready bool, err error) {
 			}
 		}
 	}
-	if implies = implies && !isOfOtherAgent(t, &link); implies {
+	if implies = implies && !t.IsOfOtherAgent(&link); implies {
 		if err := emitNoKey(t, system, crdt.TableRecord()); err != nil {
 			return false, err
 		}
@@ -242,22 +243,23 @@ func restoreImplied(t *txn.Txn, system string, id crdt.RecordID, at *agentv1.Tab
 // the result of deriveKey.
 func hadRow(t *txn.Txn, system string, id crdt.RecordID, own bool, at *agentv1.TablePosition) (bool, error) {
 	p := t.PactOf(system)
-	life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
-	if err != nil || life.IsZero() || record.IsListed(at.GetUnlinked(), id) {
+	life, err := t.DesiredRegister(plan.RegisterKey(p, id, crdt.FieldLifecycle))
+	if err != nil || life.IsZero() || plan.IsListed(at.GetUnlinked(), id) {
 		return false, err
 	}
-	if record.IsListed(at.GetUnsettled(), id) {
+	if plan.IsListed(at.GetUnsettled(), id) {
 		return true, nil
 	}
-	lifeApplied, err := record.WasApplied(t, system, &life, at)
+	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	lifeApplied := plan.WasApplied(&t.Env, &feed, system, &life, at)
 	if l, invalid := crdt.DecodeLifecycle(life.Op.Value); err != nil || invalid != nil || !l.Deleted {
 		return lifeApplied || own && life.Op.Base == crdt.Base{}, err
 	}
-	first, err := t.DesiredRegister(record.Key(p, id, p.Key[0]))
+	first, err := t.DesiredRegister(plan.RegisterKey(p, id, p.Key[0]))
 	if err != nil || lifeApplied {
 		return false, err
 	}
-	created, err := record.WasApplied(t, system, &first, at)
+	created := plan.WasApplied(&t.Env, &feed, system, &first, at)
 	return created || own, err
 }
 
@@ -274,8 +276,8 @@ func IsPresumed(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 	if link, err := Register(t, system, id); err != nil || !link.IsZero() {
 		return false, err
 	}
-	life, err := t.DesiredRegister(record.Key(t.PactOf(system), id, crdt.FieldLifecycle))
-	return !record.CameFrom(t, system, &life.Op), err
+	life, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), id, crdt.FieldLifecycle))
+	return !plan.CameFrom(&t.Env, system, &life.Op), err
 }
 
 // EndRecovery ends the recovery of a table once all its rows are read. A search for absent rows has begun at beganMillis.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -36,7 +36,7 @@ func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 		return nil
 	}
 	t.AddEffect(effect.Wake{AtMillis: t.Now})
-	return wait.OfPact(p.Name, wait.Rewritten).At(0, wait.Register(record.Key(p, id, ""))).Put(t.Tx, nil)
+	return wait.OfPact(p.Name, wait.Rewritten).At(0, wait.Register(plan.RegisterKey(p, id, ""))).Put(t.Tx, nil)
 }
 
 // AdvanceRefRewrite processes one batch of the first pending rewrite of an active pact.

@@ -23,10 +23,10 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 	if err != nil {
 		return err
 	}
-	if isOfOtherAgent(t, &r) {
+	if t.IsOfOtherAgent(&r) {
 		return waits.UpdateSystemState(t, system, func(st *waits.SystemState) { st.OtherAgent = string(r.Op.Author.Agent) })
 	}
-	link, readable := Open(t, &r)
+	link, readable := t.OpenLink(&r)
 	key, unlinked := link.Key, link.Unlinked
 	if sh != nil && sh.Exempt && !link.Exempt && (readable || model.IsNullLink(t.Config.Keyring, &r)) {
 		sh.Exempt = false // the exemption ended during the time that the store has lost

@@ -1,14 +1,11 @@
 package links
 
 import (
-	"cmp"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -54,50 +51,27 @@ func wakeReferrersOfKey(t *txn.Txn, system string, natural crdt.RecordID) error 
 	return nil
 }
 
-// HoldIfNeighborHasRival holds an unlinked record if another pact has linked a different local record under
-// the same natural key, and one of the two bindings only links what the other creates. Otherwise each
-// pact could choose its own of two duplicates, and both would stand for one record of the partner. It
-// reports whether the record is held.
-func HoldIfNeighborHasRival(t *txn.Txn, rc *record.Context) (bool, error) {
+// NeighborsRival returns another local record with the natural key of rc.Rec that the system of another pact has linked, if one of the
+// two bindings only links what the other creates.
+func NeighborsRival(t *txn.Txn, rc *plan.Context) (system string, rival *shadow.Record, err error) {
 	for _, system := range rc.Sys.NeighborNames() {
 		p := t.PactOf(system)
-		if p == nil || !slices.Equal(p.Key, rc.Pact.Key) || !rc.Sys.LinkOnly && !t.Config.Systems[system].LinkOnly {
-			continue
-		}
 		values, ok := localKeyValues(rc)
-		if !ok {
-			return false, nil
+		if !ok || p == nil || !slices.Equal(p.Key, rc.Pact.Key) || !rc.Sys.LinkOnly && !t.Config.Systems[system].LinkOnly {
+			continue
 		}
 		linked, err := linkedWithKey(t, system, t.NaturalID(p, values))
 		if err != nil {
-			return false, err
+			return "", nil, err
 		}
 		if len(linked) == 0 || slices.ContainsFunc(linked, func(sh *shadow.Record) bool { return sh.Key == rc.Rec.Key }) {
 			continue
 		}
 		// Once this system has linked the rival too, the record is an ordinary duplicate, which needs no retries.
 		if own, err := linkedWithKey(t, rc.System, t.NaturalID(rc.Pact, values)); err != nil || len(own) > 0 {
-			return false, err
+			return "", nil, err
 		}
-		return true, holdForRival(t, rc, system, linked[0])
+		return system, linked[0], nil
 	}
-	return false, nil
-}
-
-// holdForRival holds the unlinked record of rc, and checks again after system has read its rival.
-func holdForRival(t *txn.Txn, rc *record.Context, system string, rival *shadow.Record) error {
-	if err := IndexUnlinked(t, rc, false); err != nil {
-		return err
-	}
-	if err := waits.EnqueueNow(t, system, model.KeyItem(rival.Key)); err != nil {
-		return err
-	}
-	if err := waits.RetryLater(t, rc.System, model.KeyItem(rc.Rec.Key), rc.Attempts, 0); err != nil {
-		return err
-	}
-	return waits.OpenHold(t, model.Hold{
-		System: rc.System, Record: t.RecordID(rc.System, rc.Rec.Key), Key: rc.Rec.Key, Number: rc.Rec.Number,
-		Code: model.CodeDuplicateKey, Outgoing: true, Rival: rival.Key,
-		Message: "local record " + cmp.Or(rival.Number, string(rival.Key)) + " has the same natural key; this record is not shared until one of the keys is changed",
-	})
+	return "", nil, nil
 }

@@ -1,15 +1,13 @@
 package links
 
 import (
-	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 )
@@ -19,48 +17,9 @@ import (
 // not exported again, and new entries of the merged record are written to the survivor. This
 // differs from an event.MergeCommand, which merges two shared records.
 
-// recordMerge stores that a record was merged into the one with the local key into. It
-// returns the survivor, or zero if that is not synced.
-func recordMerge(t *txn.Txn, system string, merged *shadow.Record, into connectors.Key) (crdt.RecordID, error) {
-	var none crdt.RecordID
-	if err := forgetMerge(t, system, merged.ID); err != nil {
-		return none, err
-	}
-	id, _, err := t.RecordByKey(system, into)
-	if err != nil {
-		return none, err
-	}
-	survivor, err := t.LoadShadow(system, id)
-	if err != nil {
-		return none, err
-	}
-	h, _, err := waits.LoadHold(t, system, id, "")
-	if err != nil {
-		return none, err
-	}
-	if !isSynced(survivor) || id == merged.ID || h.Code == model.CodeNotFound || h.Code == model.CodeDenied {
-		return none, nil
-	}
-	in, err := intents.Load(t, system, merged.ID)
-	if err != nil {
-		return none, err
-	}
-	// No read can confirm this write. If it added an entry, children.matchOwnEntry finds that in the
-	// survivor.
-	if in != nil && !in.AwaitsDriver() {
-		if err := intents.Delete(t, system, in); err != nil {
-			return none, err
-		}
-	}
-	if err := putMerge(t, system, merged.ID, id); err != nil {
-		return none, err
-	}
-	return id, waits.EnqueueNow(t, system, model.KeyItem(into))
-}
-
-// putMerge stores the survivor of a merged record.
-func putMerge(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
-	if err := forgetMerge(t, system, merged); err != nil {
+// SetSurvivor stores the survivor of a merged record.
+func SetSurvivor(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
+	if err := ForgetMerge(t, system, merged); err != nil {
 		return err
 	}
 	if err := table.Survivors.At(system, table.ID(merged)).Put(t.Tx, survivor); err != nil {
@@ -73,14 +32,14 @@ func putMerge(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
 // must be known before the survivor is read, or the copies there would count as new.
 func restoreMerge(t *txn.Txn, system string, r *crdt.Register) error {
 	a, _ := decodeAbsence(t, r)
-	if r.Op.Author == t.Author() || a.survivor.IsZero() || a.survivor == r.Op.Key.Record {
+	if r.Op.Author == t.Author() || a.Survivor.IsZero() || a.Survivor == r.Op.Key.Record {
 		return nil
 	}
-	return putMerge(t, system, r.Op.Key.Record, a.survivor)
+	return SetSurvivor(t, system, r.Op.Key.Record, a.Survivor)
 }
 
-// forgetMerge deletes the stored survivor of a record, if it has one.
-func forgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
+// ForgetMerge deletes the stored survivor of a record, if it has one.
+func ForgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
 	survivor, err := SurvivorOf(t, system, id)
 	if err != nil {
 		return err
@@ -123,7 +82,7 @@ func rereadMergedInto(t *txn.Txn, system string, survivor crdt.RecordID) error {
 		if sh == nil {
 			continue
 		}
-		if err := forgetMerge(t, system, id); err != nil {
+		if err := ForgetMerge(t, system, id); err != nil {
 			return err
 		}
 		if err := waits.EnqueueNow(t, system, model.KeyItem(sh.Key)); err != nil {
@@ -139,7 +98,7 @@ func StopSyncing(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err := closeAbsenceHolds(t, system, id); err != nil {
 		return err
 	}
-	if err := forgetMerge(t, system, id); err != nil {
+	if err := ForgetMerge(t, system, id); err != nil {
 		return err
 	}
 	return rereadMergedInto(t, system, id)
@@ -166,7 +125,7 @@ func DiscoverMerge(t *txn.Txn, system string, sh *shadow.Record) error {
 func Merges(t *txn.Txn, p *pact.Pact) (map[crdt.Key][]crdt.RecordID, error) {
 	all := map[crdt.Key][]crdt.RecordID{}
 	add := func(view *pact.Pact, a, b crdt.RecordID) {
-		keyA, keyB := record.Key(view, a, ""), record.Key(view, b, "")
+		keyA, keyB := plan.RegisterKey(view, a, ""), plan.RegisterKey(view, b, "")
 		all[keyA], all[keyB] = append(all[keyA], b), append(all[keyB], a)
 	}
 	for _, system := range t.SystemsOf(p.Name) {

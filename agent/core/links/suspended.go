@@ -1,7 +1,6 @@
 package links
 
 import (
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -59,7 +58,8 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	t.MarkShadowDirty(system, sh)
 	for f, field := range sh.Fields.All() {
 		if model.IsCounter(t.PactOf(system), f) && field.Observed == "" {
-			if err := fields.HoldAmbiguousCounter(t, &record.Context{System: system, Pact: t.PactOf(system), Shadow: sh}, f); err != nil {
+			h := model.Hold{System: system, Record: id, Field: f, Key: key, Code: model.CodeCounterAmbiguous, Message: plan.AmbiguousCounter, Outgoing: true}
+			if err := waits.OpenHold(t, h); err != nil {
 				return nil, err
 			}
 		}
@@ -71,70 +71,32 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 // the write.
 const unknownMark = "\x00"
 
-// InheritLink gives a local record the link of a missing one with the same natural key. moved
-// reports that it is the same record under a new key, with its history, and not a recreated one.
-func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool, err error) {
-	moved = old.Created != 0 && !record.IsReplacedRecord(rc) && !record.IsOlderThanShadow(rc)
+// InheritLink gives the local record in rc the link old of a missing one with the same natural key.
+func InheritLink(t *txn.Txn, rc *plan.Context, old *shadow.Record) (err error) {
 	if err := suspendLink(t, rc.System, old); err != nil {
-		return false, err
+		return err
 	}
 	if rc.Shadow, err = resumeLink(t, rc.System, old.ID, rc.Rec.Key); err != nil {
-		return false, err
+		return err
 	}
 	if err := record.Transition(t, rc.System, rc.Shadow, shadow.OnInherited); err != nil {
-		return false, err
+		return err
 	}
 	rc.Shadow.Exempt = false // the gate has admitted this record for its own values
-	if moved {
-		return true, nil
+	if !rc.Recreated {       // it has moved, with its history
+		return nil
 	}
 	rc.Shadow.HistoryID, rc.Shadow.Updated, rc.Shadow.Created = "", 0, 0
 	in, err := intents.Load(t, rc.System, old.ID)
 	if err != nil || in == nil {
-		return false, err
+		return err
 	}
 	in.Mark = unknownMark
 	switch {
 	case in.AppliesDelete():
-		return false, intents.Delete(t, rc.System, in)
+		return intents.Delete(t, rc.System, in)
 	case in.IsEntryWrite():
 		in.State = plan.IntentInDoubt // it was written to the previous record
 	}
-	return false, intents.Save(t, rc.System, in)
-}
-
-// ResetRecreatedShadow drops the parts of an inherited shadow that do not apply to a recreated
-// record. An empty field clears nothing at other sites, a different counter value is held instead
-// of sent as a delta, and any System.OnInitialSync other than newest applies.
-func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
-	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err != nil {
-		return err
-	}
-	if err := fields.ExpandSets(t, rc, rc.Shadow.ID); err != nil {
-		return err
-	}
-	b := rc.Sys.Binding
-	for _, f := range b.Fields() {
-		observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-		was, written := rc.Shadow.Fields.Get(f).Observed, in != nil && in.Fields.Get(f).Writes != nil
-		if !complete || was == "" || was.Equal(observed) && !written {
-			continue
-		}
-		switch val, problem := b.Get(f, observed); {
-		case revived && !model.IsCounter(rc.Pact, f): // pipeline.reviveRecord emits it
-		case problem == nil && val.IsNull(), rc.Sys.OnInitialSync != "" && rc.Sys.OnInitialSync != model.InitialSyncNewest:
-			rc.Shadow.Fields.Delete(f)
-			if written {
-				in.Fields.Delete(f)
-				err = intents.Save(t, rc.System, in)
-			}
-		case model.IsCounter(rc.Pact, f):
-			err = fields.HoldAmbiguousCounter(t, rc, f)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return intents.Save(t, rc.System, in)
 }

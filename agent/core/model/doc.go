@@ -8,8 +8,8 @@
 // # Checkpoints
 //
 // The package defines the value of a record's link register: the local key, and a
-// [Checkpoint] from which a lost store rebuilds the record's shadow. Package pipeline writes
-// checkpoints, and packages fields and entries read them.
+// [Checkpoint] from which a lost store rebuilds the record's shadow. Package stages writes checkpoints, and packages plan
+// and entries read them.
 //
 // A link register has one of these values, all sealed (encrypted) but the last:
 //

@@ -244,3 +244,8 @@ func (h *Hold) Explain(d verified.Difference, decision Decision) verified.Differ
 	}
 	return d
 }
+
+// MayRelease reports whether h is a refusal that is not due already, and need not wait for the effect of its last attempt.
+func (h *Hold) MayRelease(nowMillis int64) bool {
+	return h.IsRefusal() && !h.Refusal.Due && (h.Code != CodeFailed || h.Refusal.RetryMillis <= nowMillis)
+}

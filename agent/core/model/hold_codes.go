@@ -16,6 +16,7 @@ const (
 	CodeAcceptFailed      = "accept.failed"          // the binding's accept or a route cannot be evaluated, so the record is not created
 	CodeRecordOversize    = "record.oversize"        // its changes exceed one transaction
 	CodeRecordInvalid     = "record.invalid"         // its stored content is malformed
+	CodeRecordBug         = "record.bug"             // a rule has asked for a fact that was not loaded
 	CodeRestricted        = "record.restricted"      // paused in both directions while it is restricted
 	CodeReplaced          = "record.replaced"        // its key belongs to another record now
 	CodeKeyReused         = "record.key_reused"      // its key may name another record; a release declares it the same
@@ -81,3 +82,9 @@ const (
 // CodeKeyMissing is the code of a value whose encryption key has not arrived. A received value is not held for that,
 // because it is processed again when its key arrives.
 const CodeKeyMissing = "key.missing"
+
+// Codes of received values that cannot be opened although their key is there.
+const (
+	CodeForged     = "value.forged"
+	CodeUnreadable = "value.unreadable"
+)

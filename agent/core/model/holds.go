@@ -14,6 +14,7 @@ import (
 type Holds struct {
 	Open      []*Hold    // sorted by field
 	Decisions []Decision // likewise; one may precede or outlast its hold
+	Approvals []Decision // likewise; they are apart, because the approved change may get another hold
 	// Watched means that the record has had a refused write. State then identifies its content after the last attempt, or
 	// is "" until it is read.
 	Watched bool
@@ -44,6 +45,7 @@ const (
 	Skipped                   // the held change is discarded
 	Retried                   // the hold was closed, and opens again if its cause remains
 	Approved                  // the hold was closed, and the change passes the brake or the doubt that held it
+	Used                      // ends an approval, and is not stored
 )
 
 // Resolves reports whether d has acknowledged or skipped h.
@@ -65,8 +67,15 @@ func (s *Holds) findHold(f crdt.Field) (int, bool) {
 	return slices.BinarySearchFunc(s.Open, f, func(h *Hold, f crdt.Field) int { return cmp.Compare(h.Field, f) })
 }
 
-func (s *Holds) findDecision(f crdt.Field) (int, bool) {
-	return slices.BinarySearchFunc(s.Decisions, f, func(d Decision, f crdt.Field) int { return cmp.Compare(d.Field, f) })
+func findDecision(all []Decision, f crdt.Field) (int, bool) {
+	return slices.BinarySearchFunc(all, f, func(d Decision, f crdt.Field) int { return cmp.Compare(d.Field, f) })
+}
+
+func decisionOn(all []Decision, f crdt.Field) (d Decision) {
+	if i, found := findDecision(all, f); found {
+		d = all[i]
+	}
+	return d
 }
 
 // Hold returns the hold of a field, or of the whole record if f is "", and whether there is one.
@@ -77,17 +86,15 @@ func (s Holds) Hold(f crdt.Field) (h Hold, held bool) {
 	return h, false
 }
 
-// Decision returns the last decision on the hold of a field, or zero.
-func (s Holds) Decision(f crdt.Field) (d Decision) {
-	if i, found := s.findDecision(f); found {
-		d = s.Decisions[i]
-	}
-	return d
-}
+// Decision returns the last decision on the hold of a field other than an approval, or zero.
+func (s Holds) Decision(f crdt.Field) Decision { return decisionOn(s.Decisions, f) }
+
+// Approval returns the unused approval of a change of a field, or zero.
+func (s Holds) Approval(f crdt.Field) Decision { return decisionOn(s.Approvals, f) }
 
 // IsEmpty reports whether s has nothing to store.
 func (s Holds) IsEmpty() bool {
-	return len(s.Open)+len(s.Decisions) == 0 && !s.Watched && s.Search == nil
+	return len(s.Open)+len(s.Decisions)+len(s.Approvals) == 0 && !s.Watched && s.Search == nil
 }
 
 // retryWindow is how long after a retry the same hold counts as having stayed open.
@@ -102,13 +109,13 @@ func (s Holds) OpeningTime(h *Hold, nowMillis int64) int64 {
 		return old.SinceMillis
 	}
 	// A retry may give an outgoing edit a new version.
-	if d := s.Decision(h.Field); d.SinceMillis != 0 && d.Code == h.Code && (h.Outgoing || d.Version == h.Version) && nowMillis <= d.ForgottenMillis() {
+	if d := cmp.Or(s.Decision(h.Field), s.Approval(h.Field)); d.SinceMillis != 0 && d.Code == h.Code && (h.Outgoing || d.Version == h.Version) && nowMillis <= d.ForgottenMillis() {
 		return d.SinceMillis
 	}
 	return nowMillis
 }
 
-// With returns s with h in place of any hold on its field. A decision on another code or version ends, unless it is an approval.
+// With returns s with h in place of any hold on its field. A decision on another code or version ends, but no approval.
 func (s Holds) With(h Hold, nowMillis int64) Holds {
 	h.SinceMillis = s.OpeningTime(&h, nowMillis)
 	i, held := s.findHold(h.Field)
@@ -135,14 +142,18 @@ func (s Holds) Without(f crdt.Field) Holds {
 	return s
 }
 
-// WithDecision returns s with d in place of any decision on its field. The kind Undecided removes that.
+// WithDecision returns s with d in place of the last decision or approval on its field. The kinds Undecided and Used remove that.
 func (s Holds) WithDecision(d Decision) Holds {
-	i, found := s.findDecision(d.Field)
-	if s.Decisions = slices.Clone(s.Decisions); found {
-		s.Decisions = slices.Delete(s.Decisions, i, i+1)
+	all := &s.Decisions
+	if d.Kind == Approved || d.Kind == Used {
+		all = &s.Approvals
 	}
-	if d.Kind != Undecided {
-		s.Decisions = slices.Insert(s.Decisions, i, d)
+	i, found := findDecision(*all, d.Field)
+	if *all = slices.Clone(*all); found {
+		*all = slices.Delete(*all, i, i+1)
+	}
+	if d.Kind != Undecided && d.Kind != Used {
+		*all = slices.Insert(*all, i, d)
 	}
 	return s
 }
@@ -159,4 +170,15 @@ func (h *Hold) Release(nowMillis int64) Decision {
 		d.Kind = Approved
 	}
 	return d
+}
+
+// Braking returns whether the change that h describes, which has the code of a brake, is still held by that, or else whether it is to be
+// counted now. Neither is so if an operator has approved it, or if its first attempt was counted.
+func (s Holds) Braking(h *Hold) (held, counts bool) {
+	old, _ := s.Hold(h.Field)
+	if s.Approval(h.Field).Approves(h) {
+		return false, false
+	}
+	held = old.Code == h.Code && old.Version == h.Version
+	return held, !held && (!old.IsRefusal() || old.Version != h.Version)
 }

@@ -54,3 +54,25 @@ func ParseItem(s string) (Item, error) {
 	}
 	return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
 }
+
+// WorkCause is the reason why an item is queued, if there is only one.
+type WorkCause uint64
+
+// Values of WorkCause.
+const (
+	CauseOther   WorkCause = iota // any other reason, or several
+	CauseListing                  // a listing carried the record
+	CauseSweep                    // a sweep checks the record
+	CauseHint                     // a webhook named the key, which may be outside the system's scope
+	CauseParked                   // a fresh item of the backlog waits in the live lane until it is due
+	CauseFeed                     // the feed has new values of a linked record's scalar fields
+	CauseJob                      // a job reads the record
+)
+
+// Next returns the cause of a read that repeats one with cause c. Only CauseHint and CauseJob are kept.
+func (c WorkCause) Next() WorkCause {
+	if c == CauseHint || c == CauseJob {
+		return c
+	}
+	return CauseOther
+}

@@ -4,7 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -62,7 +62,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 }
 
 func isIncomingUnsubscribe(t *txn.Txn, h *model.Hold) (bool, error) {
-	key := record.Key(t.PactOf(h.System), h.Record, h.Field)
+	key := plan.RegisterKey(t.PactOf(h.System), h.Record, h.Field)
 	if h.Outgoing {
 		return false, nil
 	}

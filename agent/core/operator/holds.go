@@ -15,6 +15,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/table"
@@ -48,7 +50,8 @@ func HandleResolveHold(t *txn.Txn, e event.ResolveHoldCommand) error {
 		return nil
 	}
 	if e.Skip && h.IsConflict() {
-		busy, err := fields.Concede(t, &h)
+		var busy bool
+		err := pipeline.Run(t, h.System, h.Record, func(p *plan.Planner) { busy = p.Shadow != nil && plan.Concede(p, h.Field, h.Version) })
 		result := effect.CommandResult{}
 		if busy {
 			result = effect.RefuseForNow(effect.RefusedBusy, fieldBusyMessage)
@@ -95,9 +98,9 @@ func resolveHold(t *txn.Txn, h *model.Hold, e event.ResolveHoldCommand) error {
 	ofEntry := h.Field != "" && (kind == model.BrakeDeleteOut || kind == model.BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
 	case e.Skip && (kind == model.BrakeDeleteOut && !ofEntry || h.Code == model.CodeDeletedHere && t.Config.Systems[h.System].KeepsDeletes):
-		return lifecycle.SkipLocalDelete(t, h)
+		return pipeline.Run(t, h.System, h.Record, func(p *plan.Planner) { lifecycle.SkipLocalDelete(p, h) })
 	case e.Skip && (kind == model.BrakeDeleteIn || h.KeepsDeletedRecord()):
-		return lifecycle.KeepLocalRecord(t, h)
+		return pipeline.Run(t, h.System, h.Record, lifecycle.KeepLocalRecord)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
 		d := model.Decision{Field: h.Field, Kind: model.Acknowledged, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}

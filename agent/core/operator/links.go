@@ -8,9 +8,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/scan"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -51,12 +53,12 @@ func applyLink(t *txn.Txn, e event.LinkCommand) (r effect.CommandResult, err err
 	if e.Unlink {
 		return applyUnlink(t, e, sh)
 	}
-	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+	if message, err := otherAgent(t, e.System, e.Record); err != nil {
 		return r, err
 	} else if message != "" {
 		return effect.Refuse(effect.RefusedOtherAgent, message), nil
 	}
-	life, err := t.DesiredRegister(record.Key(p, e.Record, crdt.FieldLifecycle))
+	life, err := t.DesiredRegister(plan.RegisterKey(p, e.Record, crdt.FieldLifecycle))
 	if err != nil {
 		return r, err
 	}
@@ -123,7 +125,7 @@ func makeLink(t *txn.Txn, e event.LinkCommand, id crdt.RecordID) error {
 	if err := links.SettleExisting(t, e.System, id); err != nil {
 		return err
 	}
-	if _, err := links.ForgetExisting(t, e.System, e.Key); err != nil {
+	if err := links.ForgetExisting(t, e.System, e.Key); err != nil {
 		return err
 	}
 	t.AddJournalLine(t.PactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: note})
@@ -152,7 +154,7 @@ func keepOwnTexts(t *txn.Txn, e event.LinkCommand, sh *shadow.Record) error {
 		if !known || !complete || field.Type.IsSet() || field.Type == pact.TypeCounter || b.UsesNumberOrURL(f) {
 			continue
 		}
-		r, err := t.DesiredRegister(record.Key(p, sh.ID, f))
+		r, err := t.DesiredRegister(plan.RegisterKey(p, sh.ID, f))
 		if err != nil {
 			return err
 		}
@@ -208,15 +210,9 @@ func HandlePair(t *txn.Txn, e event.PairCommand) error {
 			return err
 		}
 	}
-	rc := record.NewContext(t, e.System)
-	if rc.Shadow, err = t.LoadShadow(e.System, e.Record); err != nil {
-		return err
-	}
-	cutoff, err := entries.CutoffValue(t, rc, e)
-	if err != nil {
-		return err
-	}
-	return record.SetRegister(t, rc, crdt.CutoffField(t.Config.Site, rc.System), cutoff)
+	return pipeline.RunWithEntries(t, e.System, e.Record, func(p *plan.Planner) {
+		p.SetRegister(p.Key(crdt.CutoffField(t.Config.Site, e.System)), entries.CutoffValue(p, e))
+	})
 }
 
 // HandleExclude marks a local record as unlinked, so that it is not shared.
@@ -225,7 +221,7 @@ func HandleExclude(t *txn.Txn, e event.ExcludeCommand) error {
 		t.AddEffect(effect.RefuseUnknownSystem())
 		return nil
 	}
-	if message, err := links.CheckOtherAgent(t, e.System, e.Record); err != nil {
+	if message, err := otherAgent(t, e.System, e.Record); err != nil {
 		return err
 	} else if message != "" {
 		t.AddEffect(effect.Refuse(effect.RefusedOtherAgent, message))
@@ -271,5 +267,11 @@ func HandleSyncRequested(t *txn.Txn, e event.SyncRequested) error {
 	if err := pipeline.Select(t, e.System, e.Key); err != nil {
 		return err
 	}
-	return waits.EnqueueNamed(t, e.System, e.Key, "", waits.CauseOther)
+	return waits.EnqueueNamed(t, e.System, e.Key, "", model.CauseOther)
+}
+
+// otherAgent returns the result of [lifecycle.OtherAgent].
+func otherAgent(t *txn.Txn, system string, id crdt.RecordID) (message string, err error) {
+	err = pipeline.Run(t, system, id, func(p *plan.Planner) { message = lifecycle.OtherAgent(p, id) })
+	return message, err
 }

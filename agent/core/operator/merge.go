@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -63,7 +63,7 @@ func applyMerge(t *txn.Txn, e event.MergeCommand) (r effect.CommandResult, err e
 // result.
 func checkMergeable(t *txn.Txn, p *pact.Pact, systems []string, both ...crdt.RecordID) (r effect.CommandResult, err error) {
 	for _, id := range both {
-		life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
+		life, err := t.DesiredRegister(plan.RegisterKey(p, id, crdt.FieldLifecycle))
 		if err != nil {
 			return r, err
 		}

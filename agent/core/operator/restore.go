@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -69,8 +70,8 @@ func restoreLosingEdit(t *txn.Txn, e event.RestoreCommand) (effect.CommandResult
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return refuse(effect.RefusedBusy, unsyncedMessage)
 	}
-	op, ok, err := record.EmitOp(t, record.OpSpec{
-		Key: key, Value: val, System: systems[0], When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
+	op, ok, err := record.EmitOp(t, systems[0], &plan.Op{
+		Key: key, Value: val, When: plan.EditTime{Class: crdt.EvidenceCommit}, Code: "conflict.restored",
 		Base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {
@@ -129,12 +130,12 @@ func keepCurrent(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (effect.CommandRe
 	if rc == nil {
 		return effect.Refuse(effect.RefusedNotLinked, "the record has no local copy at this site"), nil
 	}
-	return effect.CommandResult{}, fields.KeepWinner(t, rc, c.Conflict)
+	return effect.CommandResult{}, pipeline.Run(t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { plan.KeepWinner(p, c.Conflict) })
 }
 
 // systemForKeep returns the linked system that defends one of the conflict's two edits, or else any
 // linked system, or nil.
-func systemForKeep(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (rc *record.Context, err error) {
+func systemForKeep(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (rc *plan.Context, err error) {
 	key := c.Loser.Key
 	for _, system := range t.SystemsFor(key.Pact, key.Type) {
 		sh, err := t.LoadShadow(system, key.Record)
@@ -149,7 +150,7 @@ func systemForKeep(t *txn.Txn, p *pact.Pact, c *fields.Conflict) (rc *record.Con
 			return nil, err
 		}
 		if rc == nil || edit.Op == c.Loser.ID() || edit.Op == c.Current.Op.ID() {
-			rc = &record.Context{System: system, Sys: t.Config.Systems[system], Pact: p, Shadow: sh}
+			rc = &plan.Context{System: system, Sys: t.Config.Systems[system], Pact: p, Shadow: sh}
 		}
 	}
 	return rc, nil

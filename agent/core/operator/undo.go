@@ -63,8 +63,8 @@ func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
 	if err != nil || refusal.Code != "" {
 		return effect.CommandResult{Refusal: refusal}, err
 	}
-	version, ok, err := record.EmitOp(t, record.OpSpec{
-		Key: key, Value: e.Value, System: systems[0], When: plan.EditTime{Class: crdt.EvidenceCommit},
+	version, ok, err := record.EmitOp(t, systems[0], &plan.Op{
+		Key: key, Value: e.Value, When: plan.EditTime{Class: crdt.EvidenceCommit},
 		Base: base, Above: r.Op.Stamp,
 	})
 	if err != nil {

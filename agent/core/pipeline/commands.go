@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -17,9 +17,6 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// MaxCommandAge is the age beyond which a command is ignored, because its author has stopped waiting for it.
-const MaxCommandAge = 24 * time.Hour
 
 // UpdateCommandStart records since when a system's notes count as commands. Call it for each page of changes.
 func UpdateCommandStart(t *txn.Txn, system string, st *waits.SystemState) {
@@ -31,46 +28,18 @@ func UpdateCommandStart(t *txn.Txn, system string, st *waits.SystemState) {
 	}
 }
 
-// IsRecentCommand reports whether a note with the time at, on a clock that is ahead as given, may be a command.
+// IsRecentCommand returns the result of [stages.IsRecentCommand].
 func IsRecentCommand(t *txn.Txn, system string, at time.Time, ahead time.Duration) (bool, error) {
-	if !t.Config.Systems[system].Commands || at.IsZero() {
+	if !t.Config.Systems[system].Commands {
 		return false, nil
 	}
-	if ahead.Abs() >= plan.MinClockCorrection {
-		at = at.Add(-ahead)
-	}
 	st, err := waits.LoadSystemState(t.Tx, system)
-	if err != nil || st.CommandsMillis == 0 {
-		return false, err
-	}
-	return model.Millis(at) > max(st.CommandsMillis, t.Now-MaxCommandAge.Milliseconds()), nil
+	return err == nil && stages.IsRecentCommand(t.Now, st, at, ahead), err
 }
 
-// collectCommands stores the new commands of a record that was read.
-func collectCommands(t *txn.Txn, rc *record.Context) error {
-	if !rc.Sys.Commands || rc.Rec.Deleted {
-		return nil
-	}
-	for i, c := range slices.Concat(plan.Notes(rc.Rec), rc.Rec.Comments()) {
-		recent, err := IsRecentCommand(t, rc.System, c.At, rc.ClockAhead)
-		if err != nil {
-			return err
-		}
-		if !recent {
-			continue
-		}
-		if _, ok := notemark.ParseCommand(&c); ok {
-			if err := add(t, rc, &c, i); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// add stores the command in c, unless it is known. If several bindings read the record, the first takes it. One
+// addCommand stores the command in c, unless it is known. If several bindings read the record, the first takes it. One
 // that may not run is stored too, so that it still does not run when staff have made it internal.
-func add(t *txn.Txn, rc *record.Context, c *connectors.Entry, position int) error {
+func addCommand(t *txn.Txn, rc *plan.Context, c *connectors.Entry, position int) error {
 	for _, system := range slices.Concat([]string{rc.System}, rc.Sys.NeighborNames()) {
 		if known, err := TaskRow(system, rc.Rec.Key, c.Key).Exists(t.Tx); err != nil || known {
 			return err

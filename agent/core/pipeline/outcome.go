@@ -3,7 +3,7 @@ package pipeline
 import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -60,7 +60,7 @@ type IngestOutcome struct {
 }
 
 // IngestAndReport calls IngestRecord and returns its outcome.
-func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, read record.ReadInfo) (out IngestOutcome, err error) {
+func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) (out IngestOutcome, err error) {
 	if _, out.linkedBefore, err = t.RecordByKey(system, rec.Key); err != nil {
 		return out, err
 	}

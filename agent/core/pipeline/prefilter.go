@@ -15,7 +15,7 @@ import (
 // NeedsNoRead reports whether the summary of a listed record shows that a read would change nothing: the
 // record does not match the binding, awaits a request, or was last changed before notBefore, and the agent has
 // no other business with it. The result is false whenever that is in doubt. It never admits a record; only
-// links.Admit does, after a read.
+// plan.Admit does, after a read.
 func NeedsNoRead(t *txn.Txn, system string, item connectors.Item, notBefore time.Time) (bool, error) {
 	sys, s := t.Config.Systems[system], item.Summary
 	if s == nil || item.Deleted != nil {
@@ -76,4 +76,19 @@ func isKnownKey(t *txn.Txn, system string, key connectors.Key) (bool, error) {
 		return true, err
 	}
 	return refs.IsAwaited(t, system, key)
+}
+
+// Select marks an unlinked record as selected for sharing, by a backfill or an operator.
+func Select(t *txn.Txn, system string, key connectors.Key) error {
+	return table.SelectedRecords.At(system, string(key)).Put(t.Tx, nil)
+}
+
+// SelectForBackfill marks an old unlinked record as selected by a backfill. The mark outlasts the
+// job, because a brake may hold the record for longer.
+func SelectForBackfill(t *txn.Txn, system string, rec *connectors.Record) error {
+	sys := t.Config.Systems[system]
+	if _, linked, err := t.RecordByKey(system, rec.Key); err != nil || linked || !sys.PredatesBackfill(rec) || sys.Manual || rec.IsTrial() {
+		return err
+	}
+	return Select(t, system, rec.Key)
 }

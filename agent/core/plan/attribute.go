@@ -28,14 +28,14 @@ type Attribution struct {
 // Attribute corrects the actors of the new history entries that name the agent's account. Afterward,
 // Actor.Self marks a write of the agent, and the others are changes by [OwnRule] or by a user.
 // in is the record's open write, or nil. The plan has only needs.
-func Attribute(s *State, in *Intent) (Attribution, Plan) {
-	unchanged := Attribution{Rec: s.Rec, OwnAccount: s.OwnAccount}
-	if len(s.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
-		return unchanged, Plan{}
+func Attribute(p *Planner, in *Intent) Attribution {
+	unchanged := Attribution{Rec: p.Rec, OwnAccount: p.OwnAccount}
+	if len(p.Rec.History) == 0 || in != nil && (in.MayExist || in.AppliesDelete()) {
+		return unchanged
 	}
-	p := newPlanner(s)
-	if changes, _ := newChanges(p, nil); p.isRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
-		return unchanged, Plan{}
+	beginFields(p)
+	if changes, _ := newChanges(p, nil); p.IsRebuilding() || !slices.ContainsFunc(changes, func(c connectors.Change) bool { return c.Actor.Self }) {
+		return unchanged
 	}
 	rec := *p.Rec
 	rec.History, p.OwnAccount = slices.Clone(rec.History), slices.Clip(p.OwnAccount)
@@ -46,15 +46,15 @@ func Attribute(s *State, in *Intent) (Attribution, Plan) {
 		}
 		for _, local := range p.Sys.Binding.Locals(f) {
 			if unchanged.Wait = attributeLocal(p, in, f, local, rec.History); unchanged.Wait {
-				return unchanged, p.finish()
+				return unchanged
 			}
 		}
 	}
-	return Attribution{Rec: &rec, OwnAccount: p.OwnAccount}, p.finish()
+	return Attribution{Rec: &rec, OwnAccount: p.OwnAccount}
 }
 
 // attributeLocal is Attribute for one local field of f. It changes out, a copy of the history.
-func attributeLocal(p *planner, in *Intent, f crdt.Field, local string, out []connectors.Change) (wait bool) {
+func attributeLocal(p *Planner, in *Intent, f crdt.Field, local string, out []connectors.Change) (wait bool) {
 	own := ownAccountChanges(p, local)
 	written := indexOfWrite(p, in, f, own)
 	for _, i := range own {
@@ -79,7 +79,7 @@ func attributeLocal(p *planner, in *Intent, f crdt.Field, local string, out []co
 
 // ownAccountChanges returns the indexes of the changes of a local field that the agent's account made
 // since the record was last captured.
-func ownAccountChanges(p *planner, local string) (own []int) {
+func ownAccountChanges(p *Planner, local string) (own []int) {
 	mark := p.Shadow.HistoryID
 	at := slices.IndexFunc(p.Rec.History, func(c connectors.Change) bool { return mark != "" && c.ID == mark })
 	for i := at + 1; i < len(p.Rec.History); i++ {
@@ -92,7 +92,7 @@ func ownAccountChanges(p *planner, local string) (own []int) {
 }
 
 // indexOfWrite returns the element of own that is the write in, or -1.
-func indexOfWrite(p *planner, in *Intent, f crdt.Field, own []int) int {
+func indexOfWrite(p *Planner, in *Intent, f crdt.Field, own []int) int {
 	if !isWriting(in, f) {
 		return -1
 	}
@@ -112,7 +112,7 @@ func indexOfWrite(p *planner, in *Intent, f crdt.Field, own []int) int {
 }
 
 // setsWrittenValue reports whether c sets the value of w, which the system may have normalized or truncated.
-func setsWrittenValue(p *planner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
+func setsWrittenValue(p *Planner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
 	v, ok := w.Writes[c.Field]
 	if !ok || v.Equal(c.New) {
 		return ok
@@ -124,36 +124,33 @@ func setsWrittenValue(p *planner, f crdt.Field, c *connectors.Change, w FieldWri
 
 // isStepOfWrite reports whether c is an intermediate value of a write that a connector makes with
 // several calls, of which the last one made the change written. Each transition is a write of its own.
-func isStepOfWrite(p *planner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
+func isStepOfWrite(p *Planner, in *Intent, f crdt.Field, c, written *connectors.Change) bool {
 	return in.Kind == connectors.WriteCreate ||
 		!isFreeText(p, f) && !p.Sys.Binding.UsesTransitions(f) && written.At.Sub(c.At) <= MinClockCorrection
 }
 
 // isEarlierWrite reports whether c is a transition or an unconfirmed update that took effect late.
-func isEarlierWrite(p *planner, f crdt.Field, c *connectors.Change) bool {
-	return atIntermediateStatus(p, f, model.Tuple{c.Field: c.New}) || slices.ContainsFunc(p.Unconfirmed, func(in *Intent) bool {
+func isEarlierWrite(p *Planner, f crdt.Field, c *connectors.Change) bool {
+	return atIntermediateStatus(p, f, model.Tuple{c.Field: c.New}) || slices.ContainsFunc(p.Unconfirmed(), func(in *Intent) bool {
 		return in.Updates(f) && setsWrittenValue(p, f, c, in.Fields.Get(f))
 	})
 }
 
 // mayBeForgottenWrite reports whether c may be a write that this store lacks, because it is a restored
 // copy. That requires a change from before the agent started, and a version that the shadow lacks.
-func mayBeForgottenWrite(p *planner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
-	started := p.Agent.StartedMillis
+func mayBeForgottenWrite(p *Planner, in *Intent, f crdt.Field, c *connectors.Change) (forgotten, wait bool) {
+	started := IncarnationMillis(p.Self.Incarnation)
 	if c.At.Add(-p.ClockAhead-MinClockCorrection).UnixMilli() > started || isDuringWrite(p, in, c.At) && in.CalledMillis >= started {
 		return false, false
 	}
-	if slices.Contains(p.record(FactOutdated).Outdated, f) {
+	if isOutdated(p, f) {
 		return true, false
 	}
-	return false, !p.record(FactFeed).Feed.isCaughtUp()
+	return false, !p.IsCaughtUp()
 }
 
-// isCaughtUp reports whether the feed was read up to the last known head.
-func (f *Feed) isCaughtUp() bool { return f.Offset >= f.Head }
-
 // isDuringWrite reports whether a time on the system's clock falls into the write in, which may be nil.
-func isDuringWrite(p *planner, in *Intent, at time.Time) bool {
+func isDuringWrite(p *Planner, in *Intent, at time.Time) bool {
 	if in == nil {
 		return false
 	}
@@ -162,14 +159,14 @@ func isDuringWrite(p *planner, in *Intent, at time.Time) bool {
 }
 
 // isDuringNote reports whether the agent added a note at a time on the system's clock.
-func isDuringNote(p *planner, at time.Time) bool {
+func isDuringNote(p *Planner, at time.Time) bool {
 	return slices.ContainsFunc(Notes(p.Rec), func(note connectors.Entry) bool { return at.Sub(note.At).Abs() <= time.Second })
 }
 
 // reportSharedAccount adds a notice if the edit of f was made under the agent's account, and not through
 // another of its bindings.
-func reportSharedAccount(p *planner, f crdt.Field) {
+func reportSharedAccount(p *Planner, f crdt.Field) {
 	if slices.Contains(p.OwnAccount, f) && len(p.Sys.Siblings)+len(p.Sys.Neighbors) == 0 {
-		p.do(Notify{effect.NoticeSharedAccount, f})
+		notifyField(p, effect.NoticeSharedAccount, f)
 	}
 }

@@ -30,7 +30,7 @@ type automated struct {
 // undoAutomations returns the record as it was before the newest changes of f, as long as automations
 // made them. It goes back no further than the history entry from, and the values in stop, which may be
 // nil. ok is false if there are no such changes, or they only normalized a text.
-func undoAutomations(p *planner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
+func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from int) (a automated, ok bool) {
 	locals := p.Sys.Binding.Locals(f)
 	if !Covers(&p.Sys.Capabilities, locals) {
 		return a, false
@@ -57,14 +57,14 @@ func undoAutomations(p *planner, f crdt.Field, observed, stop model.Tuple, from 
 }
 
 // withFields returns a copy of the record in which some fields have other values.
-func withFields(p *planner, fields model.Tuple) *connectors.Record {
+func withFields(p *Planner, fields model.Tuple) *connectors.Record {
 	rec := *p.Rec
 	rec.Fields = model.Overlay(rec.Fields, fields)
 	return &rec
 }
 
 // findAutomated returns the change that automations have made to f, if there is one.
-func findAutomated(p *planner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
+func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated, ok bool) {
 	replaced := slices.Contains(p.replaced, f) || changedByEntryWrite(p, f)
 	if !replaced && len(p.Rec.History) == 0 {
 		return a, false
@@ -92,7 +92,7 @@ func findAutomated(p *planner, f crdt.Field, observed model.Tuple) (a automated,
 // changedByEntryWrite reports whether f is a status that changed in the moment between the agent's
 // adding a comment or file and its reading the record back. That is most likely a rule's change, also
 // if the system has no history or runs its rules under a person's name.
-func changedByEntryWrite(p *planner, f crdt.Field) bool {
+func changedByEntryWrite(p *Planner, f crdt.Field) bool {
 	in, locals := p.LastWrite, p.Sys.Binding.Locals(f)
 	if !isPromptReadBack(p, in) || in.Kind != connectors.WriteAddEntry || !isStatus(p, f) || p.Shadow.Fields.Get(f).Debounce != nil {
 		return false
@@ -112,21 +112,21 @@ func changedByEntryWrite(p *planner, f crdt.Field) bool {
 }
 
 // isPromptReadBack reports whether the write in, which may be nil, has succeeded only just now.
-func isPromptReadBack(p *planner, in *Intent) bool {
-	return in != nil && in.State == IntentDone && p.Agent.NowMillis-in.CalledMillis <= maxWriteTime.Milliseconds()
+func isPromptReadBack(p *Planner, in *Intent) bool {
+	return in != nil && in.State == IntentDone && p.Now-in.CalledMillis <= maxWriteTime.Milliseconds()
 }
 
 // isStatus reports whether f is the field that says how far the work on a record is.
-func isStatus(p *planner, f crdt.Field) bool {
+func isStatus(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && (field.Type == pact.TypeEnum || field.Type == pact.TypeText) && (f == "status" || f == "state" && field.Type == pact.TypeEnum || p.Sys.Binding.UsesTransitions(f))
 }
 
 // statusStep returns 0 if local is the status of a new record, 1 if it is the one that the pact lists
 // next, and otherwise -1.
-func statusStep(p *planner, f crdt.Field, local model.Tuple) int {
+func statusStep(p *Planner, f crdt.Field, local model.Tuple) int {
 	field, ok := p.Pact.Field(f)
-	val, problem := p.get(f, local)
+	val, problem := p.Sys.Binding.Get(f, local)
 	if !ok || problem != nil || !isStatus(p, f) {
 		return -1
 	}
@@ -145,12 +145,12 @@ func statusStep(p *planner, f crdt.Field, local model.Tuple) int {
 
 // captureAutomated captures a field that an automation has changed, and reports whether it did. It
 // leaves a change that is shared to the caller.
-func captureAutomated(p *planner, f crdt.Field, observed model.Tuple) (captured bool) {
+func captureAutomated(p *Planner, f crdt.Field, observed model.Tuple) (captured bool) {
 	a, ok := findAutomated(p, f, observed)
 	if !ok {
 		return false
 	}
-	want := p.register(f)
+	want := desiredRegister(p, f)
 	if want.Op.ID() != p.Shadow.Fields.Get(f).Version.ID && mapsTo(p, f, observed, want) {
 		return false // the pact has a newer version with this very value
 	}
@@ -173,7 +173,7 @@ func captureAutomated(p *planner, f crdt.Field, observed model.Tuple) (captured 
 		return true
 	}
 	if !facts.Superseded {
-		p.note(f, journal.KeptLocal, sh.Version.ID, "")
+		p.Note(f, journal.KeptLocal, sh.Version.ID, "")
 	}
 	setUnshared(p, f, observed, sh.Version, automationReason(p))
 	return true
@@ -228,27 +228,27 @@ func (a Automation) Decide() AutomationAction {
 }
 
 // automationReason returns why a change by an automation is not shared, if it is not.
-func automationReason(p *planner) shadow.Unshared {
+func automationReason(p *Planner) shadow.Unshared {
 	if sharesAutomations(p) {
 		return shadow.UnsharedReaction
 	}
 	return shadow.UnsharedAutomation
 }
 
-func sharesAutomations(p *planner) bool {
+func sharesAutomations(p *Planner) bool {
 	return p.Sys.OnAutomation == "" || p.Sys.OnAutomation == model.AutomationShare
 }
 
 // inspectAutomated gathers the facts about a change of f from before to observed. For a reaction, it
 // sets p.backdated. want is the pact's version.
-func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
+func inspectAutomated(p *Planner, f crdt.Field, a automated, before, observed model.Tuple, want *Register) Automation {
 	field, known := p.Pact.FieldForRegister(f)
 	facts := Automation{
-		Policy: p.Sys.OnAutomation, Receives: p.Sys.Binding.Receives(f), MayWrite: known && field.MayWrite(p.Agent.Author.Site),
+		Policy: p.Sys.OnAutomation, Receives: p.Sys.Binding.Receives(f), MayWrite: known && field.MayWrite(p.Author().Site),
 		Unsubscribe: prevails(p, f, observed), Refused: refusesWrite(p, f, a),
 	}
 	facts.OptIn = isRanked(p, f) && !facts.Unsubscribe
-	at := time.UnixMilli(p.systemNow())
+	at := time.UnixMilli(p.SystemNow(p.ClockAhead))
 	if a.newest >= 0 {
 		if at = p.Rec.History[a.newest].At; !FollowsOwnWrite(p.Rec, a.newest, maxReactionDelay) {
 			return facts
@@ -258,7 +258,7 @@ func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed mo
 	if !c.found {
 		return facts
 	}
-	sh, past := p.Shadow.Fields.Get(f), p.backfilledUntil()
+	sh, past := p.Shadow.Fields.Get(f), backfilledUntil(p)
 	facts.Reaction, facts.Historical = true, past > 0 && c.millis <= past
 	facts.Superseded = facts.Receives && compareVersion(want, sh.Version) == VersionNewer
 	// A rule that ran inside an update reacted to that. And each entry explains only one reaction.
@@ -268,11 +268,11 @@ func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed mo
 	chosen := isChosenStatus(p, f, before, want) || facts.Historical && isStatus(p, f)
 	if !inUpdate && !harmless && sh.Reverts < c.entries && chosen {
 		// The order of the agent's own writes is known even if the sites' clocks differ.
-		copiedFirst := sh.Observed.Equal(before) && !p.Agent.isAuthor(sh.Version.ID.Author) && c.copiedMillis <= sh.WroteMillis
+		copiedFirst := sh.Observed.Equal(before) && !p.IsOwnAuthor(sh.Version.ID.Author) && c.copiedMillis <= sh.WroteMillis
 		facts.Outdated = copiedFirst || c.entryMillis <= statusDeadline(p, f, a.before, before)
 	}
 	// The reaction is dated at its cause, so that it loses to an edit that a user made along with that.
-	caused := time.UnixMilli(c.millis + p.Agent.AheadMillis).Add(p.ClockAhead - sameAction)
+	caused := time.UnixMilli(c.millis + p.Self.AheadMillis).Add(p.ClockAhead - sameAction)
 	if p.backdated == nil {
 		p.backdated = map[crdt.Field]time.Time{}
 	}
@@ -281,7 +281,7 @@ func inspectAutomated(p *planner, f crdt.Field, a automated, before, observed mo
 }
 
 // refusesWrite reports whether the change a of f was made in the agent's write of f, or directly follows it.
-func refusesWrite(p *planner, f crdt.Field, a automated) bool {
+func refusesWrite(p *Planner, f crdt.Field, a automated) bool {
 	if a.newest < 0 {
 		return slices.Contains(p.replaced, f)
 	}
@@ -293,16 +293,16 @@ func refusesWrite(p *planner, f crdt.Field, a automated) bool {
 
 // isChosenStatus reports whether local is a status other than that of a new record, or the value of
 // another enum that has been edited. want is the pact's version of f.
-func isChosenStatus(p *planner, f crdt.Field, local model.Tuple, want *Register) bool {
+func isChosenStatus(p *Planner, f crdt.Field, local model.Tuple, want *Register) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && field.Type == pact.TypeEnum && !want.Op.Base.Pred.IsZero() || isStatus(p, f) && statusStep(p, f, local) != 0
 }
 
 // statusDeadline returns the time, on the hub's clock, up to which a comment is not a response to the
 // status local, which f has in rec: until the status was set in this system, or as part of the same action.
-func statusDeadline(p *planner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
-	sh, toHub := p.Shadow.Fields.Get(f), -p.ClockAhead.Milliseconds()-p.Agent.AheadMillis
-	if sh.Observed.Equal(local) && !p.Agent.isAuthor(sh.Version.ID.Author) {
+func statusDeadline(p *Planner, f crdt.Field, rec *connectors.Record, local model.Tuple) int64 {
+	sh, toHub := p.Shadow.Fields.Get(f), -p.ClockAhead.Milliseconds()-p.Self.AheadMillis
+	if sh.Observed.Equal(local) && !p.IsOwnAuthor(sh.Version.ID.Author) {
 		return max(sh.WroteMillis+toHub, sh.Version.Stamp.Millis()+sameAction.Milliseconds())
 	}
 	at := sh.Version.Stamp.Millis()
@@ -324,7 +324,7 @@ type cause struct {
 
 // findCause returns the agent's writes between two times on the system's clock. It finds none if a
 // person added an entry under the agent's account in that time.
-func findCause(p *planner, from, to time.Time) (c cause) {
+func findCause(p *Planner, from, to time.Time) (c cause) {
 	within := func(e *connectors.Entry) bool {
 		return !e.At.Before(from) && !e.At.After(to.Add(MinClockCorrection))
 	}
@@ -340,7 +340,7 @@ func findCause(p *planner, from, to time.Time) (c cause) {
 			if !e.Author.Self || !within(e) {
 				continue
 			}
-			stamp, copied := p.record(FactCopies).Copies[EntryKey{rule.Collection(), e.Key}]
+			stamp, copied := copiedAt(p, rule, e)
 			if !copied {
 				return cause{}
 			}
@@ -383,9 +383,9 @@ func (r Replacement) ByRule() bool {
 
 // shareIfUnset sends a value that the system gave to a new copy, if the pact never had one for f. The
 // op is dated at the record's creation, so that any user's edit wins over it.
-func shareIfUnset(p *planner, f crdt.Field, observed model.Tuple) {
-	want := p.register(f)
-	if field, ok := p.Pact.FieldForRegister(f); !ok || !want.IsZero() || !p.sends(f) || !field.MayWrite(p.Agent.Author.Site) {
+func shareIfUnset(p *Planner, f crdt.Field, observed model.Tuple) {
+	want := desiredRegister(p, f)
+	if field, ok := p.Pact.FieldForRegister(f); !ok || !want.IsZero() || !sendsField(p, f) || !field.MayWrite(p.Author().Site) {
 		return
 	}
 	val, problem := outgoingValue(p, f, observed)
@@ -397,20 +397,20 @@ func shareIfUnset(p *planner, f crdt.Field, observed model.Tuple) {
 		setSynced(p, f, observed, shadow.Version{})
 		return
 	}
-	life := p.register(crdt.FieldLifecycle)
+	life := desiredRegister(p, crdt.FieldLifecycle)
 	emitEdit(p, f, observed, val, editBase{}, EditTime{At: life.Op.Stamp.Time().Add(p.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
 // setBySystem reports whether a field that a create left out was then set by an automation, has a default
 // assignee, or is a generated column. Other defaults count as the system's form of an empty field.
-func setBySystem(p *planner, f crdt.Field) bool {
+func setBySystem(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	_, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
 	return ok && (changed || field.Type == pact.TypePerson || field.Column != nil && field.Column.Generate == "computed")
 }
 
 // storedValue returns the local values that a write of f left, before automations changed them.
-func storedValue(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
+func storedValue(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) model.Tuple {
 	if len(p.Rec.History) == 0 {
 		return observed
 	}
@@ -427,7 +427,7 @@ func storedValue(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) m
 
 // replacedOnWrite reports whether the system stored another choice than the one that was
 // written. Texts, numbers and times are left out, because systems normalize them.
-func replacedOnWrite(p *planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+func replacedOnWrite(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
 	choice := ok && (len(field.Choices()) > 0 || field.Type == pact.TypePerson || field.Type == pact.TypeBool)
 	return choice && valueIgnored(p, f, stored, model.Overlay(stored, w.Writes))
@@ -435,11 +435,11 @@ func replacedOnWrite(p *planner, f crdt.Field, w FieldWrite, stored model.Tuple)
 
 // replacedByRule reports whether the other choice that the system stored for w is a rule's change. If
 // the binding reverts such changes, writing again would have the same result, so it is not one.
-func replacedByRule(p *planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
+func replacedByRule(p *Planner, f crdt.Field, w FieldWrite, stored model.Tuple) bool {
 	if p.Sys.OnAutomation == model.AutomationRevert || isRanked(p, f) || statusOf(p, f) != "" || !replacedOnWrite(p, f, w, stored) {
 		return false
 	}
-	val, problem := p.get(f, stored)
+	val, problem := p.Sys.Binding.Get(f, stored)
 	return Replacement{
 		Create: w.Before == nil, Unchanged: w.Before != nil && convertsTo(p, f, w.Before, val), Valid: problem == nil && !val.IsNull(),
 		Initial: statusStep(p, f, model.Overlay(stored, w.Writes)) == 0, Started: statusStep(p, f, stored) == 1,

@@ -21,14 +21,14 @@ type Unsettled struct {
 
 // Capture compares a read with the shadow, and turns the local edits into ops. open is the record's open write, or
 // nil; its fields are skipped. replaced is the result of [DetectLateUpdates] and [Confirm] for the same read.
-func Capture(s *State, open *Intent, replaced []crdt.Field) (Unsettled, Plan) {
-	p := newPlanner(s)
+func Capture(p *Planner, open *Intent, replaced []crdt.Field) Unsettled {
+	beginFields(p)
 	p.replaced = replaced
 	captureFields(p, open)
-	return p.unsettled, p.finish()
+	return p.unsettled
 }
 
-func captureFields(p *planner, open *Intent) {
+func captureFields(p *Planner, open *Intent) {
 	holdOversizeSets(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if !isWriting(open, f) {
@@ -37,7 +37,7 @@ func captureFields(p *planner, open *Intent) {
 	}
 }
 
-func (scalar) capture(p *planner, f crdt.Field) {
+func (scalar) capture(p *Planner, f crdt.Field) {
 	// Most fields have the values of their shadow, and nothing hints at an edit that has been undone.
 	if locals := p.Sys.Binding.Locals(f); matchesShadow(p, f, locals) && !changedByUser(p, locals) {
 		closeHoldIfReverted(p, f)
@@ -54,20 +54,16 @@ func (scalar) capture(p *planner, f crdt.Field) {
 }
 
 // matchesShadow reports whether f has the values of its shadow, and is neither debounced nor being reverted.
-func matchesShadow(p *planner, f crdt.Field, locals []string) bool {
+func matchesShadow(p *Planner, f crdt.Field, locals []string) bool {
 	sh := p.Shadow.Fields.Get(f)
 	return sh.Debounce == nil && sh.Reverting == "" && sh.Observed.Matches(p.Rec.Fields, locals)
 }
 
 // beginCapture returns the local values of a field that may have changed. It reports false if the system did not
 // return them, or if they are an automation's change that is not shared, which it then handles.
-func beginCapture(p *planner, f crdt.Field) (observed model.Tuple, ok bool) {
-	facts := FactRegister | FactDelivered | FactHold | FactPass | FactAllowedOut | emitFacts
-	if p.Shadow.Fields.Get(f).WroteMillis != 0 {
-		facts |= FactLoop
-	}
+func beginCapture(p *Planner, f crdt.Field) (observed model.Tuple, ok bool) {
 	locals := p.Sys.Binding.Locals(f)
-	if !model.HasAll(p.Rec.Fields, locals) || !p.require(f, facts) {
+	if !model.HasAll(p.Rec.Fields, locals) {
 		return nil, false
 	}
 	observed, _ = model.TupleOf(p.Rec.Fields, locals)
@@ -75,7 +71,7 @@ func beginCapture(p *planner, f crdt.Field) (observed model.Tuple, ok bool) {
 }
 
 // captureValue compares the local values of a field with its shadow.
-func captureValue(p *planner, f crdt.Field, observed model.Tuple) {
+func captureValue(p *Planner, f crdt.Field, observed model.Tuple) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	if sh.Observed != "" && sh.Observed.Equal(observed) {
 		if sh.Debounce != nil || sh.Reverting != "" { // a user has set the field back
@@ -85,7 +81,7 @@ func captureValue(p *planner, f crdt.Field, observed model.Tuple) {
 		return
 	}
 	if sh.Debounce == nil && atIntermediateStatus(p, f, observed) && !changedByUser(p, b.Locals(f)) { // a transition by the agent that took effect late
-		recordIntermediateStatus(p, f, observed, p.systemNow())
+		recordIntermediateStatus(p, f, observed, p.SystemNow(p.ClockAhead))
 		continueRevert(p, f, observed)
 		return
 	}
@@ -96,7 +92,7 @@ func captureValue(p *planner, f crdt.Field, observed model.Tuple) {
 }
 
 // captureChange handles a field whose local values differ from its shadow.
-func captureChange(p *planner, f crdt.Field, observed model.Tuple) {
+func captureChange(p *Planner, f crdt.Field, observed model.Tuple) {
 	c, sh := inspectChange(p, f, observed), p.Shadow.Fields.Get(f)
 	action := c.Decide()
 	// No hold or brake may delay the write of a value that the edit cannot replace anyway.
@@ -114,15 +110,15 @@ func captureChange(p *planner, f crdt.Field, observed model.Tuple) {
 	case CaptureAdopt:
 		adoptRegister(p, f, observed, c.want)
 		closeIfAgreed(p, f)
-		p.closeHold(f)
+		closeFieldHold(p, f)
 	case CaptureEcho:
-		p.note(f, journal.Echo, sh.Version.ID, "echo.consequence")
+		p.Note(f, journal.Echo, sh.Version.ID, "echo.consequence")
 		if differsOnlyInForm(p, f, observed, sh.Observed.Tuple()) {
 			setUnshared(p, f, observed, sh.Version, sh.Unshared)
 		} else { // Update writes the pact's value
 			setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedOwnAccount)
 		}
-		p.closeHold(f)
+		closeFieldHold(p, f)
 	case CaptureStale: // Update writes the pact's value
 		setUnshared(p, f, observed, shadow.Version{}, shadow.UnsharedStale)
 		closeHoldIfReverted(p, f)
@@ -136,14 +132,14 @@ func captureChange(p *planner, f crdt.Field, observed model.Tuple) {
 	case CaptureHoldLateWrite:
 		holdLateValue(p, f, c.late)
 	case CaptureHoldUnmapped:
-		if p.isRebuilding() && !c.HasValue && c.problem.Code == model.CodeRefUnresolved && !f.IsPart() {
+		if p.IsRebuilding() && !c.HasValue && c.problem.Code == model.CodeRefUnresolved && !f.IsPart() {
 			recoverUnresolved(p, f, observed, c.problem)
 		} else {
 			holdUnmappableEdit(p, f, c.problem)
 		}
 	case CaptureUnsent:
-		p.note(f, journal.Unsent, sh.Version.ID, "")
-		p.do(Notify{effect.NoticeUnsent, f})
+		p.Note(f, journal.Unsent, sh.Version.ID, "")
+		notifyField(p, effect.NoticeUnsent, f)
 		setUnshared(p, f, observed, sh.Version, shadow.UnsharedOneWay)
 	case CaptureIgnore:
 		if !c.HasValue && !c.HasVersion {
@@ -235,23 +231,23 @@ type change struct {
 	readable bool
 }
 
-// sends reports whether the local value of f may be sent.
-func (p *planner) sends(f crdt.Field) bool {
-	return p.Sys.Binding.Sends(f) && !slices.Contains(p.Foreign, f)
+// sendsField reports whether the local value of f may be sent.
+func sendsField(p *Planner, f crdt.Field) bool {
+	return p.Sys.Binding.Sends(f) && !slices.Contains(p.foreign, f)
 }
 
 // inspectChange gathers the facts about a field whose local values differ from its shadow.
-func inspectChange(p *planner, f crdt.Field, observed model.Tuple) (c change) {
+func inspectChange(p *Planner, f crdt.Field, observed model.Tuple) (c change) {
 	sh := p.Shadow.Fields.Get(f)
 	c.val, c.problem = outgoingValue(p, f, observed)
-	c.Change = Change{Sends: p.sends(f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
+	c.Change = Change{Sends: sendsField(p, f), HasValue: sh.Observed != "", HasVersion: !sh.Version.ID.IsZero(), Unmappable: c.problem != nil}
 	if c.Unmappable {
 		return c
 	}
 	c.Hidden = addressHidden(p, f, observed)
 	refused := sh.Unshared == shadow.UnsharedReaction && isStatus(p, f) // the pact lacks what the shadow's value stands for
 	c.SameValue = c.HasValue && !refused && keepsMeaning(p, f, sh.Observed.Tuple(), observed, c.val)
-	c.want = p.register(f)
+	c.want = desiredRegister(p, f)
 	c.wanted, c.readable = c.want.readable()
 	c.val = restoreTruncatedEnd(p, f, observed, c.val)
 	c.late, c.Stale = lateWriterOf(p, f, observed), isStale(p, f)
@@ -265,7 +261,7 @@ func inspectChange(p *planner, f crdt.Field, observed model.Tuple) (c change) {
 
 // checkAndEmitEdit calls emitEdit for an edit of the shadow's version. It holds the edit instead if
 // it cannot be merged into the pact's version, is part of a sync loop, or is stopped by the brake.
-func checkAndEmitEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) {
+func checkAndEmitEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) {
 	sh, when := p.Shadow.Fields.Get(f), editTimeOf(p, f, observed)
 	val, problem := mergeLossyEdit(p, f, observed, c)
 	if problem != nil {
@@ -299,7 +295,7 @@ type editBase struct {
 }
 
 // emitEdit emits a local edit with emitFieldOp, and stores the new version in the shadow.
-func emitEdit(p *planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
+func emitEdit(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when EditTime) {
 	// Clearing the field is no choice against a value that prevails, even if the user has seen that.
 	if KindOf(p.Pact, f).rank(val) == RankYields && isOverruled(p, f, editBase{version: base.version, inDoubt: base.inDoubt || val.IsNull()}) {
 		overrule(p, f, observed)
@@ -310,29 +306,29 @@ func emitEdit(p *planner, f crdt.Field, observed model.Tuple, val value.Value, b
 		return
 	}
 	next := shadow.Field{Observed: shadow.ValuesOf(observed), Version: op, PartnerHasOwn: p.Shadow.Fields.Get(f).PartnerHasOwn}
-	p.setShadow(f, keepEchoPair(p, f, next))
+	setShadow(p, f, keepEchoPair(p, f, next))
 	finishEdit(p, f)
 }
 
 // finishEdit reports an emitted edit, closes the field's hold, and enqueues the record in the
 // agent's other systems.
-func finishEdit(p *planner, f crdt.Field) {
-	p.do(Notify{effect.NoticeEdit, f})
-	p.closeHold(f)
-	p.do(WakeOtherSystems{})
+func finishEdit(p *Planner, f crdt.Field) {
+	notifyField(p, effect.NoticeEdit, f)
+	closeFieldHold(p, f)
+	p.Do(WakeOtherSystems)
 }
 
 // emitFieldOp validates a value and emits its op, without updating the shadow. It returns the version
 // that the shadow must have, or false if it opened a hold instead.
-func emitFieldOp(p *planner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
+func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when EditTime) (shadow.Version, bool) {
 	field, ok := p.Pact.FieldForRegister(f)
-	if !ok || !field.MayWrite(p.Agent.Author.Site) {
+	if !ok || !field.MayWrite(p.Author().Site) {
 		holdNotWriter(p, f)
 		return shadow.Version{}, false
 	}
-	want := p.register(f)
+	want := desiredRegister(p, f)
 	val = withUnmappedParts(p, f, val, want)
-	if err := pact.CheckRegister(field, p.key(f), val); err != nil {
+	if err := pact.CheckRegister(field, fieldKey(p, f), val); err != nil {
 		holdLocalEdit(p, f, pact.ReasonValue, err.Error(), false)
 		return shadow.Version{}, false
 	}
@@ -340,15 +336,15 @@ func emitFieldOp(p *planner, f crdt.Field, val value.Value, base editBase, when 
 	if !base.inDoubt {
 		val, onto = rebaseEdit(p, field, val, base.version)
 	}
-	version := p.withOrigin(f, base.version)
+	version := sharedRegisters(p).WithOrigin(f, base.version)
 	if onto != nil {
-		version = p.versionOf(onto)
+		version = p.VersionOf(&onto.Register)
 	}
-	op := &Op{Key: p.key(f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
+	op := &Op{Key: fieldKey(p, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
 	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, p.Rec.Fields) {
 		op.Code = codeUnidentified
 	}
-	if p.covers(op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
+	if covers(p, op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
 		op.Above = max(op.Above, want.Op.Stamp)
 	}
 	if val.IsNull() && p.Shadow.Fields.Get(f).PartnerHasOwn {
@@ -370,14 +366,14 @@ func emitFieldOp(p *planner, f crdt.Field, val value.Value, base editBase, when 
 }
 
 // emitEditOver is emitEdit for an edit that replaces the version in r without a conflict.
-func emitEditOver(p *planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
-	emitEdit(p, f, observed, val, editBase{version: p.versionOf(r)}, when)
+func emitEditOver(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+	emitEdit(p, f, observed, val, editBase{version: p.VersionOf(&r.Register)}, when)
 }
 
 // outgoingValue returns the pact value to send for local values of f. It is null for a person whom
 // the binding cannot map, such as a group.
-func outgoingValue(p *planner, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
-	val, problem := p.get(f, local)
+func outgoingValue(p *Planner, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+	val, problem := p.Sys.Binding.Get(f, local)
 	if problem != nil && problem.UnknownPerson {
 		return value.Null(), nil
 	}
@@ -386,7 +382,7 @@ func outgoingValue(p *planner, f crdt.Field, local model.Tuple) (value.Value, *m
 
 // editTimeOf returns when the observed values of f were set. Changes to other fields during the
 // debounce time do not make them newer.
-func editTimeOf(p *planner, f crdt.Field, observed model.Tuple) EditTime {
+func editTimeOf(p *Planner, f crdt.Field, observed model.Tuple) EditTime {
 	rec, before := p.Rec, p.Shadow.Updated
 	if d := p.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
 		then := *rec

@@ -14,9 +14,9 @@ import (
 
 // syncNewColumn is the initial sync of a field of a linked row with a primary key, as after a column was added. It
 // reports false if the rules for other records apply.
-func syncNewColumn(p *planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
+func syncNewColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register) (decided bool) {
 	field, known := p.Pact.Field(f)
-	if !known || !p.Pact.PrimaryKey || p.isRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
+	if !known || !p.Pact.PrimaryKey || p.IsRebuilding() || val.IsNull() || isRanked(p, f) || p.Sys.Binding.UsesNumberOrURL(f) {
 		return false
 	}
 	when, unset := editTimeOf(p, f, observed), isDefault(field, val)
@@ -39,7 +39,7 @@ func syncNewColumn(p *planner, f crdt.Field, observed model.Tuple, val value.Val
 	case p.Sys.OnInitialSync != "":
 		return false
 	}
-	if writes, problem := p.put(f, shared, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
+	if writes, problem := p.Sys.Binding.Put(f, shared, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
 		return false // writing it would change nothing
 	}
 	holdMismatch(p, f)
@@ -48,7 +48,7 @@ func syncNewColumn(p *planner, f crdt.Field, observed model.Tuple, val value.Val
 
 // followRename moves the shadow of f to the column that its rule now reads, so that a value which has changed
 // meanwhile is an edit. It reports false for an empty or default value, because the column may be a new one.
-func followRename(p *planner, f crdt.Field) bool {
+func followRename(p *Planner, f crdt.Field) bool {
 	field, known := p.Pact.Field(f)
 	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
 	before := sh.Observed.Tuple()
@@ -60,10 +60,10 @@ func followRename(p *planner, f crdt.Field) bool {
 	for _, old := range before {
 		sh.Observed = shadow.ValuesOf(model.Tuple{locals[0]: old})
 	}
-	if val, problem := p.get(f, observed); !sh.Observed.Equal(observed) && problem == nil && isDefault(field, val) {
+	if val, problem := p.Sys.Binding.Get(f, observed); !sh.Observed.Equal(observed) && problem == nil && isDefault(field, val) {
 		return false
 	}
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 	return true
 }
 

@@ -23,37 +23,36 @@ type Difference struct {
 // Compare returns the mapped fields in which a read differs from the pact, and explains each by what [Capture] and
 // [Update] would do about it. open is the record's open write, or nil. Fields that the read lacks are left out. The
 // plan has only needs.
-func Compare(s *State, open *Intent) ([]Difference, Plan) {
-	p := newPlanner(s)
+func Compare(p *Planner, open *Intent) []Difference {
+	beginFields(p)
 	var differing []Difference
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); complete && !KindOf(p.Pact, f).agrees(p, f, observed) {
 			differing = append(differing, Difference{Field: f})
 		}
 	}
-	for _, set := range p.record(FactSets).Sets {
+	for _, set := range describeSets(p.Sys.Binding) {
 		if set.TooLarge {
 			differing = append(differing, Difference{Field: set.Name})
 		}
 	}
-	if len(differing) == 0 || len(p.plan.Needs) > 0 {
-		return nil, Plan{Needs: p.plan.Needs}
+	if len(differing) == 0 {
+		return nil
 	}
 	captureFields(p, open)
-	p.Outdated = slices.Clone(p.record(FactOutdated).Outdated)
 	for i := range differing { // capturing may have cleared the version in a shadow
-		p.Outdated = append(p.Outdated, differing[i].Field)
+		p.suspects = append(p.suspects, differing[i].Field)
 	}
-	p.editShadow().SplitWrites = false
+	p.EditShadow().SplitWrites = false
 	updateFields(p, nil)
 	for i := range differing {
 		differing[i] = explain(p, differing[i].Field, open)
 	}
-	return differing, Plan{Needs: p.plan.Needs}
+	return differing
 }
 
-func (scalar) agrees(p *planner, f crdt.Field, observed model.Tuple) bool {
-	r := p.register(f)
+func (scalar) agrees(p *Planner, f crdt.Field, observed model.Tuple) bool {
+	r := desiredRegister(p, f)
 	if r.IsZero() {
 		return isEmpty(observed) || convertsTo(p, f, observed, value.Null())
 	}
@@ -61,8 +60,8 @@ func (scalar) agrees(p *planner, f crdt.Field, observed model.Tuple) bool {
 }
 
 // explain returns why f differs, once p has captured and updated the record.
-func explain(p *planner, f crdt.Field, open *Intent) Difference {
-	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), p.register(f)
+func explain(p *Planner, f crdt.Field, open *Intent) Difference {
+	b, sh, r := p.Sys.Binding, p.Shadow.Fields.Get(f), desiredRegister(p, f)
 	problem, version, versioned := r.Problem, compareVersion(r, sh.Version), KindOf(p.Pact, f).Versioned()
 	if !versioned {
 		_, problem = sumOf(p, f)
@@ -70,8 +69,8 @@ func explain(p *planner, f crdt.Field, open *Intent) Difference {
 	observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f))
 	emitted := slices.ContainsFunc(p.ops, func(op *Op) bool { return op.Key.Field == f || model.VisibleField(op.Key.Field) == f })
 	d := Difference{Field: f}
-	switch h, held := p.hold(f); {
-	case isWriting(open, f), h.Code == model.CodeRefUnresolved && p.plan.Write.Has(f):
+	switch h, held := fieldHold(p, f); {
+	case isWriting(open, f), h.Code == model.CodeRefUnresolved && p.write.Has(f):
 		d.Reason = verified.Unwritten
 	case held:
 		d.Reason, d.Hold = verified.Held, h
@@ -79,7 +78,7 @@ func explain(p *planner, f crdt.Field, open *Intent) Difference {
 		d.Reason = verified.Unsent
 	case awaitsKey(problem):
 		d.Reason = verified.KeyMissing
-	case p.plan.Write.Has(f), version == VersionNewer && b.Receives(f):
+	case p.write.Has(f), version == VersionNewer && b.Receives(f):
 		d.Reason = verified.Unwritten
 	case sh.Unshared == shadow.UnsharedDiscarded:
 		d.Reason = verified.Accepted
@@ -89,9 +88,9 @@ func explain(p *planner, f crdt.Field, open *Intent) Difference {
 		d.Reason, d.Code = verified.Kept, string(sh.Unshared)
 	case versioned && r.IsZero() && hasFirstDefault(p, f):
 		d.Reason = verified.Converted
-	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.Agent.isAuthor(r.Op.Author):
+	case versioned && r.IsZero() && b.Sends(f), version == VersionSame && !b.Receives(f) && p.IsOwnAuthor(r.Op.Author):
 		d.Reason, d.Outgoing = verified.Drifted, true
-	case !p.Configured.Receives(ruleOf(f)), versioned && r.IsZero():
+	case !p.Config.Systems[p.System].Binding.Receives(ruleOf(f)), versioned && r.IsZero():
 		d.Reason = verified.OneWay
 	case !b.Receives(f): // a set that cannot be written safely
 		d.Reason = verified.Unsupported
@@ -115,12 +114,12 @@ func ruleOf(f crdt.Field) crdt.Field {
 
 // isKeptBySetting reports whether the present settings are the reason that the local value of f was not shared. Any other
 // value that the agent has kept to itself is compared like one that it took for synced.
-func isKeptBySetting(p *planner, f crdt.Field) bool {
+func isKeptBySetting(p *Planner, f crdt.Field) bool {
 	field, known := p.Pact.FieldForRegister(f)
 	switch why := p.Shadow.Fields.Get(f).Unshared; {
 	case why == "":
 		return false
-	case !p.sends(f), known && !field.MayWrite(p.Agent.Author.Site), why == shadow.UnsharedInitial: // on_initial_sync, or a link
+	case !sendsField(p, f), known && !field.MayWrite(p.Author().Site), why == shadow.UnsharedInitial: // on_initial_sync, or a link
 		return true
 	default:
 		byRule := why == shadow.UnsharedAutomation || why == shadow.UnsharedReaction || why == shadow.UnsharedDefault && !hasFirstDefault(p, f)
@@ -130,12 +129,12 @@ func isKeptBySetting(p *planner, f crdt.Field) bool {
 
 // hasFirstDefault reports whether f still has the value that the system gave to a copy which was created without one. That is the
 // system's form of an empty field.
-func hasFirstDefault(p *planner, f crdt.Field) bool {
+func hasFirstDefault(p *Planner, f crdt.Field) bool {
 	sh := p.Shadow.Fields.Get(f)
 	locals := p.Sys.Binding.Locals(f)
 	_, changed := LastChange(p.Rec.History, locals)
 	if observed, _ := model.TupleOf(p.Rec.Fields, locals); changed && isStatus(p, f) { // replies switch between waiting statuses
-		val, problem := p.get(f, observed)
+		val, problem := p.Sys.Binding.Get(f, observed)
 		changed = problem != nil || !keepsMeaning(p, f, InitialValues(p.Rec.History, locals, observed), observed, val)
 	}
 	first := sh.Unshared == shadow.UnsharedDefault || isStatus(p, f) && sh.Version.ID.IsZero() && sh.Observed != ""
@@ -144,13 +143,12 @@ func hasFirstDefault(p *planner, f crdt.Field) bool {
 
 // Distrust clears what the shadow claims about a field with the reason [verified.Drifted], so that the next read
 // sends the local value if outgoing is set. Otherwise that read writes the pact's value, and keeps the local one for a restore.
-func Distrust(s *State, f crdt.Field, outgoing bool) Plan {
-	p := newPlanner(s)
+func Distrust(p *Planner, f crdt.Field, outgoing bool) {
+	beginFields(p)
 	old := p.Shadow.Fields.Get(f)
 	if outgoing {
-		p.setShadow(f, shadow.Field{Version: old.Version})
+		setShadow(p, f, shadow.Field{Version: old.Version})
 	} else {
-		p.setShadow(f, shadow.Field{Observed: old.Observed, Unshared: shadow.UnsharedDiscarded})
+		setShadow(p, f, shadow.Field{Observed: old.Observed, Unshared: shadow.UnsharedDiscarded})
 	}
-	return p.finish()
 }

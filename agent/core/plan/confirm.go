@@ -10,26 +10,20 @@ import (
 
 // Confirm updates the shadow from the first read after the write in, a create or an update. replaced lists the
 // fields for which a rule of the system has stored another value than the written one.
-func Confirm(s *State, in *Intent) (replaced []crdt.Field, _ Plan) {
-	p := newPlanner(s)
+func Confirm(p *Planner, in *Intent) (replaced []crdt.Field) {
+	beginFields(p)
 	created := in.Kind == connectors.WriteCreate
-	facts := FactDelivered | FactHold | FactPass
-	if created {
-		facts |= FactBackfill
-	}
 	for f := range in.Fields.All() {
-		if p.require(f, facts) {
-			KindOf(p.Pact, f).confirm(p, f, in)
-		}
+		KindOf(p.Pact, f).confirm(p, f, in)
 	}
-	if created && len(p.plan.Needs) == 0 {
+	if created {
 		confirmUnsetFields(p, in)
 		keepDefaultPeople(p)
 	}
-	return p.replaced, p.finish()
+	return p.replaced
 }
 
-func (scalar) confirm(p *planner, f crdt.Field, in *Intent) {
+func (scalar) confirm(p *Planner, f crdt.Field, in *Intent) {
 	w, locals := in.Fields.Get(f), p.Sys.Binding.Locals(f)
 	observed, ok := model.TupleOf(p.Rec.Fields, locals)
 	if !ok {
@@ -39,10 +33,10 @@ func (scalar) confirm(p *planner, f crdt.Field, in *Intent) {
 	trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, in.Mark, locals, w.Before)
 	facts := inspectReadBack(p, f, in, &trace, observed, want)
 	if facts.Create && !facts.History && !isRanked(p, f) && isPromptReadBack(p, in) && replacedOnWrite(p, f, w, observed) {
-		facts.SameRevision = facts.SameRevision || p.backfilledUntil() > 0 // no user edits the records of a backfill so quickly
+		facts.SameRevision = facts.SameRevision || backfilledUntil(p) > 0 // no user edits the records of a backfill so quickly
 	}
 	action := facts.Decide()
-	at := p.systemNow()
+	at := p.SystemNow(p.ClockAhead)
 	if facts.SameRevision { // ClockAhead is an estimate, which may put now before the write itself
 		at = max(at, model.Millis(p.Rec.Updated))
 	}
@@ -59,7 +53,7 @@ func (scalar) confirm(p *planner, f crdt.Field, in *Intent) {
 			restoreOverwritten(p, f, observed, trace.Overwritten)
 		}
 	case ConfirmEcho:
-		p.note(f, journal.Echo, w.Version.ID, "echo.repeated")
+		p.Note(f, journal.Echo, w.Version.ID, "echo.repeated")
 		recordReadBack(p, f, w, observed, at)
 	case ConfirmEdited:
 		recordReadBack(p, f, w, storedBeforeEdit(p, f, want), at) // Capture finds the edit
@@ -192,7 +186,7 @@ func (r ReadBack) looksUnwritten() bool { return !r.Done && r.Unchanged && r.Mat
 
 // inspectReadBack gathers the facts about a field that a write set to want, and that has the values
 // observed now.
-func inspectReadBack(p *planner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
+func inspectReadBack(p *Planner, f crdt.Field, in *Intent, trace *WriteTrace, observed, want model.Tuple) ReadBack {
 	w, sh, create := in.Fields.Get(f), p.Shadow.Fields.Get(f), in.Kind == connectors.WriteCreate
 	done := create || in.State == IntentDone
 	r := ReadBack{
@@ -230,12 +224,12 @@ func writtenValues(w FieldWrite, observed model.Tuple) model.Tuple {
 }
 
 // hasWrittenRevision reports whether the record has the revision that a write returned.
-func hasWrittenRevision(p *planner, in *Intent) bool {
+func hasWrittenRevision(p *Planner, in *Intent) bool {
 	return in.Receipt.Revision != "" && in.Receipt.Revision == p.Rec.Revision
 }
 
 // recordReadBack stores observed in the shadow as the local form of the written version.
-func recordReadBack(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple, atMillis int64) {
+func recordReadBack(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple, atMillis int64) {
 	if atIntermediateStatus(p, f, w.Writes) {
 		recordIntermediateStatus(p, f, observed, atMillis)
 		return
@@ -247,30 +241,30 @@ func recordReadBack(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple
 		holdReplaced(p, f, w, observed)
 		return
 	}
-	version := p.withOrigin(f, w.Version)
+	version := sharedRegisters(p).WithOrigin(f, w.Version)
 	countWrite(p, f, w)
 	setSynced(p, f, stored, version)
-	p.note(f, journal.Confirmed, version.ID, "")
+	p.Note(f, journal.Confirmed, version.ID, "")
 	sh := p.Shadow.Fields.Get(f)
 	sh.WroteMillis = atMillis
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 	confirmSubstitute(p, f, w)
 	closeIncomingHold(p, f)
 }
 
 // overwroteFinerStatus reports whether w has overwritten a user's status that stands for the written version too, as
 // On Hold may for in progress. Sending that edit would not bring it back.
-func overwroteFinerStatus(p *planner, f crdt.Field, w FieldWrite, trace *WriteTrace) bool {
+func overwroteFinerStatus(p *Planner, f crdt.Field, w FieldWrite, trace *WriteTrace) bool {
 	if trace.Overwritten == nil || trace.Automated || !isStatus(p, f) || atIntermediateStatus(p, f, w.Writes) {
 		return false
 	}
-	r := p.register(f)
+	r := desiredRegister(p, f)
 	return r.Op.ID() == w.Version.ID && mapsTo(p, f, trace.Overwritten, r)
 }
 
 // captureOverwritten emits the user's edit that the agent's write overwrote, if there is one, based
 // on the version that the user saw.
-func captureOverwritten(p *planner, f crdt.Field, trace WriteTrace) {
+func captureOverwritten(p *Planner, f crdt.Field, trace WriteTrace) {
 	if trace.Overwritten == nil {
 		return
 	}
@@ -281,7 +275,7 @@ func captureOverwritten(p *planner, f crdt.Field, trace WriteTrace) {
 		keepOverwritten(p, f, trace.Overwritten, shadow.UnsharedUnsendable)
 	}
 	if problem != nil && problem.Code == model.CodeRefUnresolved && b.Sends(f) {
-		p.openHold(model.Hold{
+		openFieldHold(p, model.Hold{
 			Field: f, Key: p.Shadow.Key, Code: model.CodeRefOverwritten,
 			Message: "a change from another site overwrote a local reference to a record that is not shared; set the reference again to keep it",
 		})
@@ -302,14 +296,14 @@ func captureOverwritten(p *planner, f crdt.Field, trace WriteTrace) {
 }
 
 // captureAmbiguousEdit emits an edit whose base version is uncertain.
-func captureAmbiguousEdit(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	b := p.Sys.Binding
 	val, problem := outgoingValue(p, f, observed)
-	if problem != nil || !p.sends(f) {
+	if problem != nil || !sendsField(p, f) {
 		return // Capture holds it
 	}
 	val = restoreTruncatedEnd(p, f, observed, val)
-	want := p.register(f)
+	want := desiredRegister(p, f)
 	if hasValue(want, val) || mapsTo(p, f, observed, want) {
 		adoptRegister(p, f, observed, want)
 		return
@@ -322,17 +316,17 @@ func captureAmbiguousEdit(p *planner, f crdt.Field, w FieldWrite, observed model
 // confirmUnexplained handles a read-back that differs from the written value, without evidence of
 // whether normalization or a user caused that. Capture treats it as an edit of the written version.
 // The pair of values is stored, so that its next occurrence counts as an echo.
-func confirmUnexplained(p *planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
-	recordReadBack(p, f, w, want, p.systemNow())
+func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
+	recordReadBack(p, f, w, want, p.SystemNow(p.ClockAhead))
 	sh := p.Shadow.Fields.Get(f)
 	sh.EchoWritten, sh.EchoObserved = model.Digest(want), model.Digest(observed)
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 }
 
 // keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that
 // confirmUnexplained recorded, next keeps that pair of written and observed values. That applies
 // only to free text, because a user may well pick the same enum value twice.
-func keepEchoPair(p *planner, f crdt.Field, next shadow.Field) shadow.Field {
+func keepEchoPair(p *Planner, f crdt.Field, next shadow.Field) shadow.Field {
 	was := p.Shadow.Fields.Get(f)
 	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed.Tuple()) {
 		return next
@@ -345,12 +339,12 @@ func keepEchoPair(p *planner, f crdt.Field, next shadow.Field) shadow.Field {
 
 // ConfirmMayEmit reports whether confirming a create or an update of fields may emit local values. The plan has
 // only needs.
-func ConfirmMayEmit(s *State, in *Intent) (bool, Plan) {
-	p := newPlanner(s)
-	return confirmMayEmit(p, in), p.finish()
+func ConfirmMayEmit(p *Planner, in *Intent) bool {
+	beginFields(p)
+	return confirmMayEmit(p, in)
 }
 
-func confirmMayEmit(p *planner, in *Intent) bool {
+func confirmMayEmit(p *Planner, in *Intent) bool {
 	for f, w := range in.Fields.All() {
 		locals := p.Sys.Binding.Locals(f)
 		observed, ok := model.TupleOf(p.Rec.Fields, locals)

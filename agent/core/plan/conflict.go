@@ -42,9 +42,9 @@ func NewestWins(f *pact.Field) bool {
 }
 
 // ResolveConflicts applies the pact's policies to the open conflicts that this agent's edits have lost.
-func ResolveConflicts(s *State) Plan {
-	p := newPlanner(s)
-	lost := p.record(FactLost).Lost
+func ResolveConflicts(p *Planner) {
+	beginFields(p)
+	lost := p.Lost
 	for i := range lost {
 		applyConflictPolicy(p, &lost[i])
 	}
@@ -52,28 +52,27 @@ func ResolveConflicts(s *State) Plan {
 		if field, ok := p.Pact.Field(f); !ok || NewestWins(field) {
 			continue
 		}
-		h, _ := p.hold(f)
+		h, _ := fieldHold(p, f)
 		if h.IsConflict() && !slices.ContainsFunc(lost, func(c Conflict) bool { return c.Loser.ID() == h.Version }) {
-			p.closeHold(f) // the conflict has been resolved
+			closeFieldHold(p, f) // the conflict has been resolved
 		}
 	}
-	return p.finish()
 }
 
 // applyConflictPolicy applies a field's policy to one conflict that this agent's edit lost.
-func applyConflictPolicy(p *planner, c *Conflict) {
+func applyConflictPolicy(p *Planner, c *Conflict) {
 	f := c.Loser.Key.Field
 	if c.Winner.Field != f || !c.Restorable {
 		return // lost to a delete
 	}
-	cur, mine := p.register(f), c.Value
+	cur, mine := desiredRegister(p, f), c.Value
 	theirs, readable := cur.readable()
 	if !readable || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
 		return // the current version is still in flight
 	}
-	defended, sh := p.defendedEdit(f), p.Shadow.Fields.Get(f)
+	defended, sh := defendedEdit(p, f), p.Shadow.Fields.Get(f)
 	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
-	switch h, _ := p.hold(f); {
+	switch h, _ := fieldHold(p, f); {
 	case mine.Equal(theirs), isDefended && restates && defended.seenByWinner(c, cur):
 		restateWinner(p, c, defended) // equal values are no conflict
 	case cur.Op.Base.Pred == c.Loser.ID(): // the hub's record is not signed, but the op that contradicts it is
@@ -94,14 +93,14 @@ func applyConflictPolicy(p *planner, c *Conflict) {
 }
 
 // defendEdit applies the policy prefer, ask or merge to a defended edit that has lost to cur.
-func defendEdit(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+func defendEdit(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) {
 	field, ok := p.Pact.Field(c.Loser.Key.Field)
 	if !ok {
 		return
 	}
 	preferred, prefers := field.Conflict.Preferred()
 	switch {
-	case prefers && preferred == p.Agent.Author.Site && cur.Op.Author.Site != preferred:
+	case prefers && preferred == p.Author().Site && cur.Op.Author.Site != preferred:
 		emitPreferred(p, c, c.Value, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
 		holdConflict(p, c, model.CodeConflictAsk, "a concurrent edit at another site is newer; restore the local edit or skip the hold")
@@ -114,11 +113,11 @@ func defendEdit(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 
 // resolveKeptPerson closes the conflict of a person field that the winner has not overwritten, so that
 // nothing was lost. An assignment wins over an unassignment that had not seen it.
-func resolveKeptPerson(p *planner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
+func resolveKeptPerson(p *Planner, c *Conflict, defended *DefendedEdit, mine, theirs value.Value) {
 	f := c.Loser.Key.Field
-	local, problem := p.get(f, p.Shadow.Fields.Get(f).Observed.Tuple())
+	local, problem := p.Sys.Binding.Get(f, p.Shadow.Fields.Get(f).Observed.Tuple())
 	if theirs.IsNull() && problem == nil && local.Equal(mine) {
-		emitPreferred(p, c, mine, p.register(f).Origin)
+		emitPreferred(p, c, mine, desiredRegister(p, f).Origin)
 		return
 	}
 	restateWinner(p, c, defended)
@@ -126,11 +125,11 @@ func resolveKeptPerson(p *planner, c *Conflict, defended *DefendedEdit, mine, th
 
 // holdConflict holds a field whose local edit lost, so that it is not overwritten until the
 // conflict is resolved.
-func holdConflict(p *planner, c *Conflict, code, message string) {
-	p.openHold(conflictHold(p, c, code, message))
+func holdConflict(p *Planner, c *Conflict, code, message string) {
+	openFieldHold(p, conflictHold(p, c, code, message))
 }
 
-func conflictHold(p *planner, c *Conflict, code, message string) model.Hold {
+func conflictHold(p *Planner, c *Conflict, code, message string) model.Hold {
 	return model.Hold{
 		Field: c.Loser.Key.Field, Key: p.Shadow.Key, Code: code, Message: message,
 		Outgoing: true, Version: c.Loser.ID(),
@@ -140,21 +139,21 @@ func conflictHold(p *planner, c *Conflict, code, message string) model.Hold {
 // holdUnknownAncestor holds a field that cannot be merged for lack of a common ancestor. While the feed
 // has more to deliver, the hold is quiet and the merge is tried again, because the conflict record that
 // shows the ancestor of another site's merge follows that merge.
-func holdUnknownAncestor(p *planner, c *Conflict, message string) {
+func holdUnknownAncestor(p *Planner, c *Conflict, message string) {
 	h := conflictHold(p, c, model.CodeConflictMerge, message)
-	if h.Quiet = !p.record(FactFeed).Feed.isCaughtUp(); h.Quiet {
-		p.do(RereadLater{})
+	if h.Quiet = !p.IsCaughtUp(); h.Quiet {
+		p.WaitLonger("the feed may still deliver the base of a merge")
 	}
-	p.openHold(h)
+	openFieldHold(p, h)
 }
 
 // emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
 // covers the winner, the hub keeps the winner in a conflict record.
-func emitPreferred(p *planner, c *Conflict, mine value.Value, seen crdt.Position) {
+func emitPreferred(p *Planner, c *Conflict, mine value.Value, seen crdt.Position) {
 	f := c.Loser.Key.Field
 	op, ok := emit(p, &Op{
 		Key: c.Loser.Key, Value: mine, When: EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
-		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(p.register(f).Op.Stamp, c.Loser.Stamp),
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(desiredRegister(p, f).Op.Stamp, c.Loser.Stamp),
 	})
 	if !ok {
 		return
@@ -167,7 +166,7 @@ func emitPreferred(p *planner, c *Conflict, mine value.Value, seen crdt.Position
 
 // mergeEdits does a three-way merge of the losing value and the one in cur. It holds the field if
 // their common ancestor is unknown or the changes overlap.
-func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) {
+func mergeEdits(p *Planner, c *Conflict, defended *DefendedEdit, cur *Register) {
 	field, _ := p.Pact.Field(c.Loser.Key.Field)
 	noun := "text"
 	if field.Type.HasParts() {
@@ -210,19 +209,18 @@ func mergeEdits(p *planner, c *Conflict, defended *DefendedEdit, cur *Register) 
 }
 
 // KeepWinner closes a conflict in favor of the current version, at an operator's request.
-func KeepWinner(s *State, c crdt.Conflict) Plan {
-	p := newPlanner(s)
-	restateWinner(p, &Conflict{Conflict: c}, p.defendedEdit(c.Loser.Key.Field))
-	p.do(Reread{})
-	return p.finish()
+func KeepWinner(p *Planner, c crdt.Conflict) {
+	beginFields(p)
+	restateWinner(p, &Conflict{Conflict: c}, defendedEdit(p, c.Loser.Key.Field))
+	p.Requeue()
 }
 
 // restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
 // current value again, based on both versions. The op has the lowest possible stamp, so that it
 // never wins over a real edit.
-func restateWinner(p *planner, c *Conflict, defended *DefendedEdit) {
+func restateWinner(p *Planner, c *Conflict, defended *DefendedEdit) {
 	f := c.Loser.Key.Field
-	cur := p.register(f)
+	cur := desiredRegister(p, f)
 	val, ok := cur.readable()
 	if !ok || cur.Origin.IsZero() {
 		return
@@ -247,46 +245,46 @@ func restateWinner(p *planner, c *Conflict, defended *DefendedEdit) {
 }
 
 // finishConflict stores the field's new defended edit and closes its conflict hold.
-func finishConflict(p *planner, f crdt.Field, next *DefendedEdit) {
-	if h, _ := p.hold(f); h.IsConflict() {
-		p.closeHold(f)
+func finishConflict(p *Planner, f crdt.Field, next *DefendedEdit) {
+	if h, _ := fieldHold(p, f); h.IsConflict() {
+		closeFieldHold(p, f)
 	}
-	p.setDefendedEdit(f, next)
-	p.do(WakeOtherSystems{})
+	setDefendedEdit(p, f, next)
+	p.Do(WakeOtherSystems)
 }
 
 // Concede gives up loser, the local edit behind the conflict hold of f. The current version is accepted and the
 // conflict closes at every site. If that version is still in flight, Concede plans nothing and reports busy.
-func Concede(s *State, f crdt.Field, loser crdt.OpID) (busy bool, _ Plan) {
-	p := newPlanner(s)
+func Concede(p *Planner, f crdt.Field, loser crdt.OpID) (busy bool) {
+	beginFields(p)
 	busy = concede(p, f, loser)
-	return busy, p.finish()
+	return busy
 }
 
-func concede(p *planner, f crdt.Field, loser crdt.OpID) (busy bool) {
+func concede(p *Planner, f crdt.Field, loser crdt.OpID) (busy bool) {
 	switch c := conflictLostBy(p, f, loser); {
 	case c == nil || c.State != crdt.ConflictOpen:
-		p.setDefendedEdit(f, nil)
-	case p.register(f).Origin.IsZero():
+		setDefendedEdit(p, f, nil)
+	case desiredRegister(p, f).Origin.IsZero():
 		return true
 	default:
 		restateWinner(p, c, &DefendedEdit{})
 	}
-	p.closeHold(f)
-	p.do(Reread{})
+	closeFieldHold(p, f)
+	p.Requeue()
 	return false
 }
 
 // closeIfAgreed closes the conflict of a field in which a user has entered the winning value.
-func closeIfAgreed(p *planner, f crdt.Field) {
-	if h, _ := p.hold(f); h.IsConflict() && concede(p, f, h.Version) {
-		p.setDefendedEdit(f, nil)
+func closeIfAgreed(p *Planner, f crdt.Field) {
+	if h, _ := fieldHold(p, f); h.IsConflict() && concede(p, f, h.Version) {
+		setDefendedEdit(p, f, nil)
 	}
 }
 
 // conflictLostBy returns the conflict of f that op lost, or nil.
-func conflictLostBy(p *planner, f crdt.Field, op crdt.OpID) *Conflict {
-	all := p.field(f, FactConflicts).Conflicts
+func conflictLostBy(p *Planner, f crdt.Field, op crdt.OpID) *Conflict {
+	all := conflictsOf(p, f)
 	if i := slices.IndexFunc(all, func(c Conflict) bool { return c.Loser.ID() == op }); i >= 0 {
 		return &all[i]
 	}
@@ -295,7 +293,7 @@ func conflictLostBy(p *planner, f crdt.Field, op crdt.OpID) *Conflict {
 
 // isConcurrent reports whether op, which is no longer the version of f, lost a conflict or is
 // still in the outbox. Otherwise the author of the next version had seen it.
-func isConcurrent(p *planner, f crdt.Field, op crdt.OpID) bool {
+func isConcurrent(p *Planner, f crdt.Field, op crdt.OpID) bool {
 	return pendingEntry(p, op) != nil || conflictLostBy(p, f, op) != nil
 }
 
@@ -305,21 +303,21 @@ func isConcurrent(p *planner, f crdt.Field, op crdt.OpID) bool {
 // isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
 // a remote version. That requires that neither has a base and both predate the local link, so that
 // neither author can have seen the other.
-func isConcurrentCreate(p *planner, mine, theirs *crdt.Op) bool {
+func isConcurrentCreate(p *Planner, mine, theirs *crdt.Op) bool {
 	if len(p.Pact.Key) == 0 || p.Sys.OnInitialSync == "" || p.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || p.Shadow.Fields.Get(mine.Key.Field).Version.ID != mine.ID() {
 		return false
 	}
-	link := p.register(crdt.LinkField(p.Agent.Author.Site, p.System))
+	link := desiredRegister(p, crdt.LinkField(p.Author().Site, p.System))
 	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis()
 }
 
 // resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
-func resolveConcurrentCreate(p *planner, c *Conflict, mine, theirs value.Value) {
+func resolveConcurrentCreate(p *Planner, c *Conflict, mine, theirs value.Value) {
 	switch p.Sys.OnInitialSync {
 	case model.InitialSyncLocal:
 		keepReplaced(p, c.Loser.Key.Field, theirs)
-		emitPreferred(p, c, mine, p.register(c.Loser.Key.Field).Origin)
+		emitPreferred(p, c, mine, desiredRegister(p, c.Loser.Key.Field).Origin)
 	case model.InitialSyncHold:
 		holdConflict(p, c, model.CodeConflictAsk, "both sides created the record with different values; restore the local value or skip the hold")
 	default:
@@ -334,8 +332,8 @@ func resolveConcurrentCreate(p *planner, c *Conflict, mine, theirs value.Value) 
 // undecidedEdit returns the local edit for which a write of the version r must wait, or nil. If the
 // field's conflict policy may still make that edit win (see DefendedEdit), the wait lasts until the
 // feed has delivered the outcome.
-func undecidedEdit(p *planner, f crdt.Field, r *Register) *outbox.Entry {
-	if len(p.record(FactPending).Pending) == 0 || pactPrevails(p, r) { // no edit that has not seen such a value can win
+func undecidedEdit(p *Planner, f crdt.Field, r *Register) *outbox.Entry {
+	if len(pendingOps(p)) == 0 || pactPrevails(p, r) { // no edit that has not seen such a value can win
 		return nil
 	}
 	edit, defended := editAtRisk(p, f, r)
@@ -343,7 +341,7 @@ func undecidedEdit(p *planner, f crdt.Field, r *Register) *outbox.Entry {
 	if e == nil || !e.Acked {
 		return e
 	}
-	if (defended || isConcurrentCreate(p, &e.Op, &r.Op)) && e.Offset > p.record(FactFeed).Feed.Offset {
+	if (defended || isConcurrentCreate(p, &e.Op, &r.Op)) && e.Offset > p.Feed.Offset {
 		return e
 	}
 	return nil
@@ -351,15 +349,15 @@ func undecidedEdit(p *planner, f crdt.Field, r *Register) *outbox.Entry {
 
 // editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
 // defended edit, or else the shadow's version if it is in the outbox and r is not based on it.
-func editAtRisk(p *planner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
+func editAtRisk(p *Planner, f crdt.Field, r *Register) (edit crdt.OpID, defended bool) {
 	if field, ok := p.Pact.Field(f); ok && !NewestWins(field) {
-		if op := p.defendedEdit(f).Op; op != r.Op.ID() {
+		if op := defendedEdit(p, f).Op; op != r.Op.ID() {
 			return op, true
 		}
 		return edit, false
 	}
 	observed, seen := p.Shadow.Fields.Get(f).Version.ID, r.Op.Base.Pred
-	for _, e := range slices.Backward(p.record(FactPending).Pending) {
+	for _, e := range slices.Backward(pendingOps(p)) {
 		switch e.Op.ID() {
 		case seen: // systems of one agent sync with each other without the hub
 			seen = e.Op.Base.Pred
@@ -371,8 +369,8 @@ func editAtRisk(p *planner, f crdt.Field, r *Register) (edit crdt.OpID, defended
 }
 
 // pendingEntry returns the outbox's entry of an op of the record, or nil.
-func pendingEntry(p *planner, op crdt.OpID) *outbox.Entry {
-	for _, e := range p.record(FactPending).Pending {
+func pendingEntry(p *Planner, op crdt.OpID) *outbox.Entry {
+	for _, e := range pendingOps(p) {
 		if e.Op.ID() == op {
 			return e
 		}

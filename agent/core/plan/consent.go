@@ -26,7 +26,7 @@ func (consent) rank(v value.Value) Rank {
 }
 
 // capture also looks at the history of an unchanged field, which may hide an unsubscribe.
-func (consent) capture(p *planner, f crdt.Field) {
+func (consent) capture(p *Planner, f crdt.Field) {
 	if len(p.Rec.History) == 0 && matchesShadow(p, f, p.Sys.Binding.Locals(f)) {
 		closeHoldIfReverted(p, f)
 		return
@@ -38,7 +38,7 @@ func (consent) capture(p *planner, f crdt.Field) {
 }
 
 // discardLocal keeps a user's unsubscribe, which may be newer than the restore.
-func (c consent) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
+func (c consent) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 	if !isUnsentUnsubscribe(p, f, observed) || writtenByAgent(p, f) {
 		c.scalar.discardLocal(p, f, observed)
 	}
@@ -46,26 +46,26 @@ func (c consent) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
 
 // isOverruled reports whether the pact has a value that prevails over an edit on base. An edit replaces such a value
 // only if the system certainly showed it before.
-func isOverruled(p *planner, f crdt.Field, base editBase) bool {
-	if !isRanked(p, f) || !pactPrevails(p, p.register(f)) {
+func isOverruled(p *Planner, f crdt.Field, base editBase) bool {
+	if !isRanked(p, f) || !pactPrevails(p, desiredRegister(p, f)) {
 		return false
 	}
 	if shown := p.Shadow.Fields.Get(f).Observed.Tuple(); base.inDoubt || shown != nil && !prevails(p, f, shown) {
 		return true
 	}
-	return !p.covers(p.withOrigin(f, base.version).Base(), p.register(f))
+	return !covers(p, sharedRegisters(p).WithOrigin(f, base.version).Base(), desiredRegister(p, f))
 }
 
 // overrule discards a local edit of a consent, so that Update writes the unsubscribe over it.
-func overrule(p *planner, f crdt.Field, observed model.Tuple) {
-	p.note(f, journal.Overruled, p.Shadow.Fields.Get(f).Version.ID, codeUnsubscribed)
+func overrule(p *Planner, f crdt.Field, observed model.Tuple) {
+	p.Note(f, journal.Overruled, p.Shadow.Fields.Get(f).Version.ID, codeUnsubscribed)
 	setSynced(p, f, observed, shadow.Version{})
-	p.closeHold(f)
+	closeFieldHold(p, f)
 }
 
 // captureHiddenUnsubscribe emits an unsubscribe that only the history shows, because the field was
 // changed again before this read. The caller then captures that change as an edit which has seen it.
-func captureHiddenUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) {
+func captureHiddenUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	if !b.Sends(f) || sh.Observed == "" {
 		return
@@ -91,7 +91,7 @@ func captureHiddenUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) {
 	if unsubscribed == nil {
 		return
 	}
-	want := p.register(f)
+	want := desiredRegister(p, f)
 	if prevails(p, f, observed) && !sh.Observed.Equal(observed) {
 		return // an ordinary edit
 	}
@@ -102,17 +102,17 @@ func captureHiddenUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) {
 }
 
 // isUnsentUnsubscribe reports whether the observed values are an unsubscribe that the shadow lacks.
-func isUnsentUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool {
+func isUnsentUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	return prevails(p, f, observed) && p.Sys.Binding.Sends(f) && !p.Shadow.Fields.Get(f).Observed.Equal(observed)
 }
 
 // emitSkippedUnsubscribe emits a local unsubscribe whose hold an operator has skipped, and reports
 // whether there was one. Giving it up would subscribe the person again.
-func emitSkippedUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool {
+func emitSkippedUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	if !isUnsentUnsubscribe(p, f, observed) {
 		return false
 	}
-	if !p.isSkipped(f) {
+	if !isFieldSkipped(p, f) {
 		return false
 	}
 	emitEdit(p, f, observed, value.Text(pact.Unsubscribed), editBase{version: p.Shadow.Fields.Get(f).Version}, editTimeOf(p, f, observed))
@@ -122,8 +122,8 @@ func emitSkippedUnsubscribe(p *planner, f crdt.Field, observed model.Tuple) bool
 // CaptureUnsubscribes is [Capture] for only the unsubscribes of a record that is leaving the scope, as
 // it does if the binding matches subscribers. It reports whether one is still unsent, because it is
 // held or debounced.
-func CaptureUnsubscribes(s *State) (unsent bool, _ Plan) {
-	p := newPlanner(s)
+func CaptureUnsubscribes(p *Planner) (unsent bool) {
+	beginFields(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 		if !complete || !isUnsentUnsubscribe(p, f, observed) {
@@ -133,5 +133,5 @@ func CaptureUnsubscribes(s *State) (unsent bool, _ Plan) {
 		emitSkippedUnsubscribe(p, f, observed)
 		unsent = unsent || isUnsentUnsubscribe(p, f, observed)
 	}
-	return unsent, p.finish()
+	return unsent
 }

@@ -20,19 +20,19 @@ import (
 
 // explainValue returns why observed does not convert to the value in r. The shadow claims that it does, so this tests
 // the values.
-func explainValue(p *planner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
+func explainValue(p *Planner, f crdt.Field, observed model.Tuple, r *Register) verified.Reason {
 	val, ok := r.readable()
 	if !ok {
 		return verified.Drifted
 	}
-	stored, unreadable := p.get(f, observed)
+	stored, unreadable := p.Sys.Binding.Get(f, observed)
 	stored = withUnmappedParts(p, f, stored, r)
 	column := isColumn(p, f)
 	if unreadable == nil && (matches(p, f, val, stored) || !column && isShortened(p, f, val, observed)) {
 		return verified.Converted
 	}
-	writes, problem := p.put(f, val, p.Rec.Fields)
-	rules, _ := p.Configured.(model.LossyBinding)
+	writes, problem := p.Sys.Binding.Put(f, val, p.Rec.Fields)
+	rules, _ := p.Config.Systems[p.System].Binding.(model.LossyBinding)
 	switch {
 	case problem != nil && problem.Keep:
 		return verified.Kept
@@ -53,14 +53,14 @@ func explainValue(p *planner, f crdt.Field, observed model.Tuple, r *Register) v
 }
 
 // isColumn reports whether f carries the values of a database to a table.
-func isColumn(p *planner, f crdt.Field) bool {
+func isColumn(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && p.Sys.Capabilities.Table && (field.Exact || slices.ContainsFunc(field.Parts, func(part pact.Field) bool { return part.Exact }))
 }
 
 // isShortened reports whether observed is the text full as far as it fits into the system. A user may have edited it
 // since, which moves the cut, or have written below its mark.
-func isShortened(p *planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+func isShortened(p *Planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	if !ok {
 		return false
@@ -76,10 +76,10 @@ func isShortened(p *planner, f crdt.Field, full value.Value, observed model.Tupl
 
 // explainWrite returns Converted if observed is the given writes in the system's form, Unsupported if the system cannot
 // store them exactly, and otherwise Drifted.
-func explainWrite(p *planner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
+func explainWrite(p *Planner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
 	want, _ := model.TupleOf(model.Overlay(observed, writes), p.Sys.Binding.Locals(f))
-	stored, unreadable := p.get(f, observed)
-	written, problem := p.get(f, want)
+	stored, unreadable := p.Sys.Binding.Get(f, observed)
+	written, problem := p.Sys.Binding.Get(f, want)
 	switch {
 	case model.EqualTuple(observed, want), sameConverted(p, f, observed, want), truncatedBySystem(p, f, want, observed):
 		return verified.Converted
@@ -97,7 +97,7 @@ func explainWrite(p *planner, f crdt.Field, observed, writes model.Tuple) verifi
 
 // matches reports whether stored counts as equal to written. In plain text, punctuation is content, unless the text has
 // no letters, as a phone number.
-func matches(p *planner, f crdt.Field, written, stored value.Value) bool {
+func matches(p *Planner, f crdt.Field, written, stored value.Value) bool {
 	if isColumn(p, f) {
 		return isSameDatum(written, stored)
 	}

@@ -47,17 +47,17 @@ func SumCounter(parts []*Register) (c CounterSum, problem *model.Problem) {
 	return c, problem
 }
 
-func sumOf(p *planner, f crdt.Field) (CounterSum, *model.Problem) {
-	return SumCounter(p.field(f, FactParts).Parts)
+func sumOf(p *Planner, f crdt.Field) (CounterSum, *model.Problem) {
+	return SumCounter(counterParts(p, f))
 }
 
-func (c counter) capture(p *planner, f crdt.Field) {
+func (c counter) capture(p *Planner, f crdt.Field) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, ok := model.TupleOf(p.Rec.Fields, b.Locals(f))
 	if !ok {
 		return
 	}
-	val, problem := p.get(f, observed)
+	val, problem := p.Sys.Binding.Get(f, observed)
 	if problem != nil {
 		holdProblem(p, f, problem)
 		return
@@ -65,7 +65,7 @@ func (c counter) capture(p *planner, f crdt.Field) {
 	if val.IsNull() {
 		return // an empty number is not a delta; Update writes the sum
 	}
-	h, held := p.hold(f)
+	h, held := fieldHold(p, f)
 	if held && h.Code == model.CodeCounterAmbiguous {
 		return
 	}
@@ -78,7 +78,7 @@ func (c counter) capture(p *planner, f crdt.Field) {
 		return
 	}
 	change := CounterChange{Sends: b.Sends(f), Previous: numberOf(p, f, sh.Observed.Tuple()), Current: val.AsInt(), History: counterHistory(p, f)}
-	for _, late := range p.Unconfirmed {
+	for _, late := range p.Unconfirmed() {
 		if late.Updates(f) {
 			change.LateDeltas = append(change.LateDeltas, numberOf(p, f, late.Fields.Get(f).Writes)-numberOf(p, f, late.Fields.Get(f).Before))
 		}
@@ -101,19 +101,19 @@ func (c counter) capture(p *planner, f crdt.Field) {
 
 // isCounterStale reports whether the store was lost or restored since f was captured, and the
 // record may have changed.
-func isCounterStale(p *planner, f crdt.Field) bool {
+func isCounterStale(p *Planner, f crdt.Field) bool {
 	hasShadow := p.Shadow.Fields.Has(f)
-	return p.Shadow.Generation < p.Agent.Generation && !(hasShadow && hasShadowRevision(p))
+	return p.Shadow.Generation < p.Self.Generation && !(hasShadow && hasShadowRevision(p))
 }
 
 // numberOf converts the local values of a counter. It returns 0 if they are empty or invalid.
-func numberOf(p *planner, f crdt.Field, local model.Tuple) int64 {
-	val, _ := p.get(f, local)
+func numberOf(p *Planner, f crdt.Field, local model.Tuple) int64 {
+	val, _ := p.Sys.Binding.Get(f, local)
 	return val.AsInt()
 }
 
 // counterHistory returns the changes of a counter since it was last captured.
-func counterHistory(p *planner, f crdt.Field) CounterHistory {
+func counterHistory(p *Planner, f crdt.Field) CounterHistory {
 	locals, mark := p.Sys.Binding.Locals(f), p.Shadow.HistoryID
 	if p.LastWrite.Updates(f) {
 		mark = p.LastWrite.Mark // the reads while the write was open have skipped f
@@ -129,15 +129,15 @@ func counterHistory(p *planner, f crdt.Field) CounterHistory {
 }
 
 // emitCounterDelta adds delta to this agent's share, unless the brake stops it.
-func emitCounterDelta(p *planner, f crdt.Field, observed model.Tuple, delta int64) {
+func emitCounterDelta(p *Planner, f crdt.Field, observed model.Tuple, delta int64) {
 	if applyOutgoingBrake(p, f) {
 		return
 	}
-	share := crdt.ShareField(f, p.Agent.Author)
-	r := p.register(share)
+	share := crdt.ShareField(f, p.Author())
+	r := desiredRegister(p, share)
 	val, _ := r.readable()
-	own := crdt.Counter{Shares: map[crdt.Author]int64{p.Agent.Author: val.AsInt()}}
-	sum, overflow := own.ShareAfter(p.Agent.Author, delta)
+	own := crdt.Counter{Shares: map[crdt.Author]int64{p.Author(): val.AsInt()}}
+	sum, overflow := own.ShareAfter(p.Author(), delta)
 	if overflow != nil {
 		holdLocalEdit(p, f, "counter.overflow", overflow.Error(), false)
 		return
@@ -147,24 +147,24 @@ func emitCounterDelta(p *planner, f crdt.Field, observed model.Tuple, delta int6
 
 // emitCounterRegister emits one register of a counter and records the observed number as accounted
 // for.
-func emitCounterRegister(p *planner, f, register crdt.Field, val value.Value, observed model.Tuple, base *Register) {
-	if field, ok := p.Pact.Field(f); !ok || !field.MayWrite(p.Agent.Author.Site) {
+func emitCounterRegister(p *Planner, f, register crdt.Field, val value.Value, observed model.Tuple, base *Register) {
+	if field, ok := p.Pact.Field(f); !ok || !field.MayWrite(p.Author().Site) {
 		holdNotWriter(p, f)
 		return
 	}
-	version := p.versionOf(base)
+	version := p.VersionOf(&base.Register)
 	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, p.Shadow.Updated)
 	emitted, ok := emitFieldOp(p, register, val, editBase{version: version}, when)
 	if !ok {
 		return
 	}
-	p.setShadow(register, shadow.Field{Version: emitted})
+	setShadow(p, register, shadow.Field{Version: emitted})
 	setSynced(p, f, observed, emitted)
 	finishEdit(p, f)
 }
 
 // initialSync also handles a number whose hold was released, and one in a stale store.
-func (counter) initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value) {
+func (counter) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
 	c, problem := sumOf(p, f)
 	if awaitsKey(problem) {
 		return
@@ -189,12 +189,12 @@ func (counter) initialSync(p *planner, f crdt.Field, observed model.Tuple, val v
 		holdAmbiguous(p, f, c.Newest.Op.ID())
 		return
 	}
-	version := p.versionOf(c.Newest)
+	version := p.VersionOf(&c.Newest.Register)
 	setSynced(p, f, observed, version)
 	closeHoldIfReverted(p, f)
 }
 
-func (counter) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
+func (counter) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
 	b, caps := p.Sys.Binding, &p.Sys.Capabilities
 	locals := b.Locals(f)
 	observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -202,7 +202,7 @@ func (counter) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
 	if awaitsKey(problem) {
 		return w, false
 	}
-	h, held := p.hold(f)
+	h, held := fieldHold(p, f)
 	newest := c.Newest.Op.ID()
 	keepsEdits := caps.Conditional || slices.Contains(caps.Deltas, locals[0]) || Covers(caps, locals)
 	pending := Pending{Receives: b.Receives(f) && keepsEdits, Observed: complete, Held: held && blocksVersion(p, &h, newest)}
@@ -214,7 +214,7 @@ func (counter) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
 	}
 	var writes model.Tuple
 	if problem == nil {
-		writes, problem = p.put(f, value.Int(c.Sum), p.Rec.Fields)
+		writes, problem = p.Sys.Binding.Put(f, value.Int(c.Sum), p.Rec.Fields)
 	}
 	changed := model.ChangedValues(writes, p.Rec.Fields)
 	switch (Write{Unmappable: problem != nil, Changes: len(changed) > 0}).Decide() {
@@ -228,7 +228,7 @@ func (counter) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
 	return admitWrite(p, f, observed, changed, c.Newest)
 }
 
-func (counter) confirm(p *planner, f crdt.Field, in *Intent) {
+func (counter) confirm(p *Planner, f crdt.Field, in *Intent) {
 	w := in.Fields.Get(f)
 	observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 	if !complete {
@@ -259,16 +259,16 @@ func (counter) confirm(p *planner, f crdt.Field, in *Intent) {
 	closeIncomingHold(p, f)
 }
 
-func (c counter) share(p *planner, f crdt.Field, _ model.Tuple) {
+func (c counter) share(p *Planner, f crdt.Field, _ model.Tuple) {
 	c.capture(p, f)
 }
 
-func (counter) create(p *planner, f crdt.Field) (wait bool) {
+func (counter) create(p *Planner, f crdt.Field) (wait bool) {
 	c, problem := sumOf(p, f)
 	if problem != nil || c.Newest.IsZero() {
 		return false // Update reports the problem once the record exists
 	}
-	writes, problem := p.put(f, value.Int(c.Sum), nil)
+	writes, problem := p.Sys.Binding.Put(f, value.Int(c.Sum), nil)
 	if problem != nil || len(writes) == 0 {
 		return false
 	}
@@ -276,33 +276,33 @@ func (counter) create(p *planner, f crdt.Field) (wait bool) {
 	return false
 }
 
-func (counter) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
+func (counter) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
 	revertToPactValue(p, f, observed)
 }
 
 // addSeen adds the counter's registers if the local number equaled their sum.
-func (counter) addSeen(p *planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
+func (counter) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
 	c, problem := sumOf(p, f)
 	if problem != nil || !c.Newest.IsZero() && !showsSum(p, f, c.Sum, p.Shadow.Fields.Get(f).Observed.Tuple()) {
 		return
 	}
-	for _, r := range p.field(f, FactParts).Parts {
-		seen[r.Op.Key.Field] = p.versionOf(r).Base()
+	for _, r := range counterParts(p, f) {
+		seen[r.Op.Key.Field] = p.VersionOf(&r.Register).Base()
 	}
 }
 
-func (counter) agrees(p *planner, f crdt.Field, observed model.Tuple) bool {
+func (counter) agrees(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	c, problem := sumOf(p, f)
 	return problem == nil && (showsSum(p, f, c.Sum, observed) || c.Newest.IsZero() && isEmpty(observed))
 }
 
 // lags reports whether other agents changed a counter and the history shows that the agent's
 // writes here add up to a different amount. Without a history, any change since the checkpoint may be a user's.
-func lags(p *planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
+func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 	locals := p.Sys.Binding.Locals(f)
 	unwritten, changed := int64(0), false
 	for author, delta := range c.Shares { // order does not matter
-		if !p.Agent.isAuthor(author) {
+		if !p.IsOwnAuthor(author) {
 			unwritten, changed = unwritten+delta, true
 		}
 	}
@@ -310,10 +310,10 @@ func lags(p *planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 		return false
 	}
 	if !Covers(&p.Sys.Capabilities, locals) {
-		was, known := p.checkpoint().Field(f)
+		was, known := p.Checkpoint().Field(f)
 		return known && !was.HasValues(shadow.ValuesOf(observed))
 	}
-	if !p.Agent.isAuthor(c.BaselineRegister.Op.Author) {
+	if !p.IsOwnAuthor(c.BaselineRegister.Op.Author) {
 		unwritten += c.Baseline.Total
 	}
 	if p.Rec.CreatedBy.Self {
@@ -329,48 +329,45 @@ func lags(p *planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 
 // showsSum reports whether the local values of a counter are those that the binding writes for
 // sum. They are less than sum by the binding's safety stock.
-func showsSum(p *planner, f crdt.Field, sum int64, local model.Tuple) bool {
-	writes, problem := p.put(f, value.Int(sum), local)
+func showsSum(p *Planner, f crdt.Field, sum int64, local model.Tuple) bool {
+	writes, problem := p.Sys.Binding.Put(f, value.Int(sum), local)
 	return problem == nil && len(model.ChangedValues(writes, local)) == 0
 }
 
 // HoldAmbiguousCounter holds a number until an operator confirms or discards it.
-func HoldAmbiguousCounter(s *State, f crdt.Field) Plan {
-	p := newPlanner(s)
+func HoldAmbiguousCounter(p *Planner, f crdt.Field) {
+	beginFields(p)
 	holdAmbiguous(p, f, crdt.OpID{})
-	return p.finish()
 }
 
-func holdAmbiguous(p *planner, f crdt.Field, version crdt.OpID) {
+func holdAmbiguous(p *Planner, f crdt.Field, version crdt.OpID) {
 	sh := p.Shadow.Fields.Get(f)
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
-	p.setShadow(f, sh)
-	holdLocalEdit(p, f, model.CodeCounterAmbiguous,
-		"it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total", false)
+	setShadow(p, f, sh)
+	holdLocalEdit(p, f, model.CodeCounterAmbiguous, AmbiguousCounter, false)
 }
 
 // ReportNegative keeps a hold open while a counter that the pact declares non-negative is below
 // zero. The hold is on a part of the field that has no register, so it alerts but blocks nothing.
-func ReportNegative(s *State) Plan {
-	p := newPlanner(s)
-	for i := range s.Pact.Fields {
-		f := s.Pact.Fields[i].Name
-		if !s.Pact.Fields[i].NonNegative || !slices.Contains(s.Sys.Binding.Fields(), f) || !p.require(f, FactParts) {
+func ReportNegative(p *Planner) {
+	beginFields(p)
+	for i := range p.Pact.Fields {
+		f := p.Pact.Fields[i].Name
+		if !p.Pact.Fields[i].NonNegative || !slices.Contains(p.Sys.Binding.Fields(), f) {
 			continue
 		}
 		c, problem := sumOf(p, f)
 		switch part := f + "/negative"; {
 		case problem != nil:
 		case c.Sum >= 0:
-			p.closeHold(part)
+			closeFieldHold(p, part)
 		default:
-			p.openHold(model.Hold{
+			openFieldHold(p, model.Hold{
 				Field: part, Key: p.Shadow.Key, Code: model.CodeCounterNegative,
 				Message: "the total is below zero, so more was sold than was available; the number keeps syncing",
 			})
 		}
 	}
-	return p.finish()
 }
 
 // CounterAction is the decision about a counter's change or write.
@@ -456,3 +453,6 @@ func (r CounterReadBack) Decide() CounterAction {
 	}
 	return CounterAmbiguous
 }
+
+// AmbiguousCounter is the message of a hold with model.CodeCounterAmbiguous.
+const AmbiguousCounter = "it is unknown which changes this number includes; correct it and retry the hold to make it the new total, or skip the hold to use the pact's total"

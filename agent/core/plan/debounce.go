@@ -13,40 +13,40 @@ import (
 // debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
 // use is gone by the next read.
-func debounceEdit(p *planner, f crdt.Field, observed model.Tuple) bool {
+func debounceEdit(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	debounce, sh := p.Sys.Binding.Debounce(f), p.Shadow.Fields.Get(f)
 	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(p, f, sh, observed) {
 		return false
 	}
-	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > p.Agent.NowMillis {
-		sh.Debounce = &shadow.Debounce{Digest: model.Digest(observed), SeenMillis: p.Agent.NowMillis, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
-		p.setShadow(f, sh)
+	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > p.Now {
+		sh.Debounce = &shadow.Debounce{Digest: model.Digest(observed), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
+		setShadow(p, f, sh)
 	}
 	since := sh.Debounce.SeenMillis
 	if at := editTimeOf(p, f, observed).At; !at.IsZero() {
 		since = min(since, at.Add(-p.ClockAhead).UnixMilli())
 	}
 	due := since + debounce.Milliseconds()
-	if due <= p.Agent.NowMillis {
+	if due <= p.Now {
 		return false
 	}
 	p.unsettled.Debounced = append(p.unsettled.Debounced, f)
-	p.do(Reread{due})
+	p.WaitUntil(due, "an edit is being debounced")
 	return true
 }
 
 // DebounceDeadline returns when the given fields of an unlinked record will have been unchanged for
 // their debounce times, according to the system's timestamps. It ignores a timestamp that is
 // further in the future than the debounce time.
-func DebounceDeadline(s *State, fields []crdt.Field) (dueMillis int64) {
-	b := s.Sys.Binding
+func DebounceDeadline(p *Planner, fields []crdt.Field) (dueMillis int64) {
+	b := p.Sys.Binding
 	for _, f := range fields {
 		debounce := b.Debounce(f).Milliseconds()
 		if debounce == 0 {
 			continue
 		}
-		at := EstimateEditTime(&s.Sys.Capabilities, s.Rec, b.Locals(f), s.Rec.Fields, 0).At
-		if since := at.Add(-s.ClockAhead).UnixMilli(); !at.IsZero() && since <= s.Agent.NowMillis+debounce {
+		at := EstimateEditTime(&p.Sys.Capabilities, p.Rec, b.Locals(f), p.Rec.Fields, 0).At
+		if since := at.Add(-p.ClockAhead).UnixMilli(); !at.IsZero() && since <= p.Now+debounce {
 			dueMillis = max(dueMillis, since+debounce)
 		}
 	}

@@ -40,38 +40,34 @@ const (
 )
 
 // defendedEdit returns the defended edit of f, or a zero one. It must not be modified.
-func (p *planner) defendedEdit(f crdt.Field) *DefendedEdit {
-	edit, planned := p.defended[f]
-	if !planned {
-		edit = p.field(f, FactDefended).Defended
-	}
-	return cmp.Or(edit, &DefendedEdit{})
+func defendedEdit(p *Planner, f crdt.Field) *DefendedEdit {
+	return cmp.Or(p.Defended[f], &DefendedEdit{})
 }
 
-func (p *planner) setDefendedEdit(f crdt.Field, edit *DefendedEdit) {
-	if p.defended == nil {
-		p.defended = map[crdt.Field]*DefendedEdit{}
+func setDefendedEdit(p *Planner, f crdt.Field, edit *DefendedEdit) {
+	if p.Defended == nil {
+		p.Defended = map[crdt.Field]*DefendedEdit{}
 	}
-	p.defended[f] = edit
-	p.do(SetDefended{f, edit})
+	p.Defended[f] = edit
+	p.Do(SetDefended{f, edit})
 }
 
 // recordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
 // it.
-func recordDefendedEdit(p *planner, field *pact.Field, op crdt.OpID, base shadow.Version) {
+func recordDefendedEdit(p *Planner, field *pact.Field, op crdt.OpID, base shadow.Version) {
 	if NewestWins(field) {
 		return
 	}
 	next := &DefendedEdit{Op: op}
 	if merges(field) && !base.ID.IsZero() {
-		old := p.defendedEdit(field.Name)
+		old := defendedEdit(p, field.Name)
 		if old.Op == base.ID {
 			next.Ancestors = old.Ancestors
 		}
 		ancestor := ancestorOf(p, field.Name, base.ID)
 		next.addAncestor(ancestor)
 	}
-	p.setDefendedEdit(field.Name, next)
+	setDefendedEdit(p, field.Name, next)
 }
 
 // addAncestor appends an ancestor and enforces the limits. The oldest is dropped last, because a
@@ -92,9 +88,9 @@ func (c *DefendedEdit) addAncestor(ancestor Ancestor) {
 
 // ancestorOf returns the value of the version id. It must be called before the shadow is
 // updated with the edit made on that version.
-func ancestorOf(p *planner, f crdt.Field, id crdt.OpID) Ancestor {
+func ancestorOf(p *Planner, f crdt.Field, id crdt.OpID) Ancestor {
 	out := Ancestor{ID: id}
-	r := cmp.Or(p.field(f, FactReceived).Received, noRegister)
+	r := openedRegister(p, sharedRegisters(p).Delivered(f))
 	if r.Op.ID() == id {
 		if val, ok := r.readable(); ok {
 			out.Origin, out.Value = r.Origin, val
@@ -102,7 +98,7 @@ func ancestorOf(p *planner, f crdt.Field, id crdt.OpID) Ancestor {
 		}
 	}
 	if observed := p.Shadow.Fields.Get(f).Observed.Tuple(); observed != nil {
-		if val, problem := p.get(f, observed); problem == nil {
+		if val, problem := p.Sys.Binding.Get(f, observed); problem == nil {
 			out.Value = withUnmappedParts(p, f, val, r)
 		}
 	}
@@ -114,8 +110,8 @@ func ancestorOf(p *planner, f crdt.Field, id crdt.OpID) Ancestor {
 // version only if no conflict occurred in between, because later versions do not contain the edit
 // of a conflict's loser. That cannot be the case if r and loser, the op of c, both continue the
 // ancestor, and neither author has seen a later version in the feed.
-func findCommonAncestor(p *planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
-	feed := p.record(FactFeed).Feed
+func findCommonAncestor(p *Planner, c *DefendedEdit, loser *crdt.Op, r *Register) (val value.Value, ok bool) {
+	feed := p.Feed
 	preds := predecessorsOf(p, r)
 	for _, ancestor := range slices.Backward(c.Ancestors) {
 		if slices.Contains(preds, ancestor.ID) {
@@ -124,7 +120,7 @@ func findCommonAncestor(p *planner, c *DefendedEdit, loser *crdt.Op, r *Register
 		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
 			continue
 		}
-		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.Agent.isAuthor(r.Op.Author) {
+		if r.Op.Base.Origin == ancestor.Origin && loser.Base.Origin == ancestor.Origin && !r.Op.Base.Pred.IsZero() && !p.IsOwnAuthor(r.Op.Author) {
 			return ancestor.Value, true
 		}
 		conflicted := hasConflictSince(p, &ancestor, r)
@@ -138,8 +134,8 @@ func findCommonAncestor(p *planner, c *DefendedEdit, loser *crdt.Op, r *Register
 
 // predecessorsOf returns the predecessor of r, that version's predecessor, and so on, as far as conflict
 // records show them. The predecessor of a merge is the edit that lost, so the list leads through merges.
-func predecessorsOf(p *planner, r *Register) []crdt.OpID {
-	all := p.field(r.Op.Key.Field, FactConflicts).Conflicts
+func predecessorsOf(p *Planner, r *Register) []crdt.OpID {
+	all := conflictsOf(p, r.Op.Key.Field)
 	preds := []crdt.OpID{r.Op.Base.Pred}
 	for range all { // bounded, because a partner could forge a cycle
 		i := slices.IndexFunc(all, func(c Conflict) bool { return c.Loser.ID() == preds[len(preds)-1] })
@@ -153,8 +149,8 @@ func predecessorsOf(p *planner, r *Register) []crdt.OpID {
 
 // hasConflictSince reports whether a version of r's register may have lost a conflict between
 // ancestor and r.
-func hasConflictSince(p *planner, ancestor *Ancestor, r *Register) bool {
-	all := p.field(r.Op.Key.Field, FactConflicts).Conflicts
+func hasConflictSince(p *Planner, ancestor *Ancestor, r *Register) bool {
+	all := conflictsOf(p, r.Op.Key.Field)
 	for i := range all {
 		c := &all[i]
 		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
@@ -182,14 +178,14 @@ func (c *DefendedEdit) seenByWinner(conflict *Conflict, cur *Register) bool {
 // is no such merge or the changes overlap; the edit is then an ordinary concurrent one.
 //
 // The shadow must keep its version after a rebased edit, so that the result gets written.
-func rebaseEdit(p *planner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
+func rebaseEdit(p *Planner, field *pact.Field, val value.Value, base shadow.Version) (value.Value, *Register) {
 	f, sh := field.Name, p.Shadow.Fields.Get(field.Name)
 	if !merges(field) || sh.Observed == "" || sh.Version.ID != base.ID {
 		return val, nil
 	}
 	onto := findUnwrittenMerge(p, f)
 	theirs, readable := onto.readable()
-	before, problem := p.get(f, sh.Observed.Tuple())
+	before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple())
 	if !readable || problem != nil {
 		return val, nil
 	}
@@ -202,16 +198,13 @@ func rebaseEdit(p *planner, field *pact.Field, val value.Value, base shadow.Vers
 
 // findUnwrittenMerge returns the field's defended op if it combines the shadow's version with another
 // one and is not written yet. Otherwise it returns a zero register.
-func findUnwrittenMerge(p *planner, f crdt.Field) *Register {
+func findUnwrittenMerge(p *Planner, f crdt.Field) *Register {
 	written := p.Shadow.Fields.Get(f).Version
-	defended := p.defendedEdit(f)
+	defended := defendedEdit(p, f)
 	if defended.Op == written.ID || defended.Merges == 0 && defended.Restates.Pred.IsZero() {
 		return noRegister
 	}
-	r := cmp.Or(p.field(f, FactDefendedOp).DefendedOp, noRegister)
-	if i := slices.IndexFunc(p.ops, func(op *Op) bool { return op.ID == defended.Op }); i >= 0 {
-		r = p.ops[i].register()
-	}
+	r := findOp(p, f, defended.Op)
 	if r.Op.Stamp <= written.Stamp || defended.Merges == 0 && r.Op.Base.Pred != written.ID {
 		return noRegister
 	}
@@ -219,11 +212,11 @@ func findUnwrittenMerge(p *planner, f crdt.Field) *Register {
 }
 
 // recordRebasedEdit is recordDefendedEdit for an op whose value rebaseEdit has based on onto.
-func recordRebasedEdit(p *planner, op crdt.OpID, onto *Register) {
+func recordRebasedEdit(p *Planner, op crdt.OpID, onto *Register) {
 	f := onto.Op.Key.Field
-	old := p.defendedEdit(f)
+	old := defendedEdit(p, f)
 	val, _ := onto.readable()
 	next := &DefendedEdit{Op: op, Merges: 1, Ancestors: old.Ancestors}
 	next.addAncestor(Ancestor{ID: onto.Op.ID(), Origin: onto.Origin, Value: val})
-	p.setDefendedEdit(f, next)
+	setDefendedEdit(p, f, next)
 }

@@ -10,21 +10,21 @@ import (
 // value. Neither the constant nor the system's choice may replace the value that a partner has chosen.
 
 // statusOf returns the status on which f depends, or "".
-func statusOf(p *planner, f crdt.Field) crdt.Field {
-	if b, ok := p.Configured.(model.DependentBinding); ok {
+func statusOf(p *Planner, f crdt.Field) crdt.Field {
+	if b, ok := p.Config.Systems[p.System].Binding.(model.DependentBinding); ok {
 		return b.DependsOn(f)
 	}
 	return ""
 }
 
 // awaitsStatus reports whether the planned write only takes a step toward the status on which f depends.
-func awaitsStatus(p *planner, f crdt.Field) bool {
+func awaitsStatus(p *Planner, f crdt.Field) bool {
 	status := statusOf(p, f)
-	return p.plan.Write.Has(status) && atIntermediateStatus(p, status, p.plan.Write.Get(status).Writes)
+	return p.write.Has(status) && atIntermediateStatus(p, status, p.write.Get(status).Writes)
 }
 
 // withDependents returns the writes of a status with the pact's values in place of the constants.
-func withDependents(p *planner, status crdt.Field, writes model.Tuple) model.Tuple {
+func withDependents(p *Planner, status crdt.Field, writes model.Tuple) model.Tuple {
 	if len(writes) < 2 {
 		return writes
 	}
@@ -33,8 +33,8 @@ func withDependents(p *planner, status crdt.Field, writes model.Tuple) model.Tup
 		if statusOf(p, f) != status || !model.HasAll(writes, b.Locals(f)) {
 			continue
 		}
-		if val, ok := p.register(f).readable(); ok && !val.IsNull() {
-			own, _ := p.put(f, val, nil) // with a problem, the constant stays and f is held
+		if val, ok := desiredRegister(p, f).readable(); ok && !val.IsNull() {
+			own, _ := p.Sys.Binding.Put(f, val, nil) // with a problem, the constant stays and f is held
 			writes = model.Overlay(writes, own)
 		}
 	}

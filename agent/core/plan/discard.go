@@ -8,52 +8,48 @@ import (
 
 // DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
 // incoming writes resume. It follows [Capture], so an edit that has become valid is still sent.
-func DiscardSkippedEdits(s *State, open *Intent) Plan {
-	if s.Unloaded&FactSkipped == 0 && len(s.Skipped) == 0 {
-		return Plan{}
-	}
-	p := newPlanner(s)
-	for _, f := range p.record(FactSkipped).Skipped {
-		h, _ := p.hold(f)
+func DiscardSkippedEdits(p *Planner, open *Intent) {
+	beginFields(p)
+	for _, d := range p.Record(p.Shadow.ID).Holds.Decisions {
+		f := d.Field
+		h, _ := fieldHold(p, f)
 		observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 		// An open write is confirmed first.
-		if isWriting(open, f) || !h.Outgoing || !p.isSkipped(f) || !complete || emitSkippedUnsubscribe(p, f, observed) {
+		if f == "" || isWriting(open, f) || !h.Outgoing || !isFieldSkipped(p, f) || !complete || emitSkippedUnsubscribe(p, f, observed) {
 			continue
 		}
 		if h.Code == model.BrakeChangeOut.Code() || h.Code == model.CodeUnrecognized {
 			revertToPactValue(p, f, observed)
 		} else {
-			p.setShadow(f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Fields.Get(f).Version, Unshared: shadow.UnsharedDiscarded})
+			setShadow(p, f, shadow.Field{Observed: shadow.ValuesOf(observed), Version: p.Shadow.Fields.Get(f).Version, Unshared: shadow.UnsharedDiscarded})
 		}
-		p.closeHold(f)
+		closeFieldHold(p, f)
 	}
-	return p.finish()
 }
 
 // DiscardLocal gives up the local values of a record, so that the pact's are written over them.
-func DiscardLocal(s *State) Plan {
-	p := newPlanner(s)
+func DiscardLocal(p *Planner) {
+	beginFields(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f)); complete {
 			KindOf(p.Pact, f).discardLocal(p, f, observed)
 		}
 	}
-	return p.finish()
 }
 
 // discardLocal keeps a value that the pact never had: there is nothing to write back, so Capture emits it as an edit.
-func (scalar) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
-	if !p.register(f).IsZero() {
+func (scalar) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+	if !desiredRegister(p, f).IsZero() {
 		revertToPactValue(p, f, observed)
 	}
 }
 
 // discardLocal removes an element that the pact never had, because it may be the system's spelling
 // of one that was removed.
-func (element) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
-	want := p.register(f)
+func (element) discardLocal(p *Planner, f crdt.Field, observed model.Tuple) {
+	want := desiredRegister(p, f)
 	if want.IsZero() {
-		if val, problem := p.get(f, observed); problem != nil || val.IsNull() || !p.sends(f) {
+		if val, problem := p.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !sendsField(p, f) {
 			return
 		}
 		emitFieldOp(p, f, crdt.Absent(), editBase{}, EditTime{Class: crdt.EvidencePoll})
@@ -63,15 +59,15 @@ func (element) discardLocal(p *planner, f crdt.Field, observed model.Tuple) {
 
 // revertToPactValue clears the version in a field's shadow and exempts the pact's version from the
 // brake, so that it overwrites the discarded local value.
-func revertToPactValue(p *planner, f crdt.Field, observed model.Tuple) {
+func revertToPactValue(p *Planner, f crdt.Field, observed model.Tuple) {
 	next := shadow.Field{Observed: shadow.ValuesOf(observed), Unshared: shadow.UnsharedDiscarded}
 	if old := p.Shadow.Fields.Get(f); old.Observed == next.Observed {
 		next.Unshared = old.Unshared
 	}
-	p.setShadow(f, next)
-	want := p.register(f)
+	setShadow(p, f, next)
+	want := desiredRegister(p, f)
 	if want.IsZero() {
 		return
 	}
-	p.do(SetPass{f, &model.Decision{Kind: model.Approved, Code: model.BrakeChangeIn.Code(), Version: want.Op.ID()}})
+	p.Decide(p.Shadow.ID, model.Decision{Field: f, Kind: model.Approved, Code: model.BrakeChangeIn.Code(), Version: want.Op.ID()})
 }

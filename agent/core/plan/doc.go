@@ -1,7 +1,7 @@
-// Package plan decides how the fields of one record are synced. It has no access to the store: a [State] goes in,
-// and a [Plan] comes out, with the ops, holds, write and new shadow. Package fields loads the one and applies the other.
+// Package plan defines the input and the output of all stages, and has the rules for fields. It has no access to the store.
+// A [Planner] has the [Facts] of one record, and collects each [Action] that the rules decide on.
 //
-// For each read of a linked record, package pipeline asks for these plans, in this order:
+// For each read of a linked record, package stages calls these rules, in this order:
 //
 //	Confirm            Did the agent's last write take effect, and what did the system store?
 //	Capture            Which fields did users edit?
@@ -11,13 +11,14 @@
 // [Share] and [Create] plan the first ops and the first write of a record, and [Compare] explains how a record
 // differs from the pact. A [Kind] has the rules that differ between scalars, set elements, counters and consent.
 //
-// Most plans need few of the stored facts, so a State may lack them. The plan then lists its needs, and is computed
-// again once they are loaded. A field that has not changed needs nothing.
+// [ExpandSets] turns each element of a set into a field, and references are translated between record IDs and local keys, so
+// the rules treat both like any value.
 //
 // A decision with many cases is a struct of facts with a Decide method, such as [Change]. The first case that applies
 // wins, and the table in its test is its specification.
 //
-// Within agent, it may import keys/..., store/..., effect, model and notemark.
+// Within agent, it may import keys/..., effect, model, notemark, and for their types only store/inbox, store/journal, store/outbox,
+// store/shadow, store/verified and store/wait.
 //
 // # History
 //

@@ -11,20 +11,20 @@ import (
 // of a read holds a record that is too large for a transaction; other steps would stop the agent.
 const maxFromShadowBytes = 64 << 10
 
-// UpdateFromShadow plans an update as if a read had returned the shadow; s.Rec is not used. The write must be
-// conditional on the shadow's revision. The plan has no write unless it covers all outdated fields.
-func UpdateFromShadow(s *State) Plan {
-	p := newPlanner(s)
+// UpdateFromShadow plans an update as if a read had returned the shadow, and returns the fields to write. The write must be
+// conditional on the shadow's revision. It has no fields unless it covers all outdated ones.
+func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite]) {
+	beginFields(p)
 	p.fromShadow = true
-	p.Rec = &connectors.Record{Key: s.Shadow.Key, Revision: s.Shadow.Revision}
-	if outdated := listOutdated(p); len(p.plan.Needs) == 0 && !updateAll(p, outdated) {
-		p.plan.Write = shadow.SortedMap[crdt.Field, FieldWrite]{}
+	p.Rec = &connectors.Record{Key: p.Shadow.Key, Revision: p.Shadow.Revision}
+	if updateAll(p, listOutdated(p)) {
+		return p.write
 	}
-	return p.finish()
+	return write
 }
 
 // updateAll plans the write of each field from its shadow, and reports whether that was possible.
-func updateAll(p *planner, outdated []crdt.Field) bool {
+func updateAll(p *Planner, outdated []crdt.Field) bool {
 	for _, f := range outdated {
 		p.Rec.Fields = p.Shadow.Fields.Get(f).Observed.Tuple()
 		w, ok := KindOf(p.Pact, f).update(p, f)
@@ -36,10 +36,10 @@ func updateAll(p *planner, outdated []crdt.Field) bool {
 				return false
 			}
 		}
-		p.plan.Write.Set(f, w)
+		p.write.Set(f, w)
 	}
 	for _, f := range outdated { // last, because a read would count the changes again
-		if applyIncomingBrake(p, f, p.plan.Write.Get(f).Version.ID) {
+		if applyIncomingBrake(p, f, p.write.Get(f).Version.ID) {
 			return false
 		}
 	}
@@ -48,13 +48,13 @@ func updateAll(p *planner, outdated []crdt.Field) bool {
 
 // listOutdated returns the received scalar fields whose shadows lack the pact's version. It returns
 // none if one of them cannot be planned without a read.
-func listOutdated(p *planner) (outdated []crdt.Field) {
+func listOutdated(p *Planner) (outdated []crdt.Field) {
 	size := 0
-	for _, f := range p.record(FactOutdated).Outdated {
-		if !p.Sys.Binding.Receives(f) || !p.require(f, updateFacts) {
+	for _, f := range p.Sys.Binding.Fields() {
+		if !isOutdated(p, f) || !p.Sys.Binding.Receives(f) {
 			continue
 		}
-		want, sh := p.register(f), p.Shadow.Fields.Get(f)
+		want, sh := desiredRegister(p, f), p.Shadow.Fields.Get(f)
 		if want.IsZero() {
 			continue
 		}
@@ -69,7 +69,7 @@ func listOutdated(p *planner) (outdated []crdt.Field) {
 
 // isSelfContained reports whether the write of f depends only on its register and its local values,
 // and not on a conflict policy, a workflow, other records or entries.
-func isSelfContained(p *planner, f crdt.Field) bool {
+func isSelfContained(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	if !ok || field.Policy() != pact.PolicyNewest || field.IsForeignKey() || p.Sys.Binding.UsesTransitions(f) {
 		return false

@@ -11,8 +11,8 @@ import (
 
 const codeInitialMismatch = "initial_sync.mismatch"
 
-func (scalar) initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value) {
-	want := p.register(f)
+func (scalar) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
+	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
 	if recoverField(p, f, observed, val, want, when) {
 		return
@@ -23,7 +23,7 @@ func (scalar) initialSync(p *planner, f crdt.Field, observed model.Tuple, val va
 	facts := InitialScalar{
 		Policy: p.Sys.OnInitialSync, Pact: pactValueOf(want), Local: !val.IsNull(),
 		Newer: !when.At.IsZero() && isAfter(p, when.At, want), ByAgent: writtenByAgent(p, f), NumberOrURL: p.Sys.Binding.UsesNumberOrURL(f),
-		Rebuilt: p.isRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
+		Rebuilt: p.IsRebuilding(), Unpublished: mayBeUnpublishedEdit(p, f, val, when),
 		LocalUnsubscribed: prevails(p, f, observed), PactUnsubscribed: pactPrevails(p, want),
 	}
 	switch facts.Decide() {
@@ -41,27 +41,27 @@ func (scalar) initialSync(p *planner, f crdt.Field, observed model.Tuple, val va
 	closeHoldIfReverted(p, f)
 }
 
-func holdMismatch(p *planner, f crdt.Field) {
+func holdMismatch(p *Planner, f crdt.Field) {
 	holdLocalEdit(p, f, codeInitialMismatch, "the two sides have different values at initial sync; make them equal, or skip the hold to use the pact's value", false)
 }
 
 // replaceShared emits a local value over the version in r, which its user has never seen, and keeps that for restoring.
-func replaceShared(p *planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
-	if replaced, ok := r.readable(); ok && !p.isRebuilding() && !p.Sys.Binding.UsesNumberOrURL(f) {
+func replaceShared(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, r *Register, when EditTime) {
+	if replaced, ok := r.readable(); ok && !p.IsRebuilding() && !p.Sys.Binding.UsesNumberOrURL(f) {
 		keepReplaced(p, f, replaced)
 	}
 	emitEditOver(p, f, observed, val, r, when)
 }
 
-func (element) initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value) {
-	want := p.register(f)
+func (element) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) {
+	want := desiredRegister(p, f)
 	when := editTimeOf(p, f, observed)
 	if recoverField(p, f, observed, val, want, when) {
 		return
 	}
-	set := p.field(f, FactElement).Element
+	set := describeElement(p.Sys.Binding, f)
 	if !set.BothFilled { // a mismatch stays held if a set has become empty since, as by this agent's write
-		h, _ := p.hold(f)
+		h, _ := fieldHold(p, f)
 		set.BothFilled = h.Code == codeInitialMismatch
 	}
 	hasShadow := p.Shadow.Fields.Has(f)
@@ -69,7 +69,7 @@ func (element) initialSync(p *planner, f crdt.Field, observed model.Tuple, val v
 	facts := InitialElement{
 		Policy: p.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
 		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(p, last.At, want),
-		BothFilled: set.BothFilled, SetSynced: set.SetSynced && !hasShadow, Rebuilt: p.isRebuilding(),
+		BothFilled: set.BothFilled, SetSynced: set.SetSynced && !hasShadow, Rebuilt: p.IsRebuilding(),
 	}
 	switch facts.Decide() {
 	case InitialUseLocal:
@@ -101,9 +101,9 @@ func pactValueOf(r *Register) PactValue {
 
 // initialReason returns why the local value of a field without a shadow is not shared. After a lost
 // store, it is usually an older version.
-func initialReason(p *planner, f crdt.Field) shadow.Unshared {
+func initialReason(p *Planner, f crdt.Field) shadow.Unshared {
 	switch {
-	case !p.isRebuilding():
+	case !p.IsRebuilding():
 		return shadow.UnsharedInitial
 	case writtenByAgent(p, f):
 		return ""
@@ -112,23 +112,23 @@ func initialReason(p *planner, f crdt.Field) shadow.Unshared {
 }
 
 // isAfter reports whether a time on the system's clock is later than the version in r.
-func isAfter(p *planner, at time.Time, r *Register) bool {
-	return at.Add(-p.ClockAhead).UnixMilli()-p.Agent.AheadMillis > r.Op.Stamp.Millis()
+func isAfter(p *Planner, at time.Time, r *Register) bool {
+	return at.Add(-p.ClockAhead).UnixMilli()-p.Self.AheadMillis > r.Op.Stamp.Millis()
 }
 
 // mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
 // because the store was lost. Such a value is emitted without a base and with its own edit time, so
 // that the merge decides and the loser is kept as a conflict.
-func mayBeUnpublishedEdit(p *planner, f crdt.Field, val value.Value, when EditTime) bool {
+func mayBeUnpublishedEdit(p *Planner, f crdt.Field, val value.Value, when EditTime) bool {
 	field, ok := p.Pact.Field(f)
 	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
 	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
-	return ok && field.MayWrite(p.Agent.Author.Site) && isUserValue && !when.At.IsZero() && !writtenByAgent(p, f)
+	return ok && field.MayWrite(p.Author().Site) && isUserValue && !when.At.IsZero() && !writtenByAgent(p, f)
 }
 
 // writtenByAgent reports whether the system attributes the current value of a field to the agent's
 // account.
-func writtenByAgent(p *planner, f crdt.Field) bool {
+func writtenByAgent(p *Planner, f crdt.Field) bool {
 	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
 	if changed {
 		return last.Actor.Self

@@ -17,27 +17,27 @@ type Kind interface {
 	rank(v value.Value) Rank
 
 	// capture compares f with its shadow, and emits an op if a user edited it.
-	capture(p *planner, f crdt.Field)
+	capture(p *Planner, f crdt.Field)
 	// update returns the write that gives f the pact's value. ok is false if there is nothing to
 	// write, or f is held or must wait.
-	update(p *planner, f crdt.Field) (w FieldWrite, ok bool)
+	update(p *Planner, f crdt.Field) (w FieldWrite, ok bool)
 	// confirm updates the shadow of f from the first read after a write. It leaves the shadow
 	// different from the record where capture must emit an edit.
-	confirm(p *planner, f crdt.Field, in *Intent)
+	confirm(p *Planner, f crdt.Field, in *Intent)
 	// agrees reports whether observed represents the pact's value.
-	agrees(p *planner, f crdt.Field, observed model.Tuple) bool
+	agrees(p *Planner, f crdt.Field, observed model.Tuple) bool
 
 	// share emits f when its local record is first shared.
-	share(p *planner, f crdt.Field, observed model.Tuple)
+	share(p *Planner, f crdt.Field, observed model.Tuple)
 	// create adds f to the write of a create, or holds f if it cannot be written. wait reports
 	// that the record cannot be created without it.
-	create(p *planner, f crdt.Field) (wait bool)
+	create(p *Planner, f crdt.Field) (wait bool)
 	// initialSync captures f, whose local value is val, when it has no usable shadow.
-	initialSync(p *planner, f crdt.Field, observed model.Tuple, val value.Value)
+	initialSync(p *Planner, f crdt.Field, observed model.Tuple, val value.Value)
 	// discardLocal gives up the local value of f, so that the pact's value is written over it.
-	discardLocal(p *planner, f crdt.Field, observed model.Tuple)
+	discardLocal(p *Planner, f crdt.Field, observed model.Tuple)
 	// addSeen adds to seen the versions that the local value of f represents.
-	addSeen(p *planner, f crdt.Field, seen map[crdt.Field]crdt.Base)
+	addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base)
 }
 
 type (
@@ -99,21 +99,21 @@ func RankOf(p *pact.Pact, key crdt.Key, v value.Value) Rank {
 }
 
 // isRanked reports whether the values of f have other ranks than RankByTime.
-func isRanked(p *planner, f crdt.Field) bool {
+func isRanked(p *Planner, f crdt.Field) bool {
 	return KindOf(p.Pact, f).rank(value.Null()) != RankByTime
 }
 
 // prevails reports whether local values of f convert to a value that prevails.
-func prevails(p *planner, f crdt.Field, local model.Tuple) bool {
+func prevails(p *Planner, f crdt.Field, local model.Tuple) bool {
 	if !isRanked(p, f) {
 		return false
 	}
-	val, problem := p.get(f, local)
+	val, problem := p.Sys.Binding.Get(f, local)
 	return problem == nil && KindOf(p.Pact, f).rank(val) == RankPrevails
 }
 
 // pactPrevails reports whether the version in r has a value that prevails.
-func pactPrevails(p *planner, r *Register) bool {
+func pactPrevails(p *Planner, r *Register) bool {
 	val, ok := r.readable()
 	return ok && RankOf(p.Pact, r.Op.Key, val) == RankPrevails
 }

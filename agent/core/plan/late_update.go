@@ -15,7 +15,7 @@ import (
 
 // writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
-func writerOf(p *planner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
+func writerOf(p *Planner, f crdt.Field, observed model.Tuple, writes ...*Intent) (match *Intent) {
 	for _, in := range writes {
 		if !in.Updates(f) {
 			continue
@@ -32,22 +32,22 @@ func writerOf(p *planner, f crdt.Field, observed model.Tuple, writes ...*Intent)
 }
 
 // unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
-func unconfirmedUpdate(p *planner, f crdt.Field) *Intent {
-	if i := slices.IndexFunc(p.Unconfirmed, func(in *Intent) bool { return in.Updates(f) }); i >= 0 {
-		return p.Unconfirmed[i]
+func unconfirmedUpdate(p *Planner, f crdt.Field) *Intent {
+	if i := slices.IndexFunc(p.Unconfirmed(), func(in *Intent) bool { return in.Updates(f) }); i >= 0 {
+		return p.Unconfirmed()[i]
 	}
 	return nil
 }
 
 // newChanges returns the history since the record was last captured. ok is false if the
 // history does not have all changes of locals in that time.
-func newChanges(p *planner, locals []string) (changes []connectors.Change, ok bool) {
+func newChanges(p *Planner, locals []string) (changes []connectors.Change, ok bool) {
 	return changesAfter(p, p.Shadow.HistoryID, locals)
 }
 
 // changesAfter is newChanges for the time since the history entry mark, or since the record's creation if
 // mark is empty.
-func changesAfter(p *planner, mark string, locals []string) (changes []connectors.Change, ok bool) {
+func changesAfter(p *Planner, mark string, locals []string) (changes []connectors.Change, ok bool) {
 	at := -1
 	if mark != "" {
 		at = slices.IndexFunc(p.Rec.History, func(h connectors.Change) bool { return h.ID == mark })
@@ -57,7 +57,7 @@ func changesAfter(p *planner, mark string, locals []string) (changes []connector
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
 // visible. except lists fields that count as not visible in any case.
-func saveUnconfirmedUpdate(p *planner, in *Intent, except []crdt.Field) {
+func saveUnconfirmedUpdate(p *Planner, in *Intent, except []crdt.Field) {
 	late := *in
 	late.Fields = in.Fields.Clone()
 	late.Fields.DeleteFunc(func(f crdt.Field, w FieldWrite) bool {
@@ -72,7 +72,7 @@ func saveUnconfirmedUpdate(p *planner, in *Intent, except []crdt.Field) {
 		return complete && !model.EqualTuple(observed, w.Before) && writerOf(p, f, observed, in) != nil
 	})
 	if late.Fields.Len() > 0 {
-		p.do(SaveUnconfirmed{&late})
+		p.SaveUnconfirmed(&late)
 	}
 }
 
@@ -84,12 +84,12 @@ type LateUpdates struct {
 
 // DetectLateUpdates looks for the effects of unconfirmed updates. in is the record's open write, or nil.
 // It precedes [Confirm] for that write.
-func DetectLateUpdates(s *State, in *Intent) (found LateUpdates, _ Plan) {
+func DetectLateUpdates(p *Planner, in *Intent) (found LateUpdates) {
 	updates := in != nil && in.Kind == connectors.WriteUpdate && !in.AppliesDelete()
-	if in != nil && in.AwaitsDriver() || len(s.Unconfirmed) == 0 && !(updates && in.Ambiguous()) {
-		return found, Plan{}
+	if in != nil && in.AwaitsDriver() || len(p.Unconfirmed()) == 0 && !(updates && in.Ambiguous()) {
+		return found
 	}
-	p := newPlanner(s)
+	beginFields(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if unconfirmedUpdate(p, f) == nil || !KindOf(p.Pact, f).Versioned() || p.Shadow.Fields.Get(f).Observed == "" {
 			continue
@@ -106,7 +106,7 @@ func DetectLateUpdates(s *State, in *Intent) (found LateUpdates, _ Plan) {
 		saveUnconfirmedUpdate(p, in, found.Overwritten)
 	}
 	found.Replaced = p.replaced
-	return found, p.finish()
+	return found
 }
 
 // ownWrites splits the changes of locals after each run of changes by the agent's account,
@@ -141,14 +141,14 @@ func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
 
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
-func captureLateByHistory(p *planner, in *Intent, f crdt.Field) bool {
+func captureLateByHistory(p *Planner, in *Intent, f crdt.Field) bool {
 	locals, observed := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f).Observed.Tuple()
 	changes, _ := newChanges(p, locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
 		return false
 	}
-	writes := append([]*Intent{in}, p.Unconfirmed...)
+	writes := append([]*Intent{in}, p.Unconfirmed()...)
 	if len(runs) == 1 && in.Updates(f) {
 		if writer := writerOf(p, f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
 			return false
@@ -174,58 +174,60 @@ func captureLateByHistory(p *planner, in *Intent, f crdt.Field) bool {
 
 // captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
 // that the open write sets. Capture then decides the field.
-func captureLateByValue(p *planner, in *Intent, f crdt.Field) bool {
+func captureLateByValue(p *Planner, in *Intent, f crdt.Field) bool {
 	observed, complete := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 	if !complete || !in.Updates(f) {
 		return false
 	}
-	if writer := writerOf(p, f, observed, append([]*Intent{in}, p.Unconfirmed...)...); writer == nil || writer == in {
+	if writer := writerOf(p, f, observed, append([]*Intent{in}, p.Unconfirmed()...)...); writer == nil || writer == in {
 		return false
 	}
 	w := in.Fields.Get(f)
 	if in.State != IntentDone {
 		return !model.EqualTuple(observed, w.Before)
 	}
-	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.systemNow())
+	recordReadBack(p, f, w, model.Overlay(w.Before, w.Writes), p.SystemNow(p.ClockAhead))
 	return true
 }
 
 // lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
 // nil. If the field has a history, captureLateByHistory has already decided.
-func lateWriterOf(p *planner, f crdt.Field, observed model.Tuple) *Intent {
+func lateWriterOf(p *Planner, f crdt.Field, observed model.Tuple) *Intent {
 	if _, ok := newChanges(p, p.Sys.Binding.Locals(f)); ok || p.Shadow.Fields.Get(f).Observed == "" {
 		return nil // Observed is empty after the hold was released
 	}
-	return writerOf(p, f, observed, p.Unconfirmed...)
+	return writerOf(p, f, observed, p.Unconfirmed()...)
 }
 
 // confirmLateValue records that the unconfirmed update late set f to observed.
-func confirmLateValue(p *planner, f crdt.Field, observed model.Tuple, late *Intent) {
-	recordReadBack(p, f, late.Fields.Get(f), observed, p.systemNow())
+func confirmLateValue(p *Planner, f crdt.Field, observed model.Tuple, late *Intent) {
+	recordReadBack(p, f, late.Fields.Get(f), observed, p.SystemNow(p.ClockAhead))
 	removeLateField(p, late, f)
 }
 
 // holdLateValue holds a value that either a user or the unconfirmed update late has set.
-func holdLateValue(p *planner, f crdt.Field, late *Intent) {
+func holdLateValue(p *Planner, f crdt.Field, late *Intent) {
 	// The next read must find the write again, or it would send the value as an edit.
 	next := *late
-	next.Revision, next.SinceMillis = "", p.Agent.NowMillis
-	replaceUnconfirmed(p, late, &next)
+	next.Revision, next.SinceMillis = "", p.Now
+	if next.Fields.Len() == 0 {
+		p.DropUnconfirmed(late)
+	} else {
+		p.SaveUnconfirmed(&next)
+	}
 	holdLocalEdit(p, f, model.CodeUnrecognized,
 		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not sent", false)
 }
 
 // removeLateField removes a field that took effect from an unconfirmed update.
-func removeLateField(p *planner, late *Intent, f crdt.Field) {
-	p.do(ReportLateWrite{f})
+func removeLateField(p *Planner, late *Intent, f crdt.Field) {
+	ReportLateWrite(p, p.Shadow.ID, f, "a write that had timed out took effect")
 	next := *late
 	next.Fields = late.Fields.Clone()
 	next.Fields.Delete(f)
-	replaceUnconfirmed(p, late, &next)
-}
-
-func replaceUnconfirmed(p *planner, old, next *Intent) {
-	p.Unconfirmed = slices.Clone(p.Unconfirmed)
-	p.Unconfirmed[slices.Index(p.Unconfirmed, old)] = next
-	p.do(SaveUnconfirmed{next})
+	if next.Fields.Len() == 0 {
+		p.DropUnconfirmed(late)
+	} else {
+		p.SaveUnconfirmed(&next)
+	}
 }

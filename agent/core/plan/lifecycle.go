@@ -2,6 +2,7 @@ package plan
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -14,28 +15,28 @@ import (
 // record is revived when a new local record has its natural key.
 
 // Share emits the fields of a local record that the pact does not have yet.
-func Share(s *State) Plan {
-	p, b := newPlanner(s), s.Sys.Binding
+func Share(p *Planner) {
+	beginFields(p)
+	b := p.Sys.Binding
 	for _, f := range b.Fields() {
-		if !model.HasAll(p.Rec.Fields, b.Locals(f)) || b.Sends(f) && !p.require(f, FactRegister|emitFacts) {
+		if !model.HasAll(p.Rec.Fields, b.Locals(f)) {
 			continue
 		}
-		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); p.sends(f) {
+		if observed, _ := model.TupleOf(p.Rec.Fields, b.Locals(f)); sendsField(p, f) {
 			KindOf(p.Pact, f).share(p, f, observed)
 		} else {
 			setFirstValue(p, f, observed, shadow.UnsharedDefault)
 		}
 	}
-	return p.finish()
 }
 
-func (scalar) share(p *planner, f crdt.Field, observed model.Tuple) {
+func (scalar) share(p *Planner, f crdt.Field, observed model.Tuple) {
 	val, problem := outgoingValue(p, f, observed)
-	existing := p.register(f)
+	existing := desiredRegister(p, f)
 	when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, p.Sys.Binding.Locals(f), observed, 0)
 	isUnpublished := func() bool {
 		published, _ := existing.readable()
-		return p.Agent.isAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when)
+		return p.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(p, f, val, when)
 	}
 	switch {
 	case !existing.IsZero() && !isUnpublished():
@@ -57,27 +58,26 @@ func (scalar) share(p *planner, f crdt.Field, observed model.Tuple) {
 
 // EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
 // on top of their last versions. Counters go through initial sync instead.
-func EmitRevived(s *State) Plan {
-	p := newPlanner(s)
+func EmitRevived(p *Planner) {
+	beginFields(p)
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
 		observed, ok := model.TupleOf(p.Rec.Fields, b.Locals(f))
-		if !ok || !p.sends(f) || !KindOf(p.Pact, f).Versioned() {
+		if !ok || !sendsField(p, f) || !KindOf(p.Pact, f).Versioned() {
 			continue
 		}
 		emitRevivedField(p, f, observed)
 	}
-	return p.finish()
 }
 
-func emitRevivedField(p *planner, f crdt.Field, observed model.Tuple) {
-	val, problem := p.get(f, observed)
+func emitRevivedField(p *Planner, f crdt.Field, observed model.Tuple) {
+	val, problem := p.Sys.Binding.Get(f, observed)
 	if problem != nil {
 		holdProblem(p, f, problem)
 		return
 	}
-	last := p.register(f)
-	version := p.versionOf(last)
+	last := desiredRegister(p, f)
+	version := p.VersionOf(&last.Register)
 	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" { // no local user has seen later versions
 		version = sh.Version
 	}
@@ -85,13 +85,13 @@ func emitRevivedField(p *planner, f crdt.Field, observed model.Tuple) {
 }
 
 // emitInitialValue emits one field of a new or revived record.
-func emitInitialValue(p *planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
+func emitInitialValue(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, base editBase) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
 		holdLocalEdit(p, f, pact.ReasonField, "the pact has no such field", false)
 		return
 	}
-	if !field.MayWrite(p.Agent.Author.Site) {
+	if !field.MayWrite(p.Author().Site) {
 		setFirstValue(p, f, observed, shadow.UnsharedDefault) // not an edit, so it needs no hold
 		return
 	}
@@ -103,25 +103,26 @@ func emitInitialValue(p *planner, f crdt.Field, observed model.Tuple, val value.
 	setSynced(p, f, observed, version)
 }
 
-// Create plans the write that creates a local copy of a shared record, and holds the fields that cannot be
-// written. wait reports that the record cannot be created without one of them.
-func Create(s *State) (wait bool, _ Plan) {
-	p, b := newPlanner(s), s.Sys.Binding
-	for _, f := range b.Fields() {
-		if b.Receives(f) && p.require(f, FactRegister|FactHold) && KindOf(p.Pact, f).create(p, f) {
-			return true, p.finish()
+// Create returns the fields with which the shared record p.ID is created, or none if the create must wait. It holds the fields that
+// cannot be written.
+func Create(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite]) {
+	beginFields(p)
+	p.Unlinked(func() {
+		b := p.Sys.Binding
+		if !slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Receives(f) && KindOf(p.Pact, f).create(p, f) }) {
+			write = p.write
 		}
-	}
-	return false, p.finish()
+	})
+	return write
 }
 
-func (scalar) create(p *planner, f crdt.Field) (wait bool) {
+func (scalar) create(p *Planner, f crdt.Field) (wait bool) {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok {
 		return false
 	}
-	r := p.register(f)
-	h, held := p.hold(f)
+	r := desiredRegister(p, f)
+	h, held := fieldHold(p, f)
 	if h.Code == model.CodeDeferred {
 		return false
 	}
@@ -131,14 +132,14 @@ func (scalar) create(p *planner, f crdt.Field) (wait bool) {
 			return required
 		}
 		if writes := nullWrites(p, f); len(writes) > 0 {
-			p.plan.Write.Set(f, FieldWrite{Writes: writes})
+			p.write.Set(f, FieldWrite{Writes: writes})
 		}
 		return false
 	}
 	var writes model.Tuple
 	val, problem := r.Value, r.Problem
 	if problem == nil {
-		writes, problem = p.put(f, val, nil)
+		writes, problem = p.Sys.Binding.Put(f, val, nil)
 	}
 	if problem != nil && problem.UnknownPerson || isUnknownPerson(&h, r.Op.ID()) {
 		planFallbackInCreate(p, f, r, &h, problem)
@@ -149,7 +150,7 @@ func (scalar) create(p *planner, f crdt.Field) (wait bool) {
 	}
 	if problem != nil {
 		// Without an exact value, its column would get a default or an empty value.
-		p.openHold(model.Hold{
+		openFieldHold(p, model.Hold{
 			Field: f, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID(),
 		})
 		return required || field.Exact
@@ -165,14 +166,14 @@ func (scalar) create(p *planner, f crdt.Field) (wait bool) {
 }
 
 // isOnlyWriter reports whether no other site may write a field.
-func isOnlyWriter(p *planner, field *pact.Field) bool {
-	return len(field.Writers) == 1 && field.Writers[0] == p.Agent.Author.Site
+func isOnlyWriter(p *Planner, field *pact.Field) bool {
+	return len(field.Writers) == 1 && field.Writers[0] == p.Author().Site
 }
 
 // nullWrites returns the nulls that a create must write for an empty field, because its columns would
 // otherwise get their defaults. A value under on_create takes precedence.
-func nullWrites(p *planner, f crdt.Field) model.Tuple {
-	writes, _ := p.put(f, value.Null(), nil) // with a problem, the field is left out
+func nullWrites(p *Planner, f crdt.Field) model.Tuple {
+	writes, _ := p.Sys.Binding.Put(f, value.Null(), nil) // with a problem, the field is left out
 	maps.DeleteFunc(writes, func(name string, v value.Value) bool {
 		_, isFixed := p.Sys.Binding.OnCreate()[name]
 		return isFixed || !v.IsNull()
@@ -181,21 +182,21 @@ func nullWrites(p *planner, f crdt.Field) model.Tuple {
 }
 
 // addToCreate adds the local values of the version in r to a create.
-func addToCreate(p *planner, f crdt.Field, writes model.Tuple, r *Register) {
+func addToCreate(p *Planner, f crdt.Field, writes model.Tuple, r *Register) {
 	if status := statusOf(p, f); status != "" && p.Sys.Binding.UsesTransitions(status) {
 		return // Update writes both
 	}
-	if p.plan.Write.Len() == 0 {
-		p.plan.Write.Grow(len(p.Sys.Binding.Fields()))
+	if p.write.Len() == 0 {
+		p.write.Grow(len(p.Sys.Binding.Fields()))
 	}
-	p.plan.Write.Set(f, FieldWrite{Writes: withDependents(p, f, writes), Version: p.versionOf(r)})
+	p.write.Set(f, FieldWrite{Writes: withDependents(p, f, writes), Version: p.VersionOf(&r.Register)})
 }
 
 // confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
 // the system filled in are not edits, except for the record's number and URL, which capture emits,
 // and those that setBySystem describes. A backfill sends none of those.
-func confirmUnsetFields(p *planner, in *Intent) {
-	past := p.backfilledUntil()
+func confirmUnsetFields(p *Planner, in *Intent) {
+	past := backfilledUntil(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		if isWriting(in, f) || !KindOf(p.Pact, f).Versioned() || p.Sys.Binding.UsesNumberOrURL(f) {
 			continue
@@ -206,7 +207,7 @@ func confirmUnsetFields(p *planner, in *Intent) {
 			continue
 		}
 		trace := TraceWrite(&p.Sys.Capabilities, p.Rec.History, "", locals, nil)
-		h, _ := p.hold(f)
+		h, _ := fieldHold(p, f)
 		switch confirmed := hasWrittenRevision(p, in) || past > 0 && isPromptReadBack(p, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
 			observed = InitialValues(p.Rec.History, locals, observed) // Capture finds the edit
@@ -215,13 +216,13 @@ func confirmUnsetFields(p *planner, in *Intent) {
 			shareIfUnset(p, f, observed)
 			continue
 		case !trace.Complete && !confirmed && !isInitialStatus(p, f, observed) && h.Code != model.CodeDeferred:
-			val, problem := p.get(f, observed)
+			val, problem := p.Sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == model.CodeRefUnresolved {
 				markAsUnbasedEdit(p, f, observed) // no system sets a reference by default; capture holds the edit
 				continue
 			}
 			isOptIn := isRanked(p, f) && !prevails(p, f, observed)
-			if problem == nil && !val.IsNull() && p.sends(f) && !isOptIn {
+			if problem == nil && !val.IsNull() && sendsField(p, f) && !isOptIn {
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost, unless a default would then count as a person's consent.
 				when := EstimateEditTime(&p.Sys.Capabilities, p.Rec, locals, observed, 0)
@@ -229,7 +230,7 @@ func confirmUnsetFields(p *planner, in *Intent) {
 				continue
 			}
 		}
-		r := p.register(f)
+		r := desiredRegister(p, f)
 		switch wanted, readable := r.readable(); {
 		case !r.IsZero() && readable && convertsTo(p, f, observed, wanted): // Update would adopt it only after the comments, and a user may be quicker
 			adoptRegister(p, f, observed, r)
@@ -245,30 +246,29 @@ func confirmUnsetFields(p *planner, in *Intent) {
 // baseOfUnsetField returns the base of a value in a field that a create left out. A new row shows the pact's null in such
 // a column, so filling it is no conflict. Nor is replacing a value of on_create that the pact has too. Other fields may have
 // shown a default.
-func baseOfUnsetField(p *planner, f crdt.Field) editBase {
-	r := p.register(f)
+func baseOfUnsetField(p *Planner, f crdt.Field) editBase {
+	r := desiredRegister(p, f)
 	if initial, ok := model.TupleOf(p.Sys.Binding.OnCreate(), p.Sys.Binding.Locals(f)); ok && mapsTo(p, f, initial, r) {
-		return editBase{version: p.versionOf(r)}
+		return editBase{version: p.VersionOf(&r.Register)}
 	}
 	if v, ok := r.readable(); ok && v.IsNull() && !r.IsZero() && p.Sys.Capabilities.Table {
-		return editBase{version: p.versionOf(r)}
+		return editBase{version: p.VersionOf(&r.Register)}
 	}
 	return editBase{}
 }
 
 // AdoptCreated fills the shadow of a record that was deleted before the create in was read back. The user who
 // deleted it saw the versions that the create wrote.
-func AdoptCreated(s *State, in *Intent) Plan {
-	p := newPlanner(s)
+func AdoptCreated(p *Planner, in *Intent) {
+	beginFields(p)
 	for f, w := range in.Fields.All() {
 		setSynced(p, f, w.Writes, w.Version)
 	}
-	return p.finish()
 }
 
 // SeenVersions returns the version of each register that a deleted local record last had. The plan has only needs.
-func SeenVersions(s *State) (map[crdt.Field]crdt.Base, Plan) {
-	p, seen := newPlanner(s), map[crdt.Field]crdt.Base{}
+func SeenVersions(p *Planner) map[crdt.Field]crdt.Base {
+	p, seen := p, map[crdt.Field]crdt.Base{}
 	for f, sh := range p.Shadow.Fields.All() {
 		// A counter adds the current versions of its registers. The shadow has only those that were sent from here.
 		if _, added := seen[f]; added || sh.Version.ID.IsZero() {
@@ -278,40 +278,39 @@ func SeenVersions(s *State) (map[crdt.Field]crdt.Base, Plan) {
 	}
 	addUnwrittenNulls(p, seen)
 	recoverSeen(p, seen)
-	return seen, p.finish()
+	return seen
 }
 
 // addUnwrittenNulls adds to seen the empty values of the fields that were never read. A create leaves
 // those out.
-func addUnwrittenNulls(p *planner, seen map[crdt.Field]crdt.Base) {
+func addUnwrittenNulls(p *Planner, seen map[crdt.Field]crdt.Base) {
 	for _, f := range p.Sys.Binding.Fields() {
 		if read := p.Shadow.Fields.Has(f); read {
 			continue
 		}
-		r := p.register(f)
+		r := desiredRegister(p, f)
 		if v, ok := r.readable(); ok && !r.IsZero() && v.IsNull() {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
 	}
 }
 
-func (scalar) addSeen(p *planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
-	version := p.withOrigin(f, p.Shadow.Fields.Get(f).Version)
+func (scalar) addSeen(p *Planner, f crdt.Field, seen map[crdt.Field]crdt.Base) {
+	version := sharedRegisters(p).WithOrigin(f, p.Shadow.Fields.Get(f).Version)
 	seen[f] = version.Base()
 }
 
 // recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
-func recoverSeen(p *planner, seen map[crdt.Field]crdt.Base) {
-	if p.Shadow.Generation >= p.Agent.Generation {
+func recoverSeen(p *Planner, seen map[crdt.Field]crdt.Base) {
+	if p.Shadow.Generation >= p.Self.Generation {
 		return
 	}
-	saved := p.checkpoint()
-	registers := p.record(FactInbox).Inbox
-	for i := range registers {
-		r := &registers[i]
-		f := r.Op.Key.Field
+	saved := p.Checkpoint()
+	registers, onlySystem := p.Registers(fieldKey(p, "")), len(p.SystemsFor(p.Pact.Name, p.Pact.Record)) == 1
+	for _, f := range registers.Received.Fields(func(crdt.Field) bool { return true }) {
+		r := registers.Delivered(f)
 		was, _ := saved.Field(f)
-		ownCounterPart := model.VisibleField(f) != f && p.Agent.isAuthor(r.Op.Author) && p.OnlySystem
+		ownCounterPart := model.VisibleField(f) != f && p.IsOwnAuthor(r.Op.Author) && onlySystem
 		if was.HasVersion(&r.Op) || ownCounterPart {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}

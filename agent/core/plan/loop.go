@@ -30,22 +30,22 @@ type Loop struct {
 
 // detectLoop counts a local edit of f if it is a reaction to the agent's write, and holds the tenth in a row. The
 // hold lasts until the field changes again or an operator resolves it. One slower edit resets the count.
-func detectLoop(p *planner, f crdt.Field, observed model.Tuple, when EditTime) (held bool) {
+func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (held bool) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.WroteMillis == 0 {
 		return false // the edit follows another edit, not a write
 	}
-	s, digest := p.field(f, FactLoop).Loop, model.Digest(observed)
-	_, hasHold := p.hold(f)
+	s, digest := p.Loops[f], model.Digest(observed)
+	_, hasHold := fieldHold(p, f)
 	// An unexplained read-back is a reaction even if a debounce delayed its capture.
-	reaction := cmp.Or(model.Millis(when.At), p.systemNow())-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
+	reaction := cmp.Or(model.Millis(when.At), p.SystemNow(p.ClockAhead))-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved
 	switch {
 	case s != nil && s.Written == sh.Version.Stamp && (hasHold || reaction): // already counted
 	case reaction:
 		s = nextRound(s, sh.Version.Stamp, digest)
-		p.do(SetLoop{f, s})
+		setLoop(p, f, s)
 	case s != nil:
-		p.do(SetLoop{Field: f})
+		setLoop(p, f, nil)
 		return false
 	}
 	if s == nil || s.HeldDigest != digest {
@@ -68,4 +68,12 @@ func nextRound(prev *Loop, written crdt.Stamp, digest string) *Loop {
 		s.HeldDigest = digest
 	}
 	return s
+}
+
+func setLoop(p *Planner, f crdt.Field, l *Loop) {
+	if p.Loops == nil {
+		p.Loops = map[crdt.Field]*Loop{}
+	}
+	p.Loops[f] = l
+	p.Do(SetLoop{f, l})
 }

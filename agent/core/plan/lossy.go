@@ -15,7 +15,7 @@ import (
 //
 // The merge is needed even if the system had the whole value, because the edit may have pushed the end
 // of a text over the system's length limit.
-func mergeLossyEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
+func mergeLossyEdit(p *Planner, f crdt.Field, observed model.Tuple, c *change) (value.Value, *model.Problem) {
 	sh, val, had := p.Shadow.Fields.Get(f), c.val, c.wanted
 	if m, ok := mergerOf(p, f); ok && sh.Observed != "" && isRanked(p, f) {
 		return m.Merge(f, value.Null(), sh.Observed.Tuple(), observed) // a cleared opt-out is an opt-in, whatever the pact has now
@@ -24,7 +24,7 @@ func mergeLossyEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) (
 		return val, nil
 	}
 	if field, ok := p.Pact.Field(f); ok && field.Type.HasParts() {
-		if before, problem := p.get(f, sh.Observed.Tuple()); problem == nil {
+		if before, problem := p.Sys.Binding.Get(f, sh.Observed.Tuple()); problem == nil {
 			val, _ = mergeParts(field, before, val, had) // parts that the user did not change stay as in the pact
 		}
 		return val, nil
@@ -36,9 +36,9 @@ func mergeLossyEdit(p *planner, f crdt.Field, observed model.Tuple, c *change) (
 }
 
 // mergerOf returns the binding if it merges edits of f. References are never merged.
-func mergerOf(p *planner, f crdt.Field) (model.Merger, bool) {
+func mergerOf(p *Planner, f crdt.Field) (model.Merger, bool) {
 	m, ok := p.Sys.Binding.(model.Merger)
-	return m, ok && !p.hasReferences(f)
+	return m, ok && !hasReferences(p, f)
 }
 
 // MinTruncatedBytes is the length below which the start of a written text counts as a user's edit,
@@ -46,30 +46,30 @@ func mergerOf(p *planner, f crdt.Field) (model.Merger, bool) {
 const MinTruncatedBytes = 32
 
 // truncaterOf returns the binding for the record, if it is a Truncater.
-func truncaterOf(p *planner) (model.Truncater, bool) {
-	truncater, ok := model.ForRecord(p.Configured, p.Rec).(model.Truncater)
+func truncaterOf(p *Planner) (model.Truncater, bool) {
+	truncater, ok := model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec).(model.Truncater)
 	return truncater, ok
 }
 
 // isTruncationOf reports whether observed is the text full without its end.
-func isTruncationOf(p *planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
+func isTruncationOf(p *Planner, f crdt.Field, full value.Value, observed model.Tuple) bool {
 	truncater, ok := truncaterOf(p)
 	return ok && truncater.Truncated(f, full, observed)
 }
 
 // truncatedBySystem reports whether the system truncated the text that was written.
-func truncatedBySystem(p *planner, f crdt.Field, written, observed model.Tuple) bool {
+func truncatedBySystem(p *Planner, f crdt.Field, written, observed model.Tuple) bool {
 	locals := p.Sys.Binding.Locals(f)
 	if len(locals) != 1 || len(observed[locals[0]].AsText()) < MinTruncatedBytes {
 		return false
 	}
-	full, problem := p.get(f, written)
+	full, problem := p.Sys.Binding.Get(f, written)
 	return problem == nil && isTruncationOf(p, f, full, observed)
 }
 
 // storedBeforeEdit returns what the system stored of a write that a user has edited since: the
 // truncated text if the history has one, and otherwise written.
-func storedBeforeEdit(p *planner, f crdt.Field, written model.Tuple) model.Tuple {
+func storedBeforeEdit(p *Planner, f crdt.Field, written model.Tuple) model.Tuple {
 	locals := p.Sys.Binding.Locals(f)
 	stored := InitialValues(p.Rec.History, locals, written)
 	for _, c := range p.Rec.History {
@@ -86,12 +86,12 @@ func storedBeforeEdit(p *planner, f crdt.Field, written model.Tuple) model.Tuple
 // restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
 // stored. If the current version exceeds the system's declared limit, no user there has seen its
 // end, which is therefore kept. Otherwise the result is val.
-func restoreTruncatedEnd(p *planner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
+func restoreTruncatedEnd(p *Planner, f crdt.Field, observed model.Tuple, val value.Value) value.Value {
 	truncater, ok := truncaterOf(p)
 	if !ok || val.Kind() != value.KindText {
 		return val
 	}
-	current := p.register(f)
+	current := desiredRegister(p, f)
 	if sh := p.Shadow.Fields.Get(f); sh.Observed != "" && sh.Version.ID == current.Op.ID() {
 		return val // mergeLossyEdit has the exact base
 	}
@@ -115,7 +115,7 @@ func restoreTruncatedEnd(p *planner, f crdt.Field, observed model.Tuple, val val
 
 // emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
 // can create the record. The field itself stays held.
-func emitClipped(p *planner, f crdt.Field, observed model.Tuple, when EditTime) {
+func emitClipped(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) {
 	truncater, ok := truncaterOf(p)
 	if field, known := p.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(p.Pact.Key, f) {
 		return
@@ -126,6 +126,6 @@ func emitClipped(p *planner, f crdt.Field, observed model.Tuple, when EditTime) 
 	}
 	version, sent := emitFieldOp(p, f, val, editBase{}, when)
 	if sent {
-		p.setShadow(f, shadow.Field{Version: version}) // the local text differs from this version
+		setShadow(p, f, shadow.Field{Version: version}) // the local text differs from this version
 	}
 }

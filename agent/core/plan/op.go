@@ -2,15 +2,18 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/hlc"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/seal"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -24,21 +27,21 @@ type Op struct {
 	Ahead time.Duration // how far the clock of When is ahead of the agent's
 	Code  string        // for the journal; "" for a user's edit
 
+	Private bool // seal the value with Env.LinkKey, which only this agent has, instead of the pact's key
+
 	// SetStamp sets these.
 	Stamp    crdt.Stamp
 	InFuture time.Duration // how far When is ahead of the present, which caps the stamp
-
-	ID crdt.OpID // the ID that the outbox will assign; set only in a Plan
 }
 
 // SetStamp gives op the stamp of its edit time, as far as its base and the present allow. p is the op's pact.
-func (op *Op) SetStamp(a *Agent, p *pact.Pact) *model.Problem {
+func (op *Op) SetStamp(e *Env, p *pact.Pact) *model.Problem {
 	// now and at are on the hub's clock. Subtracting op.Ahead converts the system's clock to the
-	// agent's, and subtracting a.AheadMillis converts the agent's clock to the hub's.
-	now := a.NowMillis - a.AheadMillis
+	// agent's, and subtracting e.Self.AheadMillis converts the agent's clock to the hub's.
+	now := e.Now - e.Self.AheadMillis
 	at := now
 	if !op.When.At.IsZero() {
-		at = op.When.At.Add(-op.Ahead).UnixMilli() - a.AheadMillis
+		at = op.When.At.Add(-op.Ahead).UnixMilli() - e.Self.AheadMillis
 	}
 	if RankOf(p, op.Key, op.Value) == RankYields {
 		// The lowest stamp that follows the base loses to a concurrent value that prevails in every join, so
@@ -61,31 +64,121 @@ func CheckSize(v value.Value) *model.Problem {
 	return &model.Problem{Code: "op.oversize", Message: fmt.Sprintf("the value has %d bytes, limit %d; shorten it", len(v.Canonical()), keyring.ValueBytesMax)}
 }
 
-// register returns op as a pending version of its register.
-func (op *Op) register() *Register {
-	return &Register{
-		Register: crdt.Register{Op: crdt.Op{Key: op.Key, Stamp: op.Stamp, Author: op.ID.Author, Seq: op.ID.Seq, Base: op.Base}},
-		Value:    op.Value,
+// CheckKey returns a Problem if the agent lacks the pact's current encryption key for a register.
+func (e *Env) CheckKey(key crdt.Key) *model.Problem {
+	switch err := e.Config.Keyring.CheckSeal(key); {
+	case err == nil:
+		return nil
+	case errors.Is(err, keyring.ErrNotReader):
+		return &model.Problem{Code: pact.ReasonWriter, Message: "the pact does not let this site write the field"}
+	}
+	return &model.Problem{Code: model.CodeKeyMissing, Message: "the edit is not sent, because this agent has no current encryption key"}
+}
+
+// CheckSeal returns a Problem if v cannot be sealed for a register. See Op.Private.
+func (e *Env) CheckSeal(key crdt.Key, v value.Value, private bool) *model.Problem {
+	if problem := CheckSize(v); problem != nil || private {
+		return problem
+	}
+	return e.CheckKey(key)
+}
+
+// NewOp stamps an edit that concerns a system, which may be "", and returns its op without a sequence number and a value.
+// Otherwise it returns the hold that keeps the edit from being sent.
+func (e *Env) NewOp(system string, edit *Op) (crdt.Op, *model.Hold) {
+	key, p := edit.Key, e.Config.Pacts[edit.Key.Pact]
+	if problem := cmp.Or(edit.SetStamp(e, p), e.CheckSeal(key, edit.Value, edit.Private)); problem != nil {
+		return crdt.Op{}, &model.Hold{System: system, Record: key.Record, Field: key.Field, Code: problem.Code, Message: problem.Message, Outgoing: true}
+	}
+	// Evidence records the source of the edit time (Class), such as the history, and its precision.
+	op := crdt.Op{
+		Key: key, Stamp: edit.Stamp, Author: e.Author(), Base: edit.Base, PactVersion: p.Version,
+		Evidence: crdt.Evidence{Class: edit.When.Class, UncertaintyMillis: uint32(min(max(edit.When.Uncertainty.Milliseconds(), 0), 1<<32-1))},
+	}
+	if b := e.Config.Systems[system].Binding; b != nil {
+		op.Binding = b.Revision()
+	}
+	return op, nil
+}
+
+// Seal sets the value of a numbered op to v. end is the [Env.SharingEnd] of its [Env.GuardedRecord], or nil.
+func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err error) {
+	switch {
+	case private:
+		op.Value, err = e.LinkKey().Seal(op, v)
+	case end != nil:
+		op.Value, err = e.Config.Keyring.SealAsOf(op, v, end.PactVersion)
+	default:
+		op.Value, err = e.Config.Keyring.Seal(op, v)
+	}
+	if id, _ := seal.KeyID(op.Value); len(id) > 0 && !private {
+		op.Opened = &crdt.Opened{Value: v.Append(nil), EnvelopeBytes: len(op.Value)}
+	}
+	return err
+}
+
+// GuardedRecord returns the record that the value v of a register belongs to, if the pact has later members. Users still edit the
+// copies of a record that is no longer shared, and those members must not read that.
+func (e *Env) GuardedRecord(key crdt.Key, v value.Value) (_ crdt.Key, guarded bool) {
+	if own, last := e.Config.Keyring.Joins(key.Pact); last <= own || key.Field.Reserved() {
+		return key, false
+	}
+	if p := e.Config.View(key.Pact, key.Type); p != nil && p.Record != key.Type {
+		parent, _ := v.Get("parent")
+		key.Type = p.Record
+		copy(key.Record[:], parent.AsBytes())
+	}
+	return key, true
+}
+
+// Emit plans an op, and returns its version. If it cannot be stamped or sealed, Emit opens a hold and returns false. It also does the
+// latter for an erased record.
+func (p *Planner) Emit(edit *Op) (v shadow.Version, ok bool) {
+	registers := p.Registers(edit.Key)
+	if registers.Received.Erased && !edit.Key.Field.SurvivesErasure() {
+		return v, false
+	}
+	op, hold := p.NewOp(p.System, edit)
+	if hold != nil {
+		p.OpenHold(*hold)
+		return v, false
+	}
+	var end *crdt.Op
+	if record, guarded := p.GuardedRecord(edit.Key, edit.Value); guarded {
+		end = p.SharingEnd(record, "")
+	}
+	e := &outbox.Entry{Op: op, SinceMillis: p.Now}
+	e.Op.Seq = p.NextSeq
+	p.fail(p.Seal(&e.Op, edit.Value, edit.Private, end))
+	p.edit(registers.Key.Record)
+	p.NextSeq, registers.Pending = p.NextSeq+1, append(registers.Pending, e)
+	p.Do(Emit{edit, &e.Op})
+	return shadow.Version{ID: e.Op.ID(), Stamp: op.Stamp, Origin: op.Base.Origin}, true
+}
+
+// Overwrite emits an edit of the version old, which may be zero. It sets Base and Above. ok is as for [Planner.Emit].
+func (p *Planner) Overwrite(old *crdt.Register, edit *Op) (ok bool) {
+	edit.Base, edit.Above = p.VersionOf(old).Base(), old.Op.Stamp
+	_, ok = p.Emit(edit)
+	return ok
+}
+
+// SetRegister emits an op for a register that only this system writes, unless it has that value. An unwritten one counts as null.
+func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
+	r := p.Desired(key)
+	if r.IsZero() && v.IsNull() {
+		return
+	}
+	if old, unreadable := p.Open(&r.Op); unreadable != nil || !old.Equal(v) {
+		p.Overwrite(&r, &Op{Key: key, Value: v, When: EditTime{Class: crdt.EvidencePoll}})
 	}
 }
 
-// emitFacts are the facts that emit needs.
-const emitFacts = FactOutbox | FactSeal
-
-// emit adds op to the plan, and returns its version. If op cannot be stamped or sealed, emit opens a hold and returns
-// false. It also does the latter for an erased record.
-func emit(p *planner, op *Op) (v shadow.Version, ok bool) {
-	f := op.Key.Field
-	state := p.field(f, emitFacts)
-	if p.Erased && !f.SurvivesErasure() {
-		return v, false
+// SetUnshared sets or clears the system's [crdt.UnsharedField] in key's record or entry.
+func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
+	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
+	if v, _ := p.Readable(new(p.Desired(key))); v.AsBool() != unshared {
+		p.SpendRow()
+		p.SetRegister(key, value.Bool(unshared))
 	}
-	if problem := cmp.Or(op.SetStamp(&p.Agent, p.Pact), CheckSize(op.Value), state.Unsealable); problem != nil {
-		p.openHold(model.Hold{Field: f, Code: problem.Code, Message: problem.Message, Outgoing: true})
-		return v, false
-	}
-	op.ID = crdt.OpID{Author: p.Agent.Author, Seq: p.NextSeq}
-	p.NextSeq, p.ops = p.NextSeq+1, append(p.ops, op)
-	p.do(Emit{op})
-	return shadow.Version{ID: op.ID, Stamp: op.Stamp, Origin: op.Base.Origin}, true
 }

@@ -12,7 +12,7 @@ import (
 
 // keepUnshared stores the local values that a write of f is about to replace, unless they are shared.
 // observed holds the values of f, and writes may have further fields.
-func keepUnshared(p *planner, f crdt.Field, observed, writes model.Tuple) {
+func keepUnshared(p *Planner, f crdt.Field, observed, writes model.Tuple) {
 	others := model.Tuple{}
 	for name := range writes {
 		if old := p.Rec.Fields[name]; !slices.Contains(p.Sys.Binding.Locals(f), name) && !model.TrimTextValue(old).IsNull() {
@@ -20,7 +20,7 @@ func keepUnshared(p *planner, f crdt.Field, observed, writes model.Tuple) {
 		}
 	}
 	if len(others) > 0 {
-		p.do(KeepOverwritten{Field: f, Reason: shadow.UnsharedWith, Locals: others})
+		p.Do(KeepOverwritten{Field: f, Reason: shadow.UnsharedWith, Locals: others})
 	}
 	sh := p.Shadow.Fields.Get(f)
 	switch {
@@ -36,30 +36,30 @@ func keepUnshared(p *planner, f crdt.Field, observed, writes model.Tuple) {
 }
 
 // keepOverwritten stores local values of f that the agent overwrites, so that they can be restored.
-func keepOverwritten(p *planner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
+func keepOverwritten(p *Planner, f crdt.Field, local model.Tuple, why shadow.Unshared) {
 	o := KeepOverwritten{Field: f, Reason: why, Locals: local}
-	if val, problem := p.get(f, local); problem == nil {
+	if val, problem := p.Sys.Binding.Get(f, local); problem == nil {
 		o.Value, o.Converted = val, true
 	}
 	if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.New.Equal(local[last.Field]) {
 		o.User = cmp.Or(last.Actor.Email, last.Actor.Name)
 	}
-	p.do(o)
+	p.Do(o)
 }
 
 // keepReplaced keeps a shared value of f that the initial sync gives up without a conflict, unless it is empty.
-func keepReplaced(p *planner, f crdt.Field, v value.Value) {
+func keepReplaced(p *Planner, f crdt.Field, v value.Value) {
 	if v.IsNull() {
 		return
 	}
-	locals, _ := p.put(f, v, p.Rec.Fields) // restoring needs only the value
-	p.do(KeepOverwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
+	locals, _ := p.Sys.Binding.Put(f, v, p.Rec.Fields) // restoring needs only the value
+	p.Do(KeepOverwritten{Field: f, Reason: shadow.UnsharedInitial, Locals: locals, Value: v, Converted: true})
 }
 
 // setFirstValue initializes the shadow of a field whose first local values are not sent. why applies
 // unless they are empty.
-func setFirstValue(p *planner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
-	if val, problem := p.get(f, observed); isEmpty(observed) || problem == nil && val.IsNull() {
+func setFirstValue(p *Planner, f crdt.Field, observed model.Tuple, why shadow.Unshared) {
+	if val, problem := p.Sys.Binding.Get(f, observed); isEmpty(observed) || problem == nil && val.IsNull() {
 		why = ""
 	}
 	setUnshared(p, f, observed, shadow.Version{}, why)

@@ -24,17 +24,17 @@ import (
 // codeUnidentified marks, in the journal, a local person who cannot be sent.
 const codeUnidentified = "person.unidentified"
 
-func isPerson(p *planner, f crdt.Field) bool {
+func isPerson(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && field.Type == pact.TypePerson
 }
 
 // isUnidentified reports whether local has a person whom the binding cannot map, and keeps to this site.
-func isUnidentified(p *planner, f crdt.Field, local model.Tuple) bool {
+func isUnidentified(p *Planner, f crdt.Field, local model.Tuple) bool {
 	if !isPerson(p, f) {
 		return false
 	}
-	_, problem := p.get(f, local)
+	_, problem := p.Sys.Binding.Get(f, local)
 	return problem != nil && problem.UnknownPerson
 }
 
@@ -44,16 +44,16 @@ func isUnknownPerson(h *model.Hold, version crdt.OpID) bool {
 }
 
 // personPolicy returns the policy of a person field in a system.
-func personPolicy(p *planner, f crdt.Field) model.PersonPolicy {
-	if b, ok := p.Configured.(model.PersonBinding); ok {
+func personPolicy(p *Planner, f crdt.Field) model.PersonPolicy {
+	if b, ok := p.Config.Systems[p.System].Binding.(model.PersonBinding); ok {
 		return b.PersonPolicy(f)
 	}
 	return model.PersonPolicy{Hold: true}
 }
 
 // putUser returns the write that assigns a local user, or nil if the binding forbids that.
-func putUser(p *planner, f crdt.Field, user string, local model.Tuple) model.Tuple {
-	b, ok := p.Configured.(model.PersonBinding)
+func putUser(p *Planner, f crdt.Field, user string, local model.Tuple) model.Tuple {
+	b, ok := p.Config.Systems[p.System].Binding.(model.PersonBinding)
 	if !ok {
 		return nil
 	}
@@ -62,51 +62,51 @@ func putUser(p *planner, f crdt.Field, user string, local model.Tuple) model.Tup
 }
 
 // setPersonState sets [shadow.Field.Person] and [shadow.Field.PartnerHasOwn].
-func setPersonState(p *planner, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
+func setPersonState(p *Planner, f crdt.Field, state shadow.PersonState, partnerHasOwn bool) {
 	sh := p.Shadow.Fields.Get(f)
 	sh.Person, sh.PartnerHasOwn = state, partnerHasOwn
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 }
 
 // reportUnknownPerson opens h as a hold with CodePersonUnknown. If the failed write was already that of
 // a substitute, it opens one that alerts, and that is not retried, since a retry would begin with the unknown
 // person again. It opens none, and returns false, if the binding wants an ordinary hold.
-func reportUnknownPerson(p *planner, h model.Hold) (opened bool) {
+func reportUnknownPerson(p *Planner, h model.Hold) (opened bool) {
 	if personPolicy(p, h.Field).Hold {
 		return false
 	}
-	old, _ := p.hold(h.Field)
+	old, _ := fieldHold(p, h.Field)
 	if h.Code, h.Quiet = model.CodePersonUnknown, true; isUnknownPerson(&old, h.Version) {
 		h.Code, h.Quiet, h.Value = model.CodeInvalid, false, ""
 		h.Message = "the system does not know the received person, and refused the substitute; check the binding's fallback: " + h.Message
 	}
-	p.openHold(h)
+	openFieldHold(p, h)
 	return true
 }
 
 // RejectPerson handles a create or update that the system has rejected with fault, if the cause is a person. The
 // write must then be repeated, and leaves out that person.
-func RejectPerson(s *State, in *Intent, fault *model.Fault) (handled bool, _ Plan) {
+func RejectPerson(p *Planner, in *Intent, fault *model.Fault) (handled bool) {
 	if fault.Class != connectors.ClassInvalid || fault.Taken {
-		return false, Plan{}
+		return false
 	}
-	p := newPlanner(s)
+	beginFields(p)
 	onlyField := fault.Field == "" && in.Kind == connectors.WriteUpdate && in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
 		if _, named := w.Writes[fault.Field]; !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
 			continue
 		}
 		if reportUnknownPerson(p, model.Hold{Field: f, Key: in.Key, Version: w.Version.ID, Message: fault.Message}) {
-			return true, p.finish()
+			return true
 		}
 	}
-	return false, p.finish()
+	return false
 }
 
 // planPerson plans a person field whose local value differs from the version in r, if that version is
 // an unknown person, or nobody. problem is the result of converting it. planned is false if the
 // rules for other fields apply.
-func planPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, problem *model.Problem) (w FieldWrite, ok, planned bool) {
+func planPerson(p *Planner, f crdt.Field, observed model.Tuple, r *Register, problem *model.Problem) (w FieldWrite, ok, planned bool) {
 	if hasValue(r, value.Null()) {
 		if unassignmentClears(p, f, observed, r) {
 			return w, false, false
@@ -114,7 +114,7 @@ func planPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, pro
 		keepPerson(p, f, observed, r, false)
 		return w, false, true
 	}
-	h, _ := p.hold(f)
+	h, _ := fieldHold(p, f)
 	if !isUnknownPerson(&h, r.Op.ID()) {
 		if problem == nil || !problem.UnknownPerson {
 			return w, false, false
@@ -125,7 +125,7 @@ func planPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, pro
 	var writes model.Tuple
 	switch user, write := (UnknownPerson{Policy: personPolicy(p, f), Empty: isEmpty(observed), Removed: h.Value}).Decide(); {
 	case write && user == "":
-		writes, _ = p.put(f, value.Null(), p.Rec.Fields) // with a problem, the field stays as it is
+		writes, _ = p.Sys.Binding.Put(f, value.Null(), p.Rec.Fields) // with a problem, the field stays as it is
 	case write:
 		writes = putUser(p, f, user, p.Rec.Fields)
 	}
@@ -159,7 +159,7 @@ func (u UnknownPerson) Decide() (user string, write bool) {
 }
 
 // unassignmentClears reports whether the empty version in r removes the local person.
-func unassignmentClears(p *planner, f crdt.Field, observed model.Tuple, r *Register) bool {
+func unassignmentClears(p *Planner, f crdt.Field, observed model.Tuple, r *Register) bool {
 	sh := p.Shadow.Fields.Get(f)
 	seen := seenByAuthor(p, r, sh.Version.ID)
 	return Unassignment{
@@ -182,7 +182,7 @@ func (u Unassignment) Clears() bool { return u.Fallback || !u.Kept && (u.Receive
 // seenByAuthor reports whether the system in which r was made had the person of an earlier version. The
 // feed may have skipped the versions between the two, so a site that could not store a person sends its
 // unassignments with a base that has no origin.
-func seenByAuthor(p *planner, r *Register, version crdt.OpID) bool {
+func seenByAuthor(p *Planner, r *Register, version crdt.OpID) bool {
 	base := r.Op.Base
 	if version.IsZero() || version == base.Pred {
 		return !base.Pred.IsZero()
@@ -193,19 +193,21 @@ func seenByAuthor(p *planner, r *Register, version crdt.OpID) bool {
 
 // keepPerson gives the shadow of f the version in r, and leaves the local value as it is. unknown means
 // that the system does not know the person of that version.
-func keepPerson(p *planner, f crdt.Field, observed model.Tuple, r *Register, unknown bool) {
-	version := p.versionOf(r)
+func keepPerson(p *Planner, f crdt.Field, observed model.Tuple, r *Register, unknown bool) {
+	version := p.VersionOf(&r.Register)
 	sh := p.Shadow.Fields.Get(f)
 	setUnshared(p, f, observed, version, sh.Unshared)
 	setPersonState(p, f, max(sh.Person, shadow.PersonKept), unknown)
-	p.note(f, journal.KeptPerson, version.ID, "")
-	p.do(RereadIfConflicted{})
+	p.Note(f, journal.KeptPerson, version.ID, "")
+	if len(p.Conflicts) > 0 {
+		p.Requeue()
+	}
 	closeIncomingHold(p, f)
 }
 
 // planFallbackInCreate adds the fallback user, if there is one, to a create whose person is unknown.
 // h is the field's hold, and problem the result of converting the version in r.
-func planFallbackInCreate(p *planner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) {
+func planFallbackInCreate(p *Planner, f crdt.Field, r *Register, h *model.Hold, problem *model.Problem) {
 	user := personPolicy(p, f).Fallback
 	if user == "" || h.Version == r.Op.ID() && h.Code == model.CodeInvalid { // the system has rejected that user too
 		return
@@ -221,11 +223,11 @@ func planFallbackInCreate(p *planner, f crdt.Field, r *Register, h *model.Hold, 
 }
 
 // confirmSubstitute notes in the shadow that the confirmed write w stood in for an unknown person, if it did.
-func confirmSubstitute(p *planner, f crdt.Field, w FieldWrite) {
+func confirmSubstitute(p *Planner, f crdt.Field, w FieldWrite) {
 	if !isPerson(p, f) {
 		return
 	}
-	h, _ := p.hold(f)
+	h, _ := fieldHold(p, f)
 	if !isUnknownPerson(&h, w.Version.ID) {
 		return
 	}
@@ -234,14 +236,16 @@ func confirmSubstitute(p *planner, f crdt.Field, w FieldWrite) {
 		state = shadow.PersonFallback
 	}
 	setPersonState(p, f, state, true)
-	p.do(RereadIfConflicted{})
+	if len(p.Conflicts) > 0 {
+		p.Requeue()
+	}
 }
 
 // captureOwnPerson stores an edit of a person field that is not sent.
-func captureOwnPerson(p *planner, f crdt.Field, observed model.Tuple) {
+func captureOwnPerson(p *Planner, f crdt.Field, observed model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if !isEmpty(observed) {
-		p.note(f, journal.KeptPerson, sh.Version.ID, codeUnidentified)
+		p.Note(f, journal.KeptPerson, sh.Version.ID, codeUnidentified)
 	}
 	setSynced(p, f, observed, sh.Version)
 	setPersonState(p, f, shadow.PersonKept, sh.PartnerHasOwn)
@@ -250,7 +254,7 @@ func captureOwnPerson(p *planner, f crdt.Field, observed model.Tuple) {
 
 // keepDefaultPeople marks the people whom the system has assigned to a new copy, and who were not sent,
 // as this site's own.
-func keepDefaultPeople(p *planner) {
+func keepDefaultPeople(p *Planner) {
 	for _, f := range p.Sys.Binding.Fields() {
 		if sh := p.Shadow.Fields.Get(f); isPerson(p, f) && sh.Version.ID.IsZero() && !isEmpty(sh.Observed.Tuple()) {
 			setPersonState(p, f, shadow.PersonKept, false)
@@ -260,29 +264,29 @@ func keepDefaultPeople(p *planner) {
 
 // retryUnknownPerson makes Update write the pact's person again, whom a new rule may find. It does not if
 // the site has assigned its own.
-func retryUnknownPerson(p *planner, f crdt.Field, observed model.Tuple) {
+func retryUnknownPerson(p *Planner, f crdt.Field, observed model.Tuple) {
 	if sh := p.Shadow.Fields.Get(f); sh.Person == shadow.PersonFallback || isEmpty(observed) {
 		sh.Version = shadow.Version{}
-		p.setShadow(f, sh)
+		setShadow(p, f, sh)
 	}
 }
 
 // personWasDropped reports whether a write set a person field, but the field is now empty or
 // unchanged. Some systems do that instead of rejecting an unknown account.
-func personWasDropped(p *planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) bool {
+func personWasDropped(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) bool {
 	field, ok := p.Pact.FieldForRegister(f)
 	if !ok || field.Type != pact.TypePerson {
 		return false
 	}
-	written, _ := p.get(f, want)
-	val, problem := p.get(f, observed)
+	written, _ := p.Sys.Binding.Get(f, want)
+	val, problem := p.Sys.Binding.Get(f, observed)
 	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || model.EqualTuple(observed, w.Before))
 }
 
 // holdDroppedPerson treats such a write as if the system had rejected it. Captured as an edit, it
 // would remove the person at every site. A person that a create dropped is first retried as an
 // update.
-func holdDroppedPerson(p *planner, in *Intent, f crdt.Field, observed model.Tuple) {
+func holdDroppedPerson(p *Planner, in *Intent, f crdt.Field, observed model.Tuple) {
 	w := in.Fields.Get(f)
 	setSynced(p, f, observed, versionBefore(p, f, w))
 	if in.Kind == connectors.WriteCreate {
@@ -299,11 +303,11 @@ func holdDroppedPerson(p *planner, in *Intent, f crdt.Field, observed model.Tupl
 	if reportUnknownPerson(p, unknown) {
 		return
 	}
-	p.openHold(h)
+	openFieldHold(p, h)
 }
 
 // hasUnmappedPerson reports whether a person field is set, but has no value for the pact.
-func hasUnmappedPerson(p *planner, f crdt.Field, local model.Tuple) bool {
+func hasUnmappedPerson(p *Planner, f crdt.Field, local model.Tuple) bool {
 	if field, ok := p.Pact.Field(f); !ok || field.Type != pact.TypePerson {
 		return false
 	}
@@ -315,7 +319,7 @@ func hasUnmappedPerson(p *planner, f crdt.Field, local model.Tuple) bool {
 
 // addressHidden reports whether f still has the same person, whose e-mail address the
 // system has stopped showing: the value differs, but the history has no new change.
-func addressHidden(p *planner, f crdt.Field, observed model.Tuple) bool {
+func addressHidden(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
 	if sh.Observed == "" || sh.Debounce != nil || p.Released || !Covers(&p.Sys.Capabilities, locals) || !hasUnmappedPerson(p, f, observed) {
 		return false
@@ -334,6 +338,6 @@ func addressHidden(p *planner, f crdt.Field, observed model.Tuple) bool {
 	if last, ok := LastChange(p.Rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
 		return false
 	}
-	_, held := p.hold(f) // a held edit also differs without a new change
+	_, held := fieldHold(p, f) // a held edit also differs without a new change
 	return !held
 }

@@ -1,27 +1,47 @@
 package plan
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// planner builds one Plan. Its methods return the state as it will be once the plan so far is applied.
-type planner struct {
-	State // a copy, whose Shadow and Unconfirmed are replaced when they change
-	plan  Plan
+const (
+	// MaxStepBytes limits how much one step writes for child entries, because a record may have thousands and a transaction is small.
+	MaxStepBytes = 256 << 10
+	// RowOverheadBytes estimates the size of the rows of one op, link or hold, without any text.
+	RowOverheadBytes = 1 << 10
+)
 
-	ops      []*Op
-	holds    map[crdt.Field]plannedHold
-	defended map[crdt.Field]*DefendedEdit
+// Planner collects the actions of the rules for one record. Its methods return the facts as they will be once the actions so far
+// are applied. It changes only its own copies.
+type Planner struct {
+	*Env
+	*Context
+	Facts
 
+	actions    []Action
+	draft      *shadow.Record // the shadow, once this stage has copied it
+	keys       *keyring.Keyring
+	checkpoint *model.Checkpoint
+	fieldRules
+}
+
+// fieldRules is the state of one call of the rules for fields.
+type fieldRules struct {
+	write     shadow.SortedMap[crdt.Field, FieldWrite] // the fields to write to the system
+	ops       []*Op
+	foreign   []crdt.Field             // see foreignFields
+	suspects  []crdt.Field             // see Compare
 	replaced  []crdt.Field             // see Confirm
 	unsettled Unsettled                // see Capture
 	backdated map[crdt.Field]time.Time // the edit times of reactions to the agent's writes
@@ -29,183 +49,242 @@ type planner struct {
 	fromShadow bool
 }
 
-// Scratch is memory that plans reuse. A plan that was computed with it is valid until the next one is.
-type Scratch struct{ planner planner }
+// beginFields starts a call of the rules for fields.
+func beginFields(p *Planner) {
+	p.fieldRules = fieldRules{ops: p.ops[:0], foreign: foreignFields(p.Context)}
+}
 
-func newPlanner(s *State) *planner {
-	if s.Scratch == nil {
-		return &planner{State: *s}
+// Finish ends a stage. It returns the actions, which are valid until the next stage begins, and the records whose facts they change.
+func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error) {
+	actions, edited, p.actions, p.edited, p.draft, p.last = p.actions, p.edited, p.actions[:0], p.edited[:0], nil, nil
+	for _, id := range edited {
+		p.Records[id].edited = false
 	}
-	p := &s.Scratch.planner
-	needs, actions, ops := p.plan.Needs[:0], p.plan.Actions[:0], p.ops[:0]
-	*p = planner{}
-	p.State, p.plan.Needs, p.plan.Actions, p.ops = *s, needs, actions, ops
-	return p
+	return actions, edited, p.err
 }
 
-// The values of facts that do not exist or are not loaded. They are never modified.
-var (
-	noFacts    = new(FieldState)
-	noRegister = new(Register)
-)
+// Do adds an action.
+func (p *Planner) Do(a Action) { p.actions = append(p.actions, a) }
 
-// finish returns the plan.
-func (p *planner) finish() Plan {
-	if len(p.plan.Needs) > 0 {
-		return Plan{Needs: p.plan.Needs}
+// Life returns the lifecycle register of a shared record.
+func (p *Planner) Life(id crdt.RecordID) crdt.Register {
+	return p.Desired(RegisterKey(p.Pact, id, crdt.FieldLifecycle))
+}
+
+// IsShared reports whether id is a record of the system's type, live or deleted.
+func (p *Planner) IsShared(id crdt.RecordID) bool {
+	return !p.DesiredID(RegisterKey(p.Pact, id, crdt.FieldLifecycle)).IsZero()
+}
+
+// IsMerged reports whether a shared record is merged into another.
+func (p *Planner) IsMerged(id crdt.RecordID) bool {
+	target, _ := p.Registers(RegisterKey(p.Pact, id, "")).MergeTarget(p.Keys(), p.Pact)
+	return !target.IsZero()
+}
+
+// SharingEnd returns the result of [Env.SharingEnd] for key's record or entry.
+func (p *Planner) SharingEnd(key crdt.Key, except string) *crdt.Op {
+	return p.Env.SharingEnd(p.Keys(), p.Registers(key), except)
+}
+
+// Keys returns the keyring, together with the value keys that were disclosed to this site.
+func (p *Planner) Keys() *keyring.Keyring {
+	if p.keys == nil {
+		p.keys = p.Config.Keyring.WithValueKeys(func(key crdt.Key) (ops []crdt.Op, _ error) {
+			r := p.Registers(key)
+			for _, f := range r.Received.Fields(crdt.Field.IsValueKeys) {
+				ops = append(ops, r.Delivered(f).Op)
+			}
+			return ops, nil
+		})
 	}
-	return p.plan
+	return p.keys
 }
 
-func (p *planner) do(a Action) {
-	p.plan.Actions = append(p.plan.Actions, a)
+// Open returns the value of op; see [keyring.Keyring.Open].
+func (p *Planner) Open(op *crdt.Op) (value.Value, error) { return p.Keys().Open(op) }
+
+// Readable returns the result of [Env.ReadableValue].
+func (p *Planner) Readable(r *crdt.Register) (value.Value, bool) {
+	return p.ReadableValue(p.Keys(), p.Pact, r)
 }
 
-func (p *planner) note(f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
-	p.do(Note{Field: f, Kind: kind, Op: op, Code: code})
+// Prevails reports whether r has a value that wins over every edit that has not seen it: an unsubscribe.
+func Prevails(p *Planner, r *crdt.Register) bool {
+	v, ok := p.Readable(r)
+	return ok && RankOf(p.Pact, r.Op.Key, v) == RankPrevails
 }
 
-// require reports whether facts about the record and its field f are loaded. If not, it adds a Need. A rule may
-// go on regardless, as if the facts did not exist, because its result is then discarded. The common paths
-// require their facts first and stop, so that nothing is computed twice.
-func (p *planner) require(f crdt.Field, facts Fact) bool {
-	missing := facts & p.Unloaded
-	if missing&FieldFacts != 0 {
-		missing &^= cmp.Or(p.Fields[f], noFacts).Loaded
-	}
-	if missing != 0 {
-		p.plan.Needs = append(p.plan.Needs, Need{Field: f, Facts: missing})
-	}
-	return missing == 0
+// LacksKeys reports whether the encryption key is missing for a register of a record that [Env.AffectsSync].
+func (p *Planner) LacksKeys(id crdt.RecordID) bool {
+	r := p.Registers(RegisterKey(p.Pact, id, ""))
+	return p.KeyWaits.All > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
+		return p.Keys().LacksKey(new(r.Delivered(f).Op))
+	})
 }
 
-// field requires facts, and returns the state of f.
-func (p *planner) field(f crdt.Field, facts Fact) *FieldState {
-	p.require(f, facts)
-	return cmp.Or(p.Fields[f], noFacts)
+// LocalID returns the ID that follows from the key of the local record. The record has its holds under it while it is unlinked.
+func (p *Planner) LocalID() crdt.RecordID {
+	return p.DeriveRecordID(p.System, p.Rec.Key, p.ErasedAs[p.Rec.Key])
 }
 
-// record requires facts, and returns the state of the record.
-func (p *planner) record(facts Fact) *State {
-	p.require("", facts)
-	return &p.State
+// EntryID returns the result of [Env.DeriveEntryID].
+func (p *Planner) EntryID(key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
+	return p.DeriveEntryID(p.System, key, collection, entry, p.ErasedAs[key])
 }
 
-func (p *planner) key(f crdt.Field) crdt.Key {
-	return crdt.Key{Pact: p.Pact.Name, Type: p.Pact.Record, Record: p.Shadow.ID, Field: f}
-}
-
-// systemNow returns the current time on the system's clock, in Unix milliseconds.
-func (p *planner) systemNow() int64 { return p.Agent.NowMillis + p.ClockAhead.Milliseconds() }
-
-// isRebuilding reports whether the record's field shadows were lost and are not yet recovered.
-func (p *planner) isRebuilding() bool { return p.Shadow.Generation == 0 }
-
-func (p *planner) backfilledUntil() int64 { return p.record(FactBackfill).BackfilledUntil }
-
-func (p *planner) checkpoint() *model.Checkpoint {
-	return cmp.Or(p.record(FactCheckpoint).Checkpoint, &model.Checkpoint{})
-}
-
-// register returns the version of f that the systems should have. It is zero if f is unwritten.
-func (p *planner) register(f crdt.Field) *Register {
-	r := cmp.Or(p.field(f, FactRegister).Register, noRegister)
-	for _, op := range p.ops {
-		if op.Key.Field != f {
-			continue
-		}
-		if planned := op.register(); planned.Compare(&r.Register) > 0 {
-			r = planned
-		}
-	}
-	return r
-}
-
-// withOrigin returns v with its origin, if the feed has delivered that version since v was stored.
-func (p *planner) withOrigin(f crdt.Field, v shadow.Version) shadow.Version {
-	if v.ID.IsZero() {
-		return v
-	}
-	if delivered := p.field(f, FactDelivered).Delivered; delivered.ID == v.ID && !delivered.Origin.IsZero() {
-		v.Origin = delivered.Origin
-	}
-	return v
-}
-
-// versionOf returns the version in r in the form that a shadow stores.
-func (p *planner) versionOf(r *Register) shadow.Version {
-	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
-	if !v.Origin.IsZero() {
-		return v
-	}
-	v.Origin = r.Op.Base.Origin // a pending op inherits the origin of its base
-	return p.withOrigin(r.Op.Key.Field, v)
-}
-
-// covers reports whether the author of an edit on base had seen the version in r.
-func (p *planner) covers(base crdt.Base, r *Register) bool {
-	// The lineage only adds to what the base shows by itself.
-	return !r.IsZero() && (base.HasSeen(&r.Register, nil) || base.HasSeen(&r.Register, p.record(FactFeed).Feed.Lineage))
-}
-
-// get is [model.Binding.Get].
-func (p *planner) get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
-	if !p.hasReferences(f) {
-		return p.Sys.Binding.Get(f, local)
-	}
-	c := p.convert(f, &Conversion{Local: local})
-	return c.Value, c.Problem
-}
-
-// put is [model.Binding.Put].
-func (p *planner) put(f crdt.Field, v value.Value, local model.Tuple) (model.Tuple, *model.Problem) {
-	if !p.hasReferences(f) {
-		return p.Sys.Binding.Put(f, v, local)
-	}
-	c := p.convert(f, &Conversion{Put: true, Value: v, Local: local})
-	return maps.Clone(c.Writes), c.Problem
-}
-
-// hasReferences reports whether the conversions of f are stored facts.
-func (p *planner) hasReferences(f crdt.Field) bool {
-	if p.Unloaded&FactConversion == 0 {
-		return false
-	}
-	field, ok := p.Pact.FieldForRegister(f)
-	return ok && len(field.Refs()) > 0
-}
-
-// convert returns the result of call. Loading one makes the record wait for a target that is missing, so convert
-// adds a Need only if no missing fact can have led to the call.
-func (p *planner) convert(f crdt.Field, call *Conversion) *Conversion {
-	for _, c := range cmp.Or(p.Fields[f], noFacts).Conversions {
-		if c.Put == call.Put && (!c.Put || c.Value.Equal(call.Value)) && (c.Local == nil) == (call.Local == nil) && model.EqualTuple(c.Local, call.Local) {
-			return c
-		}
-	}
-	if !slices.ContainsFunc(p.plan.Needs, func(n Need) bool { return n.Field == f || n.Conversion == nil }) {
-		call.Local = maps.Clone(call.Local) // the rule goes on, and may change it
-		p.plan.Needs = append(p.plan.Needs, Need{Field: f, Facts: FactConversion, Conversion: call})
-	}
-	return call
-}
-
-// editShadow returns the new shadow. The first call copies the old one.
-func (p *planner) editShadow() *shadow.Record {
-	if p.plan.Shadow == nil {
+// EditShadow returns the shadow for a change. The first call in a stage copies it.
+func (p *Planner) EditShadow() *shadow.Record {
+	if p.draft != p.Shadow {
 		next := *p.Shadow
 		if next.Fields = next.Fields.Clone(); next.Fields.Len() == 0 && p.Rec != nil { // a new shadow gets all fields
 			next.Fields.Grow(len(p.Sys.Binding.Fields()))
 		}
-		p.Shadow, p.plan.Shadow = &next, &next
+		p.Shadow, p.draft = &next, &next
+		p.Do(SetShadow{&next})
 	}
 	return p.Shadow
 }
 
-func (p *planner) setShadow(f crdt.Field, sh shadow.Field) { p.editShadow().Fields.Set(f, sh) }
+// Transition applies a lifecycle trigger to the shadow.
+func (p *Planner) Transition(trigger shadow.Trigger) {
+	p.fail(p.EditShadow().Apply(trigger))
+	if trigger == shadow.OnRestricted || trigger == shadow.OnLeftScope {
+		p.Do(MarkUnshared{p.Shadow.ID})
+	}
+}
+
+// Link links the local record with a key to the shared record p.ID. generation is the agent's, or 0 if the fields must be
+// recovered as after a lost store. A link grants nothing by itself: the record syncs only while [Admit] admits it.
+func (p *Planner) Link(key connectors.Key, generation uint64) {
+	b := p.Config.Systems[p.System].Binding
+	p.Shadow = &shadow.Record{ID: p.ID, Key: key, Generation: generation, Binding: b.Revision(), Rules: model.RuleDigests(b)}
+	p.draft = p.Shadow
+	p.Do(Link{p.Shadow})
+}
+
+// Unlinked calls rule with an empty shadow of the shared record p.ID, which is not stored.
+func (p *Planner) Unlinked(rule func()) {
+	linked, draft := p.Shadow, p.draft
+	p.Shadow = &shadow.Record{ID: p.ID}
+	p.draft = p.Shadow
+	rule()
+	p.Shadow, p.draft = linked, draft
+}
+
+// Notify reports an event of the system to the operator.
+func (p *Planner) Notify(n effect.Notice) {
+	n.System, n.Pact = p.System, p.Pact.Name
+	p.Do(Notify{n})
+}
+
+// Journal adds a line about the system to the journal of a record or entry.
+func (p *Planner) Journal(record crdt.RecordID, l journal.Line) {
+	l.System = p.System
+	p.Do(Journal{record, l})
+}
+
+// Note adds a line about a field of the linked record, or about all of it if f is "", to the journal.
+func (p *Planner) Note(f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
+	p.Journal(p.Shadow.ID, journal.Line{Kind: kind, Field: f, Op: op, Binding: p.Sys.Binding.Revision(), Code: code})
+}
+
+func notifyField(p *Planner, kind effect.NoticeKind, f crdt.Field) {
+	p.Notify(effect.Notice{Kind: kind, Record: p.Shadow.ID, Field: f})
+}
+
+func fieldKey(p *Planner, f crdt.Field) crdt.Key { return RegisterKey(p.Pact, p.Shadow.ID, f) }
+
+// sharedRegisters returns the registers from which the record takes its values. For a follower, they are another record's.
+func sharedRegisters(p *Planner) *Registers {
+	return p.Registers(RegisterKey(p.Pact, p.Shadow.Shared(), ""))
+}
+
+// pendingOps returns the record's ops in the outbox, oldest first.
+func pendingOps(p *Planner) []*outbox.Entry { return p.Registers(fieldKey(p, "")).Pending }
+
+// noRegister stands for an unwritten register. It is never modified.
+var noRegister = new(Register)
+
+func openedRegister(p *Planner, r crdt.Register) *Register { return OpenRegister(p.Keys(), p.Pact, r) }
+
+func counterParts(p *Planner, f crdt.Field) []*Register {
+	return p.Registers(fieldKey(p, "")).Counter(p.Keys(), p.Pact, f)
+}
+
+// desiredRegister returns the version of f that the systems should have. It is zero if f is unwritten.
+func desiredRegister(p *Planner, f crdt.Field) *Register {
+	return openedRegister(p, sharedRegisters(p).Desired(f))
+}
+
+// isOutdated reports whether the shadow of f has another version than the pact.
+func isOutdated(p *Planner, f crdt.Field) bool {
+	return p.DesiredID(p.Key(f)) != p.Shadow.Fields.Get(f).Version.ID || slices.Contains(p.suspects, f)
+}
+
+// conflictsOf returns the open and the resolved conflicts of f.
+func conflictsOf(p *Planner, f crdt.Field) (all []Conflict) {
+	own := p.Registers(fieldKey(p, ""))
+	for _, name := range own.Received.Fields(func(name crdt.Field) bool { of, ok := name.ConflictOf(); return ok && of == f }) {
+		r := own.Delivered(name)
+		if c, malformed := crdt.DecodeConflict(&r.Op); malformed == nil {
+			all = append(all, Conflict{Conflict: c, Origin: r.Origin})
+		}
+	}
+	return all
+}
+
+// findOp returns an op of f if that is current, pending, or the loser of an open conflict.
+func findOp(p *Planner, f crdt.Field, id crdt.OpID) *Register {
+	if r := p.Registers(fieldKey(p, "")).Delivered(f); r.Op.ID() == id {
+		return openedRegister(p, r)
+	}
+	if i := slices.IndexFunc(pendingOps(p), func(e *outbox.Entry) bool { return e.Op.ID() == id }); i >= 0 {
+		return openedRegister(p, crdt.NewRegister(pendingOps(p)[i].Op, crdt.Position{}))
+	}
+	for _, c := range conflictsOf(p, f) {
+		if c.Loser.ID() == id && c.State == crdt.ConflictOpen {
+			return openedRegister(p, crdt.NewRegister(c.Loser, crdt.Position{}))
+		}
+	}
+	return noRegister
+}
+
+// copiedAt returns the stamp of the shared entry of which the agent has added the local entry e as a copy.
+func copiedAt(p *Planner, rule model.CollectionRule, e *connectors.Entry) (_ crdt.Stamp, copied bool) {
+	child, copied := p.CorrelatedID(p.Pact, e.Correlation)
+	if link, linked := p.Entries.Links.At(rule.Collection(), e.Key); linked {
+		child, copied = link.Child, !link.CreatedHere
+	}
+	if !copied || !e.Author.Self {
+		return 0, false
+	}
+	return p.Desired(p.ChildKey(rule.Field(), child, crdt.FieldLifecycle)).Op.Stamp, true
+}
+
+// covers reports whether the author of an edit on base had seen the version in r.
+func covers(p *Planner, base crdt.Base, r *Register) bool {
+	return !r.IsZero() && base.HasSeen(&r.Register, p.Feed.Lineage)
+}
+
+// hasReferences reports whether the values of f refer to other records.
+func hasReferences(p *Planner, f crdt.Field) bool {
+	field, ok := p.Pact.FieldForRegister(f)
+	return ok && len(field.Refs()) > 0
+}
+
+func setShadow(p *Planner, f crdt.Field, sh shadow.Field) { p.EditShadow().Fields.Set(f, sh) }
+
+// emit is [Planner.Emit] for an op of a field.
+func emit(p *Planner, op *Op) (v shadow.Version, ok bool) {
+	if v, ok = p.Emit(op); ok {
+		p.ops = append(p.ops, op)
+	}
+	return v, ok
+}
 
 // setSynced records that the observed local values represent version.
-func setSynced(p *planner, f crdt.Field, observed model.Tuple, version shadow.Version) {
+func setSynced(p *Planner, f crdt.Field, observed model.Tuple, version shadow.Version) {
 	sh := p.Shadow.Fields.Get(f)
 	if version.ID != sh.Version.ID {
 		sh.Transition, sh.Person, sh.PartnerHasOwn = nil, shadow.PersonShared, false
@@ -216,23 +295,23 @@ func setSynced(p *planner, f crdt.Field, observed model.Tuple, version shadow.Ve
 	}
 	sh.Debounce, sh.Reverting = nil, ""
 	sh.Observed, sh.Version = values, version
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 }
 
 // setUnshared is setSynced for local values that are not sent. If the agent overwrites them, it keeps them for a
 // restore.
-func setUnshared(p *planner, f crdt.Field, observed model.Tuple, version shadow.Version, why shadow.Unshared) {
+func setUnshared(p *Planner, f crdt.Field, observed model.Tuple, version shadow.Version, why shadow.Unshared) {
 	setSynced(p, f, observed, version)
 	sh := p.Shadow.Fields.Get(f)
 	sh.Unshared = why
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 }
 
 // adoptRegister records that the observed local values represent the version in r.
-func adoptRegister(p *planner, f crdt.Field, observed model.Tuple, r *Register) {
-	version := p.versionOf(r)
+func adoptRegister(p *Planner, f crdt.Field, observed model.Tuple, r *Register) {
+	version := p.VersionOf(&r.Register)
 	if p.Shadow.Fields.Get(f).Version.ID != version.ID {
-		p.note(f, journal.Unchanged, version.ID, "")
+		p.Note(f, journal.Unchanged, version.ID, "")
 	}
 	setSynced(p, f, observed, version)
 	if p.Shadow.Fields.Get(f).Person != shadow.PersonShared {

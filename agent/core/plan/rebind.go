@@ -13,15 +13,15 @@ import (
 // Rebind compares a record again if it was last synced under another binding revision,
 // because its local values may now map to different pact values. It emits ops only for those
 // fields, and never for one whose rule is unchanged.
-func Rebind(s *State, in *Intent) Plan {
-	revision := s.Sys.Binding.Revision()
-	if s.Shadow.Binding == revision {
-		return Plan{}
+func Rebind(p *Planner, in *Intent) {
+	revision := p.Sys.Binding.Revision()
+	if p.Shadow.Binding == revision {
+		return
 	}
-	p := newPlanner(s)
+	beginFields(p)
 	known, oldRules := p.Shadow.Binding != 0, p.Shadow.Rules
-	next := p.editShadow()
-	next.Binding, next.Rules = revision, model.RuleDigests(p.Configured)
+	next := p.EditShadow()
+	next.Binding, next.Rules = revision, model.RuleDigests(p.Config.Systems[p.System].Binding)
 	for _, f := range p.Sys.Binding.Fields() {
 		if isWriting(in, f) {
 			continue // left to the write's confirmation and the next read
@@ -31,13 +31,12 @@ func Rebind(s *State, in *Intent) Plan {
 			remapField(p, f, hasNewRule(p, f, oldRules))
 		}
 	}
-	return p.finish()
 }
 
 // hasNewRule reports whether the digest of the rule for f is missing from oldRules.
-func hasNewRule(p *planner, f crdt.Field, oldRules string) bool {
+func hasNewRule(p *Planner, f crdt.Field, oldRules string) bool {
 	const size = model.RuleDigestBytes
-	i := slices.Index(p.Configured.Fields(), ruleOf(f))
+	i := slices.Index(p.Config.Systems[p.System].Binding.Fields(), ruleOf(f))
 	if i < 0 || p.Shadow.Rules == "" {
 		return true
 	}
@@ -51,40 +50,40 @@ func hasNewRule(p *planner, f crdt.Field, oldRules string) bool {
 
 // closeMappingHold closes a field's hold that the new binding may fix. If it does not, the hold
 // opens again. Holds of brakes stay until an operator resolves them.
-func closeMappingHold(p *planner, f crdt.Field) {
-	h, ok := p.hold(f)
+func closeMappingHold(p *Planner, f crdt.Field) {
+	h, ok := fieldHold(p, f)
 	if !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
 		return
 	}
 	if !strings.HasPrefix(h.Code, model.BrakePrefix) {
-		p.setHold(f, nil)
-		p.do(CloseHold{Field: f, Retry: true})
+		closeFieldHold(p, f)
+		p.Decide(h.Record, h.Release(p.Now))
 	}
 }
 
 // remapField maps a field's shadow with the new binding. If the field has a new rule, and the result
 // differs from the shared version, it emits an edit.
-func remapField(p *planner, f crdt.Field, newRule bool) {
+func remapField(p *Planner, f crdt.Field, newRule bool) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
 	observed, complete := model.TupleOf(sh.Observed.Tuple(), b.Locals(f))
 	if sh.Observed == "" || !complete { // the rule now reads other local fields
 		if sh.Observed != "" && !followRename(p, f) {
-			p.setShadow(f, shadow.Field{}) // forces an initial sync
+			setShadow(p, f, shadow.Field{}) // forces an initial sync
 		}
 		return
 	}
 	if !KindOf(p.Pact, f).Versioned() {
 		return // counters are not transformed by bindings
 	}
-	want := p.register(f)
-	if want.IsZero() && (!p.sends(f) || isSystemDefault(p, f)) {
+	want := desiredRegister(p, f)
+	if want.IsZero() && (!sendsField(p, f) || isSystemDefault(p, f)) {
 		return
 	}
 	wanted, ok := want.readable()
 	if want.Op.ID() != sh.Version.ID || !ok && !want.IsZero() {
 		return // another version is pending anyway, or this one is unreadable
 	}
-	val, problem := p.get(f, observed)
+	val, problem := p.Sys.Binding.Get(f, observed)
 	if newRule && sh.PartnerHasOwn && sh.Person != shadow.PersonShared {
 		retryUnknownPerson(p, f, observed)
 		return
@@ -96,7 +95,7 @@ func remapField(p *planner, f crdt.Field, newRule bool) {
 		return // not caused by the binding
 	}
 	if problem != nil {
-		p.openHold(model.Hold{ // with the version, since there is no local edit to revert
+		openFieldHold(p, model.Hold{ // with the version, since there is no local edit to revert
 			Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message,
 			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID, Value: problem.Value,
 		})
@@ -105,14 +104,14 @@ func remapField(p *planner, f crdt.Field, newRule bool) {
 	if !newRule || val.Equal(wanted) || standsFor(p, f, observed, wanted) || isTruncationOf(p, f, wanted, observed) {
 		return
 	}
-	if writes, problem := p.put(f, wanted, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
+	if writes, problem := p.Sys.Binding.Put(f, wanted, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
 		return // writing wanted would change nothing
 	}
 	if !b.Sends(f) {
 		setSynced(p, f, observed, shadow.Version{}) // Update writes it
 		return
 	}
-	if sh.Unshared != "" || !p.sends(f) {
+	if sh.Unshared != "" || !sendsField(p, f) {
 		return // it was decided not to send this value
 	}
 	emitEdit(p, f, observed, val, editBase{version: sh.Version}, EditTime{Class: crdt.EvidencePoll})
@@ -120,7 +119,7 @@ func remapField(p *planner, f crdt.Field, newRule bool) {
 
 // isSystemDefault reports whether the history proves that no user ever set a field of a record that
 // the agent created.
-func isSystemDefault(p *planner, f crdt.Field) bool {
+func isSystemDefault(p *Planner, f crdt.Field) bool {
 	locals := p.Sys.Binding.Locals(f)
 	return p.Rec.CreatedBy.Self && !p.Sys.Binding.UsesNumberOrURL(f) && Covers(&p.Sys.Capabilities, locals) &&
 		!slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {

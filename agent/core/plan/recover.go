@@ -14,11 +14,11 @@ import (
 // recoverField decides whether a field whose shadow was lost with the store is outdated or was
 // edited, and captures the edit. It returns false if the shadow was not lost, or neither the
 // checkpoint nor the history has evidence.
-func recoverField(p *planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
-	if !p.isRebuilding() {
+func recoverField(p *Planner, f crdt.Field, observed model.Tuple, val value.Value, want *Register, when EditTime) (decided bool) {
+	if !p.IsRebuilding() {
 		return false
 	}
-	saved := p.checkpoint()
+	saved := p.Checkpoint()
 	was, known := saved.Field(f)
 	if was.Stamp > want.Op.Stamp {
 		return false // the hub refused or lost that version
@@ -68,15 +68,15 @@ func recoverField(p *planner, f crdt.Field, observed model.Tuple, val value.Valu
 // recoverUnresolved is recoverField for a value with a reference that cannot be resolved yet. The read
 // that resolves it no longer rebuilds the shadow, and would choose one side as in an initial sync. So
 // the shadow is set such that the value then counts as an edit.
-func recoverUnresolved(p *planner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
-	saved := p.checkpoint()
-	want := p.register(f)
+func recoverUnresolved(p *Planner, f crdt.Field, observed model.Tuple, problem *model.Problem) {
+	saved := p.Checkpoint()
+	want := desiredRegister(p, f)
 	switch was, known := saved.Field(f); {
 	case known && was.HasValues(shadow.ValuesOf(observed)):
 		restoreShadowField(p, f, observed, was, want)
 		return
 	case known && was.HasVersion(&want.Op):
-		version := p.versionOf(want)
+		version := p.VersionOf(&want.Register)
 		setSynced(p, f, nil, version)
 	default:
 		markAsUnbasedEdit(p, f, observed)
@@ -86,7 +86,7 @@ func recoverUnresolved(p *planner, f crdt.Field, observed model.Tuple, problem *
 
 // markAsUnbasedEdit gives a field with an unresolved reference an empty shadow. Once it is resolved, the
 // value is an edit that conflicts with the pact's. Without a shadow, initial sync would discard one of them.
-func markAsUnbasedEdit(p *planner, f crdt.Field, observed model.Tuple) {
+func markAsUnbasedEdit(p *Planner, f crdt.Field, observed model.Tuple) {
 	if f.IsPart() {
 		return
 	}
@@ -100,7 +100,7 @@ func markAsUnbasedEdit(p *planner, f crdt.Field, observed model.Tuple) {
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
 // value of want, Update then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
-func restoreShadowField(p *planner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
+func restoreShadowField(p *Planner, f crdt.Field, observed model.Tuple, was model.CheckpointField, want *Register) {
 	if !was.HasValues(shadow.ValuesOf(observed)) {
 		var why shadow.Unshared
 		if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.Actor.Automation {
@@ -118,11 +118,11 @@ func restoreShadowField(p *planner, f crdt.Field, observed model.Tuple, was mode
 		closeHoldIfReverted(p, f)
 		return
 	}
-	open := p.field(f, FactConflicts).Conflicts
+	open := conflictsOf(p, f)
 	setSynced(p, f, observed, shadow.Version{})
 	field, ok := p.Pact.Field(f)
 	for i := range open {
-		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && p.Agent.isAuthor(loser.Author) && was.HasVersion(loser) {
+		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && p.IsOwnAuthor(loser.Author) && was.HasVersion(loser) {
 			setSynced(p, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
 			recordDefendedEdit(p, field, loser.ID(), shadow.Version{})
 			return
@@ -134,11 +134,11 @@ func restoreShadowField(p *planner, f crdt.Field, observed model.Tuple, was mode
 // ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
-func ReplayForgottenWrites(s *State, open *Intent) Plan {
-	if s.Released || len(s.Rec.History) == 0 || LastMark(s.Rec.History) == s.Shadow.HistoryID {
-		return Plan{}
+func ReplayForgottenWrites(p *Planner, open *Intent) {
+	if p.Released || len(p.Rec.History) == 0 || LastMark(p.Rec.History) == p.Shadow.HistoryID {
+		return
 	}
-	p := newPlanner(s)
+	beginFields(p)
 	for _, f := range p.Sys.Binding.Fields() {
 		locals, sh := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f)
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
@@ -150,19 +150,18 @@ func ReplayForgottenWrites(s *State, open *Intent) Plan {
 		if !h.wrote || h.created || len(h.later) == 0 || sh.Observed.Equal(written) {
 			continue
 		}
-		want := p.register(f)
+		want := desiredRegister(p, f)
 		if mapsTo(p, f, written, want) {
-			sh.Version = p.versionOf(want)
+			sh.Version = p.VersionOf(&want.Register)
 		}
-		p.setShadow(f, shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)})
+		setShadow(p, f, shadow.Field{Observed: shadow.ValuesOf(written), Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)})
 	}
-	return p.finish()
 }
 
 // IsOwnWrite reports whether the history shows that the agent set locals, and that they have at most been
 // normalized since.
-func IsOwnWrite(s *State, locals []string) bool {
-	h := historySince(newPlanner(s), locals, "")
+func IsOwnWrite(p *Planner, locals []string) bool {
+	h := historySince(p, locals, "")
 	return h.wrote && !h.edited && !h.replaced
 }
 
@@ -181,7 +180,7 @@ type fieldHistory struct {
 
 // historySince summarizes the changes of locals after the history entry mark. If mark is
 // empty or unknown, it begins with the record's creation.
-func historySince(p *planner, locals []string, mark string) fieldHistory {
+func historySince(p *Planner, locals []string, mark string) fieldHistory {
 	start := 0
 	if mark != "" {
 		start = 1 + slices.IndexFunc(p.Rec.History, func(c connectors.Change) bool { return c.ID == mark })
@@ -207,47 +206,46 @@ func historySince(p *planner, locals []string, mark string) fieldHistory {
 // ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
 // since the record was last read. The field then goes through initial sync, so a column that is
 // dropped and added again clears nothing elsewhere. dropped reports that there may have been such a field.
-func ForgetRecreatedFields(s *State) (dropped bool, _ Plan) {
-	known, newest := s.Shadow.FieldSerial, 0
-	for _, serial := range s.Rec.FieldSerials { // in any order
+func ForgetRecreatedFields(p *Planner) (dropped bool) {
+	known, newest := p.Shadow.FieldSerial, 0
+	for _, serial := range p.Rec.FieldSerials { // in any order
 		newest = max(newest, serial)
 	}
 	if newest == known {
-		return false, Plan{}
+		return false
 	}
-	p := newPlanner(s)
-	next := p.editShadow()
+	beginFields(p)
+	next := p.EditShadow()
 	if next.FieldSerial = newest; known == 0 {
-		return false, p.finish()
+		return false
 	}
-	for _, f := range s.Configured.Fields() {
-		if slices.ContainsFunc(s.Configured.Locals(f), func(name string) bool { return s.Rec.FieldSerials[name] > known }) {
+	for _, f := range p.Config.Systems[p.System].Binding.Fields() {
+		if slices.ContainsFunc(p.Config.Systems[p.System].Binding.Locals(f), func(name string) bool { return p.Rec.FieldSerials[name] > known }) {
 			next.Fields.DeleteFunc(func(name crdt.Field, _ shadow.Field) bool {
 				set, _ := name.ElementOf()
 				return name == f || set == f
 			})
 		}
 	}
-	return true, p.finish()
+	return true
 }
 
 // ForgetStale drops the field shadows of a record after the store was restored from a backup. A
 // counter keeps its number if the record has not changed, and otherwise its version, which
 // releasing its hold requires.
-func ForgetStale(s *State) Plan {
-	p := newPlanner(s)
+func ForgetStale(p *Planner) {
+	beginFields(p)
 	for f, sh := range p.Shadow.Fields.All() {
 		switch {
 		case KindOf(p.Pact, model.VisibleField(f)).Versioned():
-			p.editShadow().Fields.Delete(f)
+			p.EditShadow().Fields.Delete(f)
 		case !hasShadowRevision(p):
-			p.setShadow(f, shadow.Field{Version: sh.Version})
+			setShadow(p, f, shadow.Field{Version: sh.Version})
 		}
 	}
-	return p.finish()
 }
 
 // hasShadowRevision reports whether the record is known to be unchanged since it was captured.
-func hasShadowRevision(p *planner) bool {
+func hasShadowRevision(p *Planner) bool {
 	return p.Rec.Revision != "" && p.Rec.Revision == p.Shadow.Revision
 }

@@ -16,10 +16,10 @@ import (
 const maxReverts = 3
 
 // startRevert makes Update write the shadow's values of f over observed.
-func startRevert(p *planner, f crdt.Field, observed model.Tuple) {
+func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	sh.Reverting = model.Digest(observed)
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 	if p.unsettled.Reverts == nil {
 		p.unsettled.Reverts = map[crdt.Field]model.Tuple{}
 	}
@@ -27,16 +27,16 @@ func startRevert(p *planner, f crdt.Field, observed model.Tuple) {
 }
 
 // restoreOverwritten makes [Capture] start a revert of f from the agent's own write, observed, to a user's values.
-func restoreOverwritten(p *planner, f crdt.Field, observed, users model.Tuple) {
+func restoreOverwritten(p *Planner, f crdt.Field, observed, users model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Observed.Equal(observed) && !model.EqualTuple(observed, users) {
 		sh.Observed, sh.Reverting = shadow.ValuesOf(users), model.Digest(observed)
-		p.setShadow(f, sh)
+		setShadow(p, f, sh)
 	}
 }
 
 // continueRevert reports whether a revert of f has begun, and no user has changed the field since.
-func continueRevert(p *planner, f crdt.Field, observed model.Tuple) bool {
+func continueRevert(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Reverting == "" || sh.Reverting != model.Digest(observed) || changedByUser(p, p.Sys.Binding.Locals(f)) {
 		return false
@@ -47,98 +47,97 @@ func continueRevert(p *planner, f crdt.Field, observed model.Tuple) bool {
 
 // planRevert returns the write that sets f back to p.unsettled.Reverts; ok is false if there is none. r is
 // the register whose value the field had before.
-func planRevert(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
-	if _, held := p.hold(f); held {
+	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
 	hold := model.Hold{Field: f, Key: p.Shadow.Key, Version: r.Op.ID()}
 	// Other reverts end by themselves; see inspectAutomated.
 	if sh.Reverts >= maxReverts && (!sharesAutomations(p) || isRanked(p, f)) {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
-		p.setShadow(f, sh)
+		setShadow(p, f, sh)
 		hold.Code, hold.Message = model.CodeOverridden, "a rule of the system changes this field again each time the agent writes it back"
-		p.openHold(hold)
+		openFieldHold(p, hold)
 		return w, false
 	}
 	// Put supplies the fields that go along with a status. The field itself gets its previous
 	// local value, because several of them can map to one value of the pact.
 	writes := model.Tuple{}
 	if val, ok := r.readable(); ok {
-		extras, _ := p.put(f, val, p.Rec.Fields)
+		extras, _ := p.Sys.Binding.Put(f, val, p.Rec.Fields)
 		maps.Copy(writes, extras)
 	}
 	maps.Copy(writes, p.unsettled.Reverts[f])
 	writes, problem := nextTransition(p, f, r.Op.ID(), model.ChangedValues(writes, p.Rec.Fields))
 	if problem != nil {
 		hold.Code, hold.Message = problem.Code, problem.Message
-		p.openHold(hold)
+		openFieldHold(p, hold)
 		return w, false
 	}
 	if !atIntermediateStatus(p, f, observed) && !mapsTo(p, f, observed, r) {
-		p.note(f, journal.Echo, r.Op.ID(), "echo.reverted")
+		p.Note(f, journal.Echo, r.Op.ID(), "echo.reverted")
 		keepOverwritten(p, f, observed, automationReason(p))
 	}
 	return FieldWrite{Before: observed, Writes: writes, Version: sh.Version}, true
 }
 
 // isRevert reports whether w wrote back the version that the field already had.
-func isRevert(p *planner, f crdt.Field, w FieldWrite) bool {
+func isRevert(p *Planner, f crdt.Field, w FieldWrite) bool {
 	return !w.Version.ID.IsZero() && w.Version.ID == p.Shadow.Fields.Get(f).Version.ID
 }
 
 // countWrite counts a completed write of f toward maxReverts.
-func countWrite(p *planner, f crdt.Field, w FieldWrite) {
+func countWrite(p *Planner, f crdt.Field, w FieldWrite) {
 	if !isRevert(p, f, w) {
 		resetReverts(p)
 		return
 	}
 	sh := p.Shadow.Fields.Get(f)
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 }
 
 // ResetReverts restarts the count toward maxReverts, after the write of an entry, which may trigger rules of its own.
-func ResetReverts(s *State) Plan {
-	p := newPlanner(s)
+func ResetReverts(p *Planner) {
+	beginFields(p)
 	resetReverts(p)
-	return p.finish()
 }
 
-func resetReverts(p *planner) {
+func resetReverts(p *Planner) {
 	for f, sh := range p.Shadow.Fields.All() {
 		if sh.Reverts != 0 {
 			sh.Reverts = 0
-			p.setShadow(f, sh)
+			setShadow(p, f, sh)
 		}
 	}
 }
 
 // closeRevertHold closes the hold of a failed revert once a user has set the field back.
-func closeRevertHold(p *planner, h *model.Hold) {
+func closeRevertHold(p *Planner, h *model.Hold) {
 	sh := p.Shadow.Fields.Get(h.Field)
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || p.unsettled.Reverts[h.Field] != nil {
 		return
 	}
 	sh.Transition = nil
-	p.setShadow(h.Field, sh)
-	p.closeHold(h.Field)
+	setShadow(p, h.Field, sh)
+	closeFieldHold(p, h.Field)
 }
 
 // holdReplaced holds a field for which the system stored another value. Writing it again
 // would have the same result.
-func holdReplaced(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+func holdReplaced(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
 	holdOverridden(p, f, w, observed, "the system accepted the write but stored another value")
 }
 
 // holdOverridden holds the version that w wrote, and records that f has the values observed instead.
-func holdOverridden(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple, message string) {
+func holdOverridden(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple, message string) {
 	setSynced(p, f, observed, versionBefore(p, f, w))
-	p.openHold(model.Hold{Field: f, Key: p.Shadow.Key, Code: model.CodeOverridden, Version: w.Version.ID, Message: message})
+	openFieldHold(p, model.Hold{Field: f, Key: p.Shadow.Key, Code: model.CodeOverridden, Version: w.Version.ID, Message: message})
 }
 
 // versionBefore returns the version that f has if the write w had no effect.
-func versionBefore(p *planner, f crdt.Field, w FieldWrite) shadow.Version {
+func versionBefore(p *Planner, f crdt.Field, w FieldWrite) shadow.Version {
 	if isRevert(p, f, w) {
 		return shadow.Version{}
 	}

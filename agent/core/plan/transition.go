@@ -17,7 +17,7 @@ import (
 
 // nextTransition returns the next write on the path to the version toward, whose final values are
 // goal, and records it in the shadow. A path never visits a status twice, so it always ends.
-func nextTransition(p *planner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
+func nextTransition(p *Planner, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
 	b := p.Sys.Binding
 	if !b.UsesTransitions(f) {
 		return goal, nil
@@ -39,20 +39,20 @@ func nextTransition(p *planner, f crdt.Field, toward crdt.OpID, goal model.Tuple
 	}
 	if sh.Transition != nil || !path.Via.IsNull() {
 		sh.Transition = path
-		p.setShadow(f, sh)
+		setShadow(p, f, sh)
 	}
 	return model.ChangedValues(writes, p.Rec.Fields), problem
 }
 
 // atIntermediateStatus reports whether local has the intermediate status that the latest transition
 // of f leads to.
-func atIntermediateStatus(p *planner, f crdt.Field, local model.Tuple) bool {
+func atIntermediateStatus(p *Planner, f crdt.Field, local model.Tuple) bool {
 	path := p.Shadow.Fields.Get(f).Transition
 	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(p, f, local))
 }
 
 // statusValue returns the status in local, or null if the active binding does not map f.
-func statusValue(p *planner, f crdt.Field, local model.Tuple) value.Value {
+func statusValue(p *Planner, f crdt.Field, local model.Tuple) value.Value {
 	if locals := p.Sys.Binding.Locals(f); len(locals) > 0 {
 		return local[locals[0]]
 	}
@@ -61,7 +61,7 @@ func statusValue(p *planner, f crdt.Field, local model.Tuple) value.Value {
 
 // recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
 // atMillis on the system's clock.
-func recordIntermediateStatus(p *planner, f crdt.Field, observed model.Tuple, atMillis int64) {
+func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, atMillis int64) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
@@ -69,24 +69,24 @@ func recordIntermediateStatus(p *planner, f crdt.Field, observed model.Tuple, at
 		sh.Reverting = model.Digest(observed)
 	}
 	sh.WroteMillis = atMillis
-	p.setShadow(f, sh)
-	p.note(f, journal.Echo, sh.Transition.Target, "echo.transition")
+	setShadow(p, f, sh)
+	p.Note(f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
 // isVisitedStatus reports whether observed is a status that the transition path of f has left.
-func isVisitedStatus(p *planner, f crdt.Field, observed model.Tuple) bool {
+func isVisitedStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	path := p.Shadow.Fields.Get(f).Transition
 	return path != nil && slices.ContainsFunc(path.Visited, statusValue(p, f, observed).Equal)
 }
 
 // holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
 // so that a retry may take the same path.
-func holdStuckTransition(p *planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
-	recordIntermediateStatus(p, f, observed, p.systemNow())
+func holdStuckTransition(p *Planner, f crdt.Field, w FieldWrite, observed model.Tuple) {
+	recordIntermediateStatus(p, f, observed, p.SystemNow(p.ClockAhead))
 	sh := p.Shadow.Fields.Get(f)
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
-	p.setShadow(f, sh)
-	p.openHold(model.Hold{
+	setShadow(p, f, sh)
+	openFieldHold(p, model.Hold{
 		Field: f, Key: p.Shadow.Key, Code: model.CodeStuck, Version: w.Version.ID,
 		Message: "the system accepted a transition but returned to an earlier status; check its workflow rules",
 	})
@@ -94,6 +94,6 @@ func holdStuckTransition(p *planner, f crdt.Field, w FieldWrite, observed model.
 
 // isInitialStatus reports whether observed is the status at which the transition path of a record
 // created by the agent starts: the one in on_create, or any if that sets none.
-func isInitialStatus(p *planner, f crdt.Field, observed model.Tuple) bool {
+func isInitialStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, p.Sys.Binding.OnCreate()))
 }

@@ -10,19 +10,18 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 )
 
-// Update plans the write that gives a record the pact's values, and adopts the versions whose values it has already.
-// It must follow [Capture] for the same read, so that no edit is overwritten. The fields in deferred are left out.
-func Update(s *State, unsettled Unsettled, deferred []crdt.Field) Plan {
-	p := newPlanner(s)
-	p.unsettled = unsettled
+// Update plans the write of the fields that need the pact's values, except those that are deferred, and returns them.
+func Update(p *Planner, deferred []crdt.Field) shadow.SortedMap[crdt.Field, FieldWrite] {
+	beginFields(p)
+	p.unsettled = p.Unsettled
 	updateFields(p, deferred)
-	return p.finish()
+	return p.write
 }
 
-func updateFields(p *planner, deferred []crdt.Field) {
+func updateFields(p *Planner, deferred []crdt.Field) {
 	update := func(f crdt.Field) {
-		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (p.plan.Write.Len() == 0 || !p.Shadow.SplitWrites) {
-			p.plan.Write.Set(f, w)
+		if w, ok := KindOf(p.Pact, f).update(p, f); ok && (p.write.Len() == 0 || !p.Shadow.SplitWrites) {
+			p.write.Set(f, w)
 		}
 	}
 	var dependents []crdt.Field
@@ -40,19 +39,16 @@ func updateFields(p *planner, deferred []crdt.Field) {
 			update(f)
 		}
 	}
-	if p.plan.Write.Len() == 0 && p.Shadow.SplitWrites {
-		p.editShadow().SplitWrites = false
+	if p.write.Len() == 0 && p.Shadow.SplitWrites {
+		p.EditShadow().SplitWrites = false
 	}
 }
 
-// updateFacts are the facts that the update of an outdated field usually needs.
-const updateFacts = FactRegister | FactHold | FactPass | FactPending | FactAllowedIn
-
-func (scalar) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
-	if isCurrent(p, f) || !p.Sys.Binding.Receives(f) || !p.require(f, updateFacts) {
+func (scalar) update(p *Planner, f crdt.Field) (w FieldWrite, ok bool) {
+	if isCurrent(p, f) || !p.Sys.Binding.Receives(f) {
 		return w, false
 	}
-	r := p.register(f)
+	r := desiredRegister(p, f)
 	pending, awaited := inspectPending(p, f, r)
 	action := pending.Decide()
 	if action == PlanSkip || action == PlanRefresh && len(p.Rec.Attachments()) == 0 {
@@ -61,7 +57,7 @@ func (scalar) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
 	observed, _ := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
 	switch action {
 	case PlanAwaitHub:
-		p.do(AwaitHub{awaited.Position})
+		p.Do(AwaitHub{awaited.Op.ID()})
 		return w, false
 	case PlanRevert:
 		return planRevert(p, f, observed, r)
@@ -73,8 +69,8 @@ func (scalar) update(p *planner, f crdt.Field) (w FieldWrite, ok bool) {
 
 // isCurrent reports whether f has the pact's version, and neither a revert nor a refresh can be due. That
 // is true of most fields.
-func isCurrent(p *planner, f crdt.Field) bool {
-	if slices.Contains(p.record(FactOutdated).Outdated, f) || p.unsettled.Reverts[f] != nil {
+func isCurrent(p *Planner, f crdt.Field) bool {
+	if isOutdated(p, f) || p.unsettled.Reverts[f] != nil {
 		return false
 	}
 	if len(p.Rec.Attachments()) == 0 {
@@ -126,7 +122,7 @@ func (p Pending) Decide() PlanAction {
 }
 
 // inspectPending gathers the facts about a field whose version in the pact is r. awaited is set if AwaitsHub is.
-func inspectPending(p *planner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
+func inspectPending(p *Planner, f crdt.Field, r *Register) (facts Pending, awaited *outbox.Entry) {
 	b := p.Sys.Binding
 	facts = Pending{
 		Receives: b.Receives(f), Observed: model.HasAll(p.Rec.Fields, b.Locals(f)), Version: compareVersion(r, p.Shadow.Fields.Get(f).Version),
@@ -135,7 +131,7 @@ func inspectPending(p *planner, f crdt.Field, r *Register) (facts Pending, await
 	if facts.Version != VersionNewer {
 		return facts, nil
 	}
-	h, held := p.hold(f)
+	h, held := fieldHold(p, f)
 	awaited = undecidedEdit(p, f, r)
 	facts.Held, facts.AwaitsHub = held && h.Code != model.CodeDeferred && blocksVersion(p, &h, r.Op.ID()), awaited != nil
 	return facts, awaited
@@ -166,15 +162,15 @@ func compareVersion(r *Register, v shadow.Version) Version {
 }
 
 // planVersion converts the value in r, and returns the write that gives it to f.
-func planVersion(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planVersion(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	problem := r.Problem
 	if awaitsKey(problem) {
 		return w, false
 	}
 	var writes model.Tuple
-	equivalent := problem == nil && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && p.field(f, FactElement).Element.Outdated)
+	equivalent := problem == nil && convertsTo(p, f, observed, r.Value) && !(f.IsPart() && describeElement(p.Sys.Binding, f).Outdated)
 	if problem == nil && !equivalent {
-		writes, problem = p.put(f, r.Value, p.Rec.Fields)
+		writes, problem = p.Sys.Binding.Put(f, r.Value, p.Rec.Fields)
 	}
 	if !equivalent && isPerson(p, f) {
 		if w, ok, planned := planPerson(p, f, observed, r, problem); planned {
@@ -230,17 +226,17 @@ func (w Write) Decide() WriteAction {
 
 // admitWrite returns the write of the version in r, or the next transition toward it. It holds the
 // field instead if the brake is engaged or there is no transition.
-func admitWrite(p *planner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func admitWrite(p *Planner, f crdt.Field, observed, changed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	if !p.fromShadow && applyIncomingBrake(p, f, r.Op.ID()) { // UpdateFromShadow applies it once it has planned all fields
 		return w, false
 	}
 	changed, problem := nextTransition(p, f, r.Op.ID(), changed)
 	if problem != nil { // the system may offer a transition later, as when a subtask is closed
 		h := model.Hold{Field: f, Key: p.Shadow.Key, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID()}
-		p.refuseWrite(h)
+		refuseWrite(p, h)
 		return w, false
 	}
-	version := p.versionOf(r)
+	version := p.VersionOf(&r.Register)
 	keepUnshared(p, f, observed, changed)
 	return FieldWrite{Before: observed, Writes: withDependents(p, f, changed), Version: version}, true
 }
@@ -248,13 +244,13 @@ func admitWrite(p *planner, f crdt.Field, observed, changed model.Tuple, r *Regi
 // planImageLinks returns the write that adds URLs to the images of a field that already has the
 // version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
 // attempts if the system rejects or ignores it.
-func planImageLinks(p *planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
+func planImageLinks(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w FieldWrite, ok bool) {
 	sh := p.Shadow.Fields.Get(f)
 	field, known := p.Pact.Field(f)
 	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !sh.Observed.Equal(observed) {
 		return w, false
 	}
-	images, ok := model.ForRecord(p.Configured, p.Rec).(model.ImageBinding)
+	images, ok := model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec).(model.ImageBinding)
 	if !ok {
 		return w, false
 	}
@@ -263,10 +259,10 @@ func planImageLinks(p *planner, f crdt.Field, observed model.Tuple, r *Register)
 	if len(writes) == 0 {
 		return w, false
 	}
-	if _, held := p.hold(f); held {
+	if _, held := fieldHold(p, f); held {
 		return w, false
 	}
 	sh.Reverts++
-	p.setShadow(f, sh)
+	setShadow(p, f, sh)
 	return FieldWrite{Before: observed, Writes: writes, Version: sh.Version}, true
 }

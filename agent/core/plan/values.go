@@ -14,20 +14,21 @@ import (
 )
 
 // MapsTo reports whether local values of f convert to the pact's value, or stand for it. The plan has only needs.
-func MapsTo(s *State, f crdt.Field, local model.Tuple) (bool, Plan) {
-	p := newPlanner(s)
-	return mapsTo(p, f, local, p.register(f)), p.finish()
+func MapsTo(p *Planner, f crdt.Field, local model.Tuple) bool {
+	beginFields(p)
+	return mapsTo(p, f, local, desiredRegister(p, f))
 }
 
 // Equivalent reports whether two local values of f differ at most by a system's normalization. It compares references
 // by their local keys, and needs no stored facts.
-func Equivalent(s *State, f crdt.Field, a, b model.Tuple) bool {
-	p := newPlanner(s)
-	p.Unloaded = 0
+func Equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
+	wrapped := p.Sys.Binding
+	defer func() { p.Sys.Binding = wrapped }()
+	p.Sys.Binding, _ = withoutRefs(wrapped)
 	return equivalent(p, f, a, b)
 }
 
-func equivalent(p *planner, f crdt.Field, a, b model.Tuple) bool {
+func equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameConverted(p, f, a, b)
 }
 
@@ -38,36 +39,36 @@ func hasValue(r *Register, val value.Value) bool {
 }
 
 // mapsTo reports whether local values of f convert to the value of r, or stand for it.
-func mapsTo(p *planner, f crdt.Field, local model.Tuple, r *Register) bool {
+func mapsTo(p *Planner, f crdt.Field, local model.Tuple, r *Register) bool {
 	wanted, ok := r.readable()
 	if !ok {
 		return false
 	}
-	val, problem := p.get(f, local)
+	val, problem := p.Sys.Binding.Get(f, local)
 	return problem == nil && (wanted.Equal(withUnmappedParts(p, f, val, r)) || standsFor(p, f, local, wanted))
 }
 
 // convertsTo reports whether local values of f convert to val.
-func convertsTo(p *planner, f crdt.Field, local model.Tuple, val value.Value) bool {
-	converted, problem := p.get(f, local)
+func convertsTo(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+	converted, problem := p.Sys.Binding.Get(f, local)
 	return problem == nil && converted.Equal(val)
 }
 
 // meaningsOf returns [model.EnumBinding.Meanings] for local values of f.
-func meaningsOf(p *planner, f crdt.Field, local model.Tuple) []value.Value {
-	if b, ok := p.Configured.(model.EnumBinding); ok {
+func meaningsOf(p *Planner, f crdt.Field, local model.Tuple) []value.Value {
+	if b, ok := p.Config.Systems[p.System].Binding.(model.EnumBinding); ok {
 		return b.Meanings(f, local)
 	}
 	return nil
 }
 
 // standsFor reports whether val is among the values of an enum that local values of f stand for.
-func standsFor(p *planner, f crdt.Field, local model.Tuple, val value.Value) bool {
+func standsFor(p *Planner, f crdt.Field, local model.Tuple, val value.Value) bool {
 	return slices.ContainsFunc(meaningsOf(p, f, local), val.Equal)
 }
 
 // keepsMeaning reports whether after, which converts to val, stands for every value that before does.
-func keepsMeaning(p *planner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
+func keepsMeaning(p *Planner, f crdt.Field, before, after model.Tuple, val value.Value) bool {
 	old := meaningsOf(p, f, before)
 	if len(old) == 0 {
 		return convertsTo(p, f, before, val)
@@ -76,38 +77,38 @@ func keepsMeaning(p *planner, f crdt.Field, before, after model.Tuple, val value
 }
 
 // isFreeText reports whether f is a text or rich text that is not exact.
-func isFreeText(p *planner, f crdt.Field) bool {
+func isFreeText(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && !field.Exact && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
 }
 
 // isExact reports whether f is an exact field.
-func isExact(p *planner, f crdt.Field) bool {
+func isExact(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && field.Exact
 }
 
 // hasParts reports whether f is an address or a list of items.
-func hasParts(p *planner, f crdt.Field) bool {
+func hasParts(p *Planner, f crdt.Field) bool {
 	field, ok := p.Pact.Field(f)
 	return ok && field.Type.HasParts()
 }
 
 // differsOnlyInForm reports whether two local values of f differ at most in case, spacing or markup.
-func differsOnlyInForm(p *planner, f crdt.Field, a, b model.Tuple) bool {
+func differsOnlyInForm(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 	return model.EqualNormalized(a, b, p.Sys.Binding.Locals(f)) || sameConverted(p, f, a, b)
 }
 
 // sameConverted reports whether both local values convert to the same pact value, if f has a type
 // that systems parse and return in their own encoding: rich text, a structured value, a set element, or the
 // value of an SQL column.
-func sameConverted(p *planner, f crdt.Field, a, b model.Tuple) bool {
+func sameConverted(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
 	parsed := ok && (field.Type == pact.TypeRichText || field.Type == pact.TypeMoney || field.Type.HasParts() || field.Exact || hasSQLForm(a) || hasSQLForm(b))
 	if _, isElement := f.ElementOf(); !parsed && !isElement {
 		return false
 	}
-	first, problem := p.get(f, a)
+	first, problem := p.Sys.Binding.Get(f, a)
 	return problem == nil && convertsTo(p, f, b, first) || sameDocuments(a, b)
 }
 
@@ -129,15 +130,15 @@ func sameDocuments(a, b model.Tuple) bool {
 // valueIgnored reports whether the system stored a different value from the written one, not just a
 // normalized form. For example, some systems give every new record the initial status and accept
 // another one only in an update.
-func valueIgnored(p *planner, f crdt.Field, observed, want model.Tuple) bool {
+func valueIgnored(p *Planner, f crdt.Field, observed, want model.Tuple) bool {
 	if _, ok := p.Pact.FieldForRegister(f); !ok || isFreeText(p, f) || sameDocuments(observed, want) {
 		return false
 	}
-	wanted, problem := p.get(f, want)
+	wanted, problem := p.Sys.Binding.Get(f, want)
 	if problem != nil {
 		return false
 	}
-	val, problem := p.get(f, observed)
+	val, problem := p.Sys.Binding.Get(f, observed)
 	if problem == nil && hasParts(p, f) {
 		return val.IsNull() && !wanted.IsNull() // systems normalize parts, and fill in defaults
 	}
@@ -146,16 +147,16 @@ func valueIgnored(p *planner, f crdt.Field, observed, want model.Tuple) bool {
 
 // differsInSubstance reports whether two local values of f are texts with other letters or digits, or other dates. No
 // normalization explains such a difference.
-func differsInSubstance(p *planner, f crdt.Field, a, b model.Tuple) bool {
+func differsInSubstance(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 	field, ok := p.Pact.Field(f)
 	if !ok || !isFreeText(p, f) && field.Type != pact.TypeDate {
 		return false
 	}
-	first, problem := p.get(f, a)
+	first, problem := p.Sys.Binding.Get(f, a)
 	if problem != nil {
 		return false
 	}
-	second, problem := p.get(f, b)
+	second, problem := p.Sys.Binding.Get(f, b)
 	if problem != nil {
 		return false
 	}
@@ -177,7 +178,7 @@ func lettersOf(text string) string {
 }
 
 // textWasDropped reports whether a text was written, but the system stored none.
-func textWasDropped(p *planner, f crdt.Field, stored, want model.Tuple) bool {
+func textWasDropped(p *Planner, f crdt.Field, stored, want model.Tuple) bool {
 	for _, v := range stored {
 		if !v.IsNull() {
 			return false
@@ -186,8 +187,8 @@ func textWasDropped(p *planner, f crdt.Field, stored, want model.Tuple) bool {
 	return isFreeText(p, f) && differsInSubstance(p, f, stored, want)
 }
 
-func withUnmappedParts(p *planner, f crdt.Field, val value.Value, r *Register) value.Value {
-	return WithUnmappedParts(p.Configured, p.Pact, f, val, r)
+func withUnmappedParts(p *Planner, f crdt.Field, val value.Value, r *Register) value.Value {
+	return WithUnmappedParts(p.Config.Systems[p.System].Binding, p.Pact, f, val, r)
 }
 
 // WithUnmappedParts returns val, a local address or list of items, with the parts that the binding

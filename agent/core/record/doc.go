@@ -1,8 +1,6 @@
-// Package record defines [Context], which the sync packages pass to each other while they process
-// one local record, and the small operations that they share: changing its state, and reading
-// and setting its registers.
+// Package record appends ops to the outbox, and finds out where a record comes from ([LoadOrigin]) and where it belongs ([Place]).
 //
-// Within agent, it may import keys/..., store/..., effect, intents, model, plan, txn and waits.
+// Within agent, it may import store/..., effect, intents, model, plan, txn and waits.
 //
 // # Ops
 //

@@ -6,33 +6,22 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Placement is the decision whether a shared record is created in a system.
-type Placement struct {
-	model.Placement
-	// Problem is set if a condition fails for the record.
-	Problem *model.Problem
-	// Contested means that the record is wanted, but a peer has an open create for it.
-	Contested bool
-}
-
-// IsLeftOut reports whether the system is not meant to get the record.
-func (p *Placement) IsLeftOut() bool { return p.Problem == nil && p.Interest <= model.Elsewhere }
-
 // Place decides whether a system is to create a shared record that it does not have. A record is in at most one
 // of several peers, and stays in the first that gets it.
-func Place(t *txn.Txn, system string, id crdt.RecordID) (p Placement, err error) {
+func Place(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err error) {
 	sys := t.Config.Systems[system]
 	if sys.Intake == nil {
 		p.Interest = model.Tolerated
 		return p, nil
 	}
-	elsewhere := Placement{Placement: model.Placement{Interest: model.Elsewhere}}
+	elsewhere := plan.Placement{Placement: model.Placement{Interest: model.Elsewhere}}
 	if taken, err := isInPeer(t, system, id); err != nil || taken {
 		return elsewhere, err
 	}
@@ -67,7 +56,7 @@ func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 			return true, err
 		}
 	}
-	links, err := inbox.FieldsOf(t.Tx, Key(t.PactOf(system), id, ""), func(f crdt.Field) bool {
+	links, err := inbox.FieldsOf(t.Tx, plan.RegisterKey(t.PactOf(system), id, ""), func(f crdt.Field) bool {
 		site, other, ok := f.LinkOf()
 		return ok && site == t.Config.Site && other != system && (slices.Contains(peers, other) || model.SameBinding(system, other))
 	})
@@ -75,14 +64,14 @@ func isInPeer(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 }
 
 // askIntake applies the conditions of one system to a shared record.
-func askIntake(t *txn.Txn, system string, id crdt.RecordID) (p Placement, err error) {
+func askIntake(t *txn.Txn, system string, id crdt.RecordID) (p plan.Placement, err error) {
 	intake, shared := t.Config.Systems[system].Intake, map[crdt.Field]value.Value{}
 	for _, f := range intake.Fields() {
-		if shared[f], p.Problem, err = SharedValue(t, Key(t.PactOf(system), id, f)); err != nil || p.Problem != nil {
+		if shared[f], p.Problem, err = SharedValue(t, plan.RegisterKey(t.PactOf(system), id, f)); err != nil || p.Problem != nil {
 			return p, err
 		}
 	}
-	life, err := txn.DesiredID(t, Key(t.PactOf(system), id, crdt.FieldLifecycle))
+	life, err := txn.DesiredID(t, plan.RegisterKey(t.PactOf(system), id, crdt.FieldLifecycle))
 	if err != nil {
 		return p, err
 	}
@@ -110,7 +99,7 @@ func SharedValue(t *txn.Txn, key crdt.Key) (_ value.Value, _ *model.Problem, err
 		if r.IsZero() || p.FieldOf(r.Op.Key) != key.Field {
 			continue
 		}
-		switch v, code, message := txn.CheckRegister(t, p, r); {
+		switch v, code, message := plan.CheckRegister(txn.Keys(t), p, r); {
 		case code != "":
 			return value.Null(), &model.Problem{Code: code, Message: string(key.Field) + ": " + message}, nil
 		case !isSet:

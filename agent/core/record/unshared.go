@@ -14,7 +14,7 @@ func MarkUnshared(t *txn.Txn, system string, id crdt.RecordID) error {
 	if p == nil {
 		return nil
 	}
-	key := Key(p, id, crdt.FieldLifecycle)
+	key := plan.RegisterKey(p, id, crdt.FieldLifecycle)
 	origin, err := isOrigin(t, system, key)
 	if err != nil {
 		return err
@@ -53,6 +53,6 @@ func SetUnshared(t *txn.Txn, system string, key crdt.Key, unshared bool) error {
 		return nil
 	}
 	t.SpendRow()
-	_, err = Overwrite(t, &r, OpSpec{Key: key, Value: value.Bool(unshared), System: system, When: plan.EditTime{Class: crdt.EvidencePoll}})
+	_, err = Overwrite(t, system, &r, &plan.Op{Key: key, Value: value.Bool(unshared), When: plan.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }

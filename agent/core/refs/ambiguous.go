@@ -1,7 +1,7 @@
 package refs
 
 import (
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -22,7 +22,7 @@ func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error
 	}
 	values := make([]value.Value, len(p.Key))
 	for i, f := range p.Key {
-		r, err := t.DesiredRegister(record.Key(p, id, f))
+		r, err := t.DesiredRegister(plan.RegisterKey(p, id, f))
 		if err != nil {
 			return "", err
 		}
@@ -44,15 +44,15 @@ func rivalOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, error
 }
 
 // whyAmbiguous returns the end of a sentence about a target that has a rival, or "" if it has none.
-func whyAmbiguous(t *txn.Txn, target place) (string, error) {
+func whyAmbiguous(t *txn.Txn, target plan.Place) (string, error) {
 	var id crdt.RecordID
 	var err error
-	if target.isShared() {
-		id = target.id()
-	} else if id, _, err = t.RecordByKey(target.system, connectors.Key(target.item.Name)); err != nil || id.IsZero() {
+	if target.IsShared() {
+		id = target.ID()
+	} else if id, _, err = t.RecordByKey(target.System, connectors.Key(target.Item.Name)); err != nil || id.IsZero() {
 		return "", err
 	}
-	rival, err := rivalOf(t, target.system, id)
+	rival, err := rivalOf(t, target.System, id)
 	if err != nil || rival == "" {
 		return "", err
 	}

@@ -4,14 +4,12 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -21,17 +19,17 @@ import (
 // target. An entry is checked, and dropped if it is outdated, only when that target is to be deleted.
 
 // IndexTargets indexes the ordered references of the linked record in rc.
-func IndexTargets(t *txn.Txn, rc *record.Context) error {
-	for _, r := range mappedRefs(t, rc.Pact, rc.System) {
+func IndexTargets(t *txn.Txn, rc *plan.Context) error {
+	for _, r := range plan.MappedRefs(&t.Env, rc.Pact, rc.System) {
 		for _, target := range orderedTargets(t, rc.System, r, rc.Rec.Fields) {
-			if err := addReferrer(t, target, sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
+			if err := AddReferrer(t, target, plan.SharedPlace(rc.System, rc.Shadow.ID)); err != nil {
 				return err
 			}
 		}
 	}
-	for _, k := range ForeignKeys(t, rc.System) {
-		if natural, ok := k.LocalTarget(t, rc.System, rc.Rec.Fields); ok {
-			if err := addReferrer(t, sharedPlace(k.System, natural), sharedPlace(rc.System, rc.Shadow.ID)); err != nil {
+	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
+		if natural, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields); ok {
+			if err := AddReferrer(t, plan.SharedPlace(k.System, natural), plan.SharedPlace(rc.System, rc.Shadow.ID)); err != nil {
 				return err
 			}
 		}
@@ -41,34 +39,28 @@ func IndexTargets(t *txn.Txn, rc *record.Context) error {
 
 // orderedTargets returns the records that r points to in the local values of a record in system. It
 // returns none if r is not ordered, or is a set, whose record does not depend on any one element.
-func orderedTargets(t *txn.Txn, system string, r mappedRef, local map[string]value.Value) (targets []place) {
-	p, b := t.PactOf(system), t.Config.Systems[system].Binding
-	observed, complete := model.TupleOf(local, b.Locals(r.field.Name))
-	if !complete || r.ref.Type == pact.TypeRefSet || !isOrdered(p, r.ref) {
+func orderedTargets(t *txn.Txn, system string, r plan.MappedRef, local map[string]value.Value) []plan.Place {
+	if r.Ref.Type == pact.TypeRefSet || !plan.IsOrdered(t.PactOf(system), r.Ref) {
 		return nil
 	}
-	v, _ := b.Get(r.field.Name, observed)
-	for _, key := range r.valuesIn(v) {
-		targets = append(targets, localPlace(targetSystem(t, p, system, r.ref), connectors.Key(key.AsText())))
-	}
-	return targets
+	return localTargets(t, system, r, local)
 }
 
 // FindReferrer describes a synced record that has an ordered reference to the local record in rc, which
 // therefore must not be deleted yet. It returns "" if there is none. more reports that it stopped
 // early, and must be called again in a later step.
-func FindReferrer(t *txn.Txn, rc *record.Context) (description string, more bool, err error) {
-	description, more, err = findReferrerOf(t, localPlace(rc.System, rc.Rec.Key))
+func FindReferrer(t *txn.Txn, rc *plan.Context) (description string, more bool, err error) {
+	description, more, err = findReferrerOf(t, plan.LocalPlace(rc.System, rc.Rec.Key))
 	if row, ok := keyPlace(t, rc); ok && err == nil && description == "" && !more {
 		return findReferrerOf(t, row)
 	}
 	return description, more, err
 }
 
-func findReferrerOf(t *txn.Txn, target place) (description string, more bool, err error) {
+func findReferrerOf(t *txn.Txn, target plan.Place) (description string, more bool, err error) {
 	dropped := 0
-	err = table.Referrers.Range(target.system, target.item.String()).Keys(t.Tx, func(row table.Key) error {
-		referrer := sharedPlace(row.Text(2), row.ID(3))
+	err = table.Referrers.Range(target.System, target.Item.String()).Keys(t.Tx, func(row table.Key) error {
+		referrer := plan.SharedPlace(row.Text(2), row.ID(3))
 		if more = dropped == maxRefWakeups; more {
 			return store.ErrStop
 		}
@@ -76,8 +68,8 @@ func findReferrerOf(t *txn.Txn, target place) (description string, more bool, er
 		if err != nil {
 			return err
 		}
-		if found != (place{}) {
-			description = found.describe(t.PactOf(referrer.system).Record)
+		if found != (plan.Place{}) {
+			description = found.Describe(t.PactOf(referrer.System).Record)
 			return store.ErrStop
 		}
 		dropped++
@@ -88,43 +80,43 @@ func findReferrerOf(t *txn.Txn, target place) (description string, more bool, er
 
 // findReference returns referrer, by its local key if it has one, if it may refer to target.
 // Otherwise it returns the zero place.
-func findReference(t *txn.Txn, referrer, target place) (none place, err error) {
-	p := t.PactOf(referrer.system)
+func findReference(t *txn.Txn, referrer, target plan.Place) (none plan.Place, err error) {
+	p := t.PactOf(referrer.System)
 	if p == nil {
 		return none, nil
 	}
-	if !p.Precedes(t.PactOf(target.system).Record) { // deleted records of a cycle would wait for each other
+	if !p.Precedes(t.PactOf(target.System).Record) { // deleted records of a cycle would wait for each other
 		if deleted, err := isDeleted(t, referrer); err != nil || deleted {
 			return none, err
 		}
 	}
-	if in, err := intents.Load(t, referrer.system, referrer.id()); err != nil || in != nil {
+	if in, err := intents.Load(t, referrer.System, referrer.ID()); err != nil || in != nil {
 		return referrer, err
 	}
-	sh, err := t.LoadShadow(referrer.system, referrer.id())
+	sh, err := t.LoadShadow(referrer.System, referrer.ID())
 	if err != nil || sh == nil || sh.State() != shadow.Synced {
 		return none, err
 	}
-	if gone, err := IsLocalRecordGone(t, referrer.system, sh); err != nil || gone {
+	if gone, err := IsLocalRecordGone(t, referrer.System, sh); err != nil || gone {
 		return none, err
 	}
-	for _, r := range mappedRefs(t, p, referrer.system) {
-		h, _, err := waits.LoadHold(t, referrer.system, sh.ID, r.field.Name) // the shadow lacks a held edit
-		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.system, r, sh.Fields.Get(r.field.Name).Observed.Tuple()), target) {
-			return localPlace(referrer.system, sh.Key), err
+	for _, r := range plan.MappedRefs(&t.Env, p, referrer.System) {
+		h, _, err := waits.LoadHold(t, referrer.System, sh.ID, r.Field.Name) // the shadow lacks a held edit
+		if err != nil || h.Outgoing || slices.Contains(orderedTargets(t, referrer.System, r, sh.Fields.Get(r.Field.Name).Observed.Tuple()), target) {
+			return plan.LocalPlace(referrer.System, sh.Key), err
 		}
 	}
-	for _, k := range ForeignKeys(t, referrer.system) {
-		if natural, ok := k.LocalTarget(t, referrer.system, sh.Fields.Get(k.Field.Name).Observed.Tuple()); ok && sharedPlace(k.System, natural) == target {
-			return localPlace(referrer.system, sh.Key), nil
+	for _, k := range plan.ForeignKeys(&t.Env, referrer.System) {
+		if natural, ok := k.LocalTarget(&t.Env, referrer.System, sh.Fields.Get(k.Field.Name).Observed.Tuple()); ok && plan.SharedPlace(k.System, natural) == target {
+			return plan.LocalPlace(referrer.System, sh.Key), nil
 		}
 	}
 	return none, nil
 }
 
-// addReferrer indexes that a shared record has or had a reference to target.
-func addReferrer(t *txn.Txn, target, referrer place) error {
-	row := table.Referrers.At(target.system, target.item.String(), referrer.system, referrer.item.Name)
+// AddReferrer indexes that a shared record has or had a reference to target.
+func AddReferrer(t *txn.Txn, target, referrer plan.Place) error {
+	row := table.Referrers.At(target.System, target.Item.String(), referrer.System, referrer.Item.Name)
 	if known, err := row.Exists(t.Tx); err != nil || known {
 		return err
 	}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/wait"
@@ -20,7 +19,7 @@ import (
 // A uniqueValue is the value of a row in one of its table's unique constraints.
 type uniqueValue struct {
 	fields []crdt.Field
-	place  place // has a digest in place of a record ID
+	place  plan.Place // has a digest in place of a record ID
 }
 
 // uniqueValues returns the unique values of a row of system. local returns the local values of one of its fields.
@@ -46,34 +45,16 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 			parts = append(parts, value.Text(string(f)), v)
 		}
 		if len(parts) == 2*len(fields) {
-			all = append(all, uniqueValue{fields, sharedPlace(system, t.NaturalID(p, parts))})
+			all = append(all, uniqueValue{fields, plan.SharedPlace(system, t.NaturalID(p, parts))})
 		}
 	}
 	return all
 }
 
-// OfferUniqueValues lets creates claim the unique values of the row in rc, whose delete waits. It returns the
-// constraints whose values were claimed since the last call.
-func OfferUniqueValues(t *txn.Txn, rc *record.Context) (claimed [][]crdt.Field, err error) {
-	holder := localPlace(rc.System, rc.Shadow.Key)
-	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
-		wanted, err := u.place.until(wait.Freed).At(0, holder.subject()).Remove(t.Tx)
-		if err != nil {
-			return nil, err
-		}
-		if wanted {
-			claimed = append(claimed, u.fields)
-		} else if _, err := addPending(t, u.place, wait.Claimed, holder); err != nil {
-			return nil, err
-		}
-	}
-	return claimed, nil
-}
-
 // ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
 func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes }) {
-		offers, _, err := u.place.until(wait.Claimed).End(t.Tx, maxRefWakeups)
+		offers, _, err := u.place.Until(wait.Claimed).End(t.Tx, maxRefWakeups)
 		if err != nil {
 			return err
 		}
@@ -82,10 +63,10 @@ func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 			if err != nil {
 				return err
 			}
-			if _, err := addPending(t, u.place, wait.Freed, holder); err != nil {
+			if err := Await(t, u.place.Until(wait.Freed), holder); err != nil {
 				return err
 			}
-			if err := waits.ResetBackoff(t, system, holder.item); err != nil {
+			if err := waits.ResetBackoff(t, system, holder.Item); err != nil {
 				return err
 			}
 		}
@@ -93,17 +74,45 @@ func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
 	return nil
 }
 
-// withdrawUniqueValues reverses OfferUniqueValues for a row that is gone.
-func withdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
+// WithdrawUniqueValues reverses OfferUniqueValues for a row that is gone.
+func WithdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
 	sh, err := t.LoadShadow(system, id)
 	if err != nil || sh == nil {
 		return err
 	}
 	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple() }) {
 		for _, until := range []wait.Event{wait.Claimed, wait.Freed} {
-			if _, err := u.place.until(until).At(0, localPlace(system, sh.Key).subject()).Remove(t.Tx); err != nil {
+			if _, err := u.place.Until(until).At(0, subjectOf(plan.LocalPlace(system, sh.Key))).Remove(t.Tx); err != nil {
 				return err
 			}
+		}
+	}
+	return nil
+}
+
+// ClaimedValues returns the constraints of the row in rc whose values a create has claimed.
+func ClaimedValues(t *txn.Txn, rc *plan.Context) (claimed [][]crdt.Field, err error) {
+	holder := subjectOf(plan.LocalPlace(rc.System, rc.Shadow.Key))
+	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
+		if wanted, err := u.place.Until(wait.Freed).At(0, holder).Exists(t.Tx); err != nil {
+			return nil, err
+		} else if wanted {
+			claimed = append(claimed, u.fields)
+		}
+	}
+	return claimed, nil
+}
+
+// OfferUniqueValues lets creates claim the unique values of the row in rc, whose delete waits, except for those that it is giving up.
+func OfferUniqueValues(t *txn.Txn, rc *plan.Context) error {
+	holder := plan.LocalPlace(rc.System, rc.Shadow.Key)
+	for _, u := range uniqueValues(t, rc.System, func(crdt.Field) map[string]value.Value { return rc.Rec.Fields }) {
+		wanted, err := u.place.Until(wait.Freed).At(0, subjectOf(holder)).Remove(t.Tx)
+		if err == nil && !wanted {
+			err = Await(t, u.place.Until(wait.Claimed), holder)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func ChangeOf(t *txn.Txn, op *crdt.Op) (c Change, ok bool, err error) {
 	}
 	content, err := t.DesiredRegister(key.Sibling(pact.FieldEntry))
 	c.Entry = key.Record
-	c.Record, ok = entries.EntryParent(t, p, &content)
+	c.Record, ok = entries.EntryParent(txn.Keys(t), p, &content)
 	return c, ok, err
 }
 

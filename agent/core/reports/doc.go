@@ -1,13 +1,13 @@
 // Package reports handles what an agent tells other sites besides edits: the state of its copies, and heads.
 //
-// Within agent, it may import keys/..., store/..., effect, entries, event, intents, lifecycle, model, plan,
-// record, txn and waits.
+// Within agent, it may import keys/..., store/..., effect, entries, event, intents, model, pipeline, plan, record, stages,
+// txn and waits.
 //
 // # Copies
 //
-// The package writes and reads what a system tells other sites about its copy of a record: the
+// The package reads what a system tells other sites about its copy of a record: the
 // number and URL that users see, the redacted texts that it keeps, and the changes that it has not applied.
-// Package pipeline calls [UpdateNumber] and [UpdateKept] for each read, and package feed calls
+// The stages emit the first two, and package feed calls
 // [IndexNumber] and [ReceiveKept] for the registers of the feed. The other functions are queries.
 //
 // # Heads

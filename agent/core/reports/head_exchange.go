@@ -284,7 +284,7 @@ func emit(t *txn.Txn, p *pact.Pact, f *inbox.Feed, own *view, st *state, summary
 		own.addEpoch(past.Epoch)
 	}
 	st.DueMillis, st.Sent = 0, fingerprint
-	_, err = record.Overwrite(t, &previous, record.OpSpec{Key: key, Value: own.encode(), System: systems[0], When: plan.EditTime{Class: crdt.EvidencePoll}})
+	_, err = record.Overwrite(t, systems[0], &previous, &plan.Op{Key: key, Value: own.encode(), When: plan.EditTime{Class: crdt.EvidencePoll}})
 	return err
 }
 

@@ -1,12 +1,10 @@
 package reports
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
@@ -27,15 +25,6 @@ type Number struct {
 
 // ErrFeedBehind means that the agent has not yet received everything that the hub has.
 var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
-
-// UpdateNumber keeps the number register of a linked record up to date.
-func UpdateNumber(t *txn.Txn, rc *record.Context) error {
-	if !rc.Sys.ShareNumber {
-		return nil
-	}
-	number := value.List(value.Text(cmp.Or(rc.Rec.Number, string(rc.Rec.Key))), value.Text(rc.Rec.URL))
-	return record.SetRegister(t, rc, crdt.NumberField(t.Config.Site, rc.System), number)
-}
 
 // Numbers returns the numbers that systems have published in a pact. It reads the whole
 // inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once, and

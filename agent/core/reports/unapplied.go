@@ -6,8 +6,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -230,7 +230,7 @@ func setHoldReason(t *txn.Txn, system string, key crdt.Key, id crdt.RecordID, c 
 // does not. For a record that is to be created or deleted, that is only its lifecycle.
 func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key, error) {
 	rc := record.NewContext(t, system)
-	lifeKey := record.Key(rc.Pact, id, crdt.FieldLifecycle)
+	lifeKey := plan.RegisterKey(rc.Pact, id, crdt.FieldLifecycle)
 	life, err := t.DesiredRegister(lifeKey)
 	if err != nil {
 		return nil, err
@@ -239,7 +239,7 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	if err != nil {
 		return nil, err
 	}
-	switch deleted := lifecycle.IsDeleted(&life); {
+	switch deleted := plan.IsDeleted(&life); {
 	case life.IsZero(), !linked && deleted:
 		return nil, nil
 	case !linked, deleted && !sh.State().IsDetached():
@@ -258,11 +258,11 @@ func outdatedRegisters(t *txn.Txn, system string, id crdt.RecordID) ([]crdt.Key,
 	if err != nil {
 		return nil, err
 	}
-	entries, err := entries.Unwritten(t, rc)
-	return append(keys, entries...), err
+	err = pipeline.RunWithEntries(t, rc.System, sh.ID, func(p *plan.Planner) { keys = append(keys, entries.Unwritten(p)...) })
+	return keys, err
 }
 
-func outdatedFields(t *txn.Txn, rc *record.Context) (keys []crdt.Key, err error) {
+func outdatedFields(t *txn.Txn, rc *plan.Context) (keys []crdt.Key, err error) {
 	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
 	if err != nil {
 		return nil, err

@@ -9,8 +9,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -129,7 +130,7 @@ func (c check) fingerprint(v *Verdict, rec *connectors.Record) (string, error) {
 		if d.Kind != verified.KindField && d.Kind != verified.KindReference {
 			continue
 		}
-		version, err := txn.DesiredID(c.t, record.Key(c.t.PactOf(c.system), v.Record, d.Field))
+		version, err := txn.DesiredID(c.t, plan.RegisterKey(c.t.PactOf(c.system), v.Record, d.Field))
 		if err != nil {
 			return "", err
 		}
@@ -175,13 +176,13 @@ func (c check) repair(s verified.Subject, found *verified.Finding) error {
 		switch {
 		case d.Reason != verified.Drifted || rc.Shadow == nil:
 		case d.Kind == verified.KindEntry:
-			err = entries.Distrust(t, rc, d.Field, d.Entry)
+			err = pipeline.RunWithEntries(c.t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { entries.Distrust(p, d.Field, d.Entry) })
 		default:
-			err = fields.Distrust(t, rc, d.Field, d.Outgoing)
+			err = pipeline.Run(c.t, rc.System, rc.Shadow.ID, func(p *plan.Planner) { plan.Distrust(p, d.Field, d.Outgoing) })
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return waits.EnqueueNamed(t, c.system, s.Key, "", waits.CauseOther)
+	return waits.EnqueueNamed(t, c.system, s.Key, "", model.CauseOther)
 }

@@ -1,7 +1,7 @@
 // Package scan runs the work that concerns a whole system: scans, dry runs and pauses.
 //
-// Within agent, it may import store/..., effect, entries, event, fields, intents, lifecycle, links, model,
-// pipeline, plan, record, txn and waits.
+// Within agent, it may import store/..., effect, entries, event, intents, lifecycle, links, model, pipeline, plan, record, stages,
+// txn and waits.
 //
 // # Scans
 //

@@ -7,7 +7,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/verified"
@@ -20,8 +23,8 @@ const stalledAttempts = 4
 // VerifyUncreated judges a record of the pact that is not linked in a system.
 func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, err error) {
 	p, ignored := t.PactOf(system), Verdict{Ignored: true}
-	life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
-	if err != nil || life.IsZero() || lifecycle.IsDeleted(&life) || p.CheckFeedOp(&life.Op) != "" {
+	life, err := t.DesiredRegister(plan.RegisterKey(p, id, crdt.FieldLifecycle))
+	if err != nil || life.IsZero() || plan.IsDeleted(&life) || p.CheckFeedOp(&life.Op) != "" {
 		return ignored, err
 	}
 	if target, _, err := t.MergeTargetOf(p, id); err != nil || !target.IsZero() {
@@ -44,7 +47,7 @@ func VerifyUncreated(t *txn.Txn, system string, id crdt.RecordID) (v Verdict, er
 		return v, err
 	}
 	v = Verdict{Record: id, Differences: []verified.Difference{d}}
-	err = explainDelay(t, system, verified.Subject{ID: id}, &v, func(trial *txn.Txn) error { return lifecycle.SyncRemoteRecord(trial, system, id, 0, nil) })
+	err = explainDelay(t, system, verified.Subject{ID: id}, &v, func(trial *txn.Txn) error { return pipeline.RunCreate(trial, system, id, 0, stages.Create) })
 	return v, err
 }
 
@@ -52,14 +55,15 @@ func whyUncreated(t *txn.Txn, system string, id crdt.RecordID) (verified.Reason,
 	if sys := t.Config.Systems[system]; !sys.Creates() {
 		return verified.OneWay, nil
 	}
-	if lacks, err := txn.RecordLacksKey(t, t.PactOf(system), id); err != nil || lacks {
+	var lacks bool
+	if err := pipeline.Run(t, system, id, func(p *plan.Planner) { lacks = p.LacksKeys(id) }); err != nil || lacks {
 		return verified.KeyMissing, err
 	}
 	r, err := links.Register(t, system, id)
 	if err != nil || r.IsZero() {
 		return verified.Unwritten, err
 	}
-	if link, readable := links.Open(t, &r); link.Unlinked {
+	if link, readable := t.OpenLink(&r); link.Unlinked {
 		return verified.Accepted, nil
 	} else if !readable {
 		return verified.OutOfScope, nil // an unreadable link has a hold, which gives the reason

@@ -9,11 +9,9 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -43,7 +41,7 @@ func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec
 	if out.Busy, err = intents.WriteInFlight(t, system, rec.Key); err != nil || out.Busy {
 		return out, err
 	}
-	outcome, err := pipeline.IngestAndReport(t, system, rec, record.ReadInfo{ClockAhead: clockAhead})
+	outcome, err := pipeline.IngestAndReport(t, system, rec, plan.ReadInfo{ClockAhead: clockAhead})
 	if err != nil {
 		return out, err
 	}
@@ -63,30 +61,13 @@ func PreviewCreate(tx store.Tx, cfg *model.Config, nowMillis int64, system strin
 	if err != nil {
 		return out, err
 	}
-	rc := record.NewContext(t, system)
-	rc.Rec = &connectors.Record{}
-	if needed, err := needsCreate(t, rc, id); err != nil || !needed {
+	var needed, started bool
+	if err := pipeline.RunCreate(t, system, id, 0, func(p *plan.Planner) { needed, started = lifecycle.PreviewCreate(p) }); err != nil || !needed {
 		return out, err
 	}
-	life, err := t.DesiredRegister(record.Key(rc.Pact, id, crdt.FieldLifecycle))
-	if err != nil {
-		return out, err
-	}
-	declined, err := lifecycle.DeferOrDecline(t, rc, &life, 0)
-	var in *plan.Intent
-	if err == nil && !declined {
-		in, err = lifecycle.PlanCreate(t, rc, id)
-	}
-	if err != nil {
-		return out, err
-	}
-	out.Record = id
-	if in != nil {
-		if err := lifecycle.StartCreate(t, rc, in); err != nil {
-			return out, err
-		}
-		rc.Shadow, out.In.Records = &shadow.Record{ID: id}, 1
-		if err := entries.CountIncoming(t, rc, &out.In); err != nil {
+	if out.Record = id; started {
+		out.In.Records = 1
+		if err := pipeline.RunWithEntries(t, system, id, func(p *plan.Planner) { entries.CountIncoming(p, out.In.AddEntry) }); err != nil {
 			return out, err
 		}
 	}
@@ -114,26 +95,4 @@ func CountCreates(tx store.Tx, cfg *model.Config, nowMillis int64, system string
 		}
 		after = ids[len(ids)-1][:]
 	}
-}
-
-// needsCreate reports whether a shared record is live, still shared, and was never linked in rc's system.
-func needsCreate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (bool, error) {
-	if sh, err := t.LoadShadow(rc.System, id); err != nil || sh != nil || rc.Sys.LinkOnly {
-		return false, err
-	}
-	if target, _, err := t.MergeTargetOf(rc.Pact, id); err != nil || !target.IsZero() {
-		return false, err
-	}
-	life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.FieldLifecycle})
-	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
-		return false, err
-	}
-	if linked, err := lifecycle.CheckEarlierLink(t, rc, id, &life); err != nil || linked {
-		return false, err
-	}
-	if open, err := intents.WriteOpen(t.Tx, rc.System, id); err != nil || open {
-		return false, err
-	}
-	end, err := txn.SharingEnd(t, life.Op.Key, rc.System)
-	return end == nil, err
 }

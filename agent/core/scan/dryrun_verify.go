@@ -7,12 +7,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/entries"
-	"github.com/entente-sync/entente/agent/core/lifecycle"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -39,7 +37,7 @@ func (v *Verdict) add(kind verified.Kind, reason verified.Reason) {
 // VerifyRead compares a read of a record with the pact. The shadow only explains a difference, and hides none. Like all
 // Verify functions it changes nothing in t, and needs a system that has a pact.
 func VerifyRead(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (v Verdict, err error) {
-	fork, read := t.ForkDryRun(), record.ReadInfo{ClockAhead: clockAhead}
+	fork, read := t.ForkDryRun(), plan.ReadInfo{ClockAhead: clockAhead}
 	rc := pipeline.NewContext(fork, system, rec, read)
 	sh, err := linkedShadow(fork, system, rec.Key)
 	if err != nil {
@@ -107,7 +105,7 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 		return v, true, err
 	}
 	fork := t.ForkDryRun()
-	rc := pipeline.NewContext(fork, system, recordOf(t, system, sh), record.ReadInfo{})
+	rc := pipeline.NewContext(fork, system, recordOf(t, system, sh), plan.ReadInfo{})
 	copied, err := fork.LoadShadow(system, sh.ID)
 	if err != nil {
 		return v, false, err
@@ -148,8 +146,8 @@ func linkedShadow(t *txn.Txn, system string, key connectors.Key) (*shadow.Record
 }
 
 func isDeleted(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
-	life, err := t.DesiredRegister(record.Key(t.PactOf(system), id, crdt.FieldLifecycle))
-	return !life.IsZero() && lifecycle.IsDeleted(&life), err
+	life, err := t.DesiredRegister(plan.RegisterKey(t.PactOf(system), id, crdt.FieldLifecycle))
+	return !life.IsZero() && plan.IsDeleted(&life), err
 }
 
 // pauseReason returns why a record in the given state is meant to differ, or "".
@@ -182,13 +180,14 @@ func verifyGone(t *txn.Txn, system string, sh *shadow.Record) (Verdict, error) {
 }
 
 // verifyUnlinked judges a local record that the pact lacks.
-func verifyUnlinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
+func verifyUnlinked(t *txn.Txn, rc *plan.Context) (Verdict, error) {
 	d, held, err := explainByHold(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), "", verified.Difference{Kind: verified.KindExtraRecord, Reason: verified.Unsent})
 	if err != nil {
 		return Verdict{}, err
 	}
 	if !held || rc.Rec.Deleted || d.Reason.Outcome() == verified.Intended {
-		if meant, err := pipeline.IsMeantToBeShared(t, rc); err != nil || !meant {
+		var meant bool
+		if err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { meant = stages.IsMeantToBeShared(p) }); err != nil || !meant {
 			return Verdict{Ignored: true, Unshared: !rc.Rec.Deleted}, err
 		}
 	}
@@ -196,20 +195,20 @@ func verifyUnlinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
 }
 
 // verifyLinked compares a linked record that the system has.
-func verifyLinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
+func verifyLinked(t *txn.Txn, rc *plan.Context) (Verdict, error) {
 	sh := rc.Shadow
 	v := Verdict{Record: sh.ID}
 	deleted, err := isDeleted(t, rc.System, sh.ID)
 	if err != nil {
 		return v, err
 	}
-	admission := links.Admit(rc, links.Claim{Linked: !sh.State().IsOutOfScope(), Exempt: sh.Exempt})
+	admission := plan.Admit(rc, plan.Claim{Linked: !sh.State().IsOutOfScope(), Exempt: sh.Exempt})
 	switch {
 	case deleted && sh.State().IsDeletedElsewhere():
 		v.add(verified.KindExtraRecord, verified.DeletedKept)
-	case admission.Verdict == links.MatchFailed:
+	case admission.Verdict == plan.MatchFailed:
 		v.Differences = []verified.Difference{{Kind: verified.KindRecord, Reason: verified.Held, Code: model.CodeMatchFailed, Message: admission.Problem.Message, Outgoing: true}}
-	case admission.Verdict != links.Admitted:
+	case admission.Verdict != plan.Admitted:
 		v.add(verified.KindRecord, verified.OutOfScope)
 	case deleted && sh.State().IsDetached(): // a user has restored it
 		v.add(verified.KindExtraRecord, verified.Unsent)
@@ -225,11 +224,12 @@ func verifyLinked(t *txn.Txn, rc *record.Context) (Verdict, error) {
 }
 
 // compareFields adds the differences of the fields that a read has to v, and the fields that it lacks.
-func compareFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
+func compareFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	if err := addUnreadFields(t, rc, v); err != nil {
 		return err
 	}
-	differing, err := pipeline.CompareFields(t, rc)
+	var differing []plan.Difference
+	err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { differing = stages.CompareFields(p) })
 	if err != nil {
 		return err
 	}
@@ -244,15 +244,15 @@ func compareFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
 }
 
 // compareContent adds the differences of a record's fields and entries to v.
-func compareContent(t *txn.Txn, rc *record.Context, v *Verdict) error {
+func compareContent(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	if err := compareFields(t, rc, v); err != nil {
 		return err
 	}
-	entries, err := entries.Compare(t, rc)
+	err := pipeline.Inspect(t, *rc, func(p *plan.Planner) { v.Differences = append(v.Differences, entries.Compare(p)...) })
 	if err != nil {
 		return err
 	}
-	v.Differences = append(v.Differences, entries...)
+
 	if err := acceptLimitations(t, rc, v.Differences); err != nil {
 		return err
 	}
@@ -268,7 +268,7 @@ func compareContent(t *txn.Txn, rc *record.Context, v *Verdict) error {
 
 // acceptLimitations gives the reason Accepted to the differences in fields and collections that the system cannot store or
 // return, if an operator has acknowledged that.
-func acceptLimitations(t *txn.Txn, rc *record.Context, differences []verified.Difference) error {
+func acceptLimitations(t *txn.Txn, rc *plan.Context, differences []verified.Difference) error {
 	for i, d := range differences {
 		if d.Field == "" || d.Reason != verified.Unread && d.Reason != verified.Unsupported {
 			continue
@@ -285,7 +285,7 @@ func acceptLimitations(t *txn.Txn, rc *record.Context, differences []verified.Di
 }
 
 // addUnreadFields adds the mapped fields that the read lacks, unless neither side is known to have a value.
-func addUnreadFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
+func addUnreadFields(t *txn.Txn, rc *plan.Context, v *Verdict) error {
 	b := rc.Sys.Binding
 	for _, f := range b.Fields() {
 		if model.HasAll(rc.Rec.Fields, b.Locals(f)) {
@@ -307,7 +307,7 @@ func addUnreadFields(t *txn.Txn, rc *record.Context, v *Verdict) error {
 	return nil
 }
 
-func describeField(t *txn.Txn, rc *record.Context, from *plan.Difference) (verified.Difference, error) {
+func describeField(t *txn.Txn, rc *plan.Context, from *plan.Difference) (verified.Difference, error) {
 	d := verified.Difference{Kind: verified.KindField, Field: from.Field, Reason: from.Reason, Code: from.Code, Outgoing: from.Outgoing}
 	if field, ok := rc.Pact.FieldForRegister(from.Field); ok && len(field.Refs()) > 0 {
 		d.Kind = verified.KindReference
@@ -343,7 +343,7 @@ func ChangedSince(t *txn.Txn, system string, id crdt.RecordID, sinceMillis int64
 	if err != nil {
 		return false, err
 	}
-	life, err := t.DesiredRegister(record.Key(p, id, crdt.FieldLifecycle))
+	life, err := t.DesiredRegister(plan.RegisterKey(p, id, crdt.FieldLifecycle))
 	return slices.ContainsFunc(append(registers, life), func(r crdt.Register) bool { return r.Op.Stamp.Millis() >= sinceMillis }), err
 }
 

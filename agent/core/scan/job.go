@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -181,7 +181,7 @@ func (j job) offer(id crdt.RecordID) error {
 	if linked, err := inbox.HasShadow(j.t.Tx, j.system, id); err != nil || linked {
 		return err
 	}
-	life, err := txn.DesiredID(j.t, record.Key(j.t.PactOf(j.system), id, crdt.FieldLifecycle))
+	life, err := txn.DesiredID(j.t, plan.RegisterKey(j.t.PactOf(j.system), id, crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}
@@ -208,7 +208,7 @@ func (j job) advanceBackfillTime() error {
 }
 
 func (j job) compareRead(rec *connectors.Record, clockAhead time.Duration) error {
-	return j.ingest(j.t.ForkDryRun(), rec, record.ReadInfo{ClockAhead: clockAhead}, true)
+	return j.ingest(j.t.ForkDryRun(), rec, plan.ReadInfo{ClockAhead: clockAhead}, true)
 }
 
 func (j job) compareFailed(*event.ReadFailed) error {
@@ -218,7 +218,7 @@ func (j job) compareFailed(*event.ReadFailed) error {
 
 // ingest syncs a record in t, and counts the outcome. A backfill shares the record even if it is older than
 // System.BackfillBefore. jobOnly means that nothing else has asked for the read.
-func (j job) ingest(t *txn.Txn, rec *connectors.Record, read record.ReadInfo, jobOnly bool) error {
+func (j job) ingest(t *txn.Txn, rec *connectors.Record, read plan.ReadInfo, jobOnly bool) error {
 	excluded, err := j.excludes(rec)
 	if err != nil {
 		return err

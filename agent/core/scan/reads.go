@@ -5,7 +5,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -157,12 +158,12 @@ func (r *run) enqueue(keys []connectors.Key) error {
 
 // enqueueRead makes sure that the work queue reads a record, and reports whether it first waits after a failure.
 func (r *run) enqueueRead(key connectors.Key) (backsOff bool, err error) {
-	it, cause := model.KeyItem(key), waits.CauseJob
+	it, cause := model.KeyItem(key), model.CauseJob
 	if r.slot == model.SweepSlot {
-		cause = waits.CauseSweep
+		cause = model.CauseSweep
 	}
 	state, _, err := waits.LoadWork(r.t, r.system, it)
-	if err == nil && (!state.Issued || state.Revision != "" || state.Cause == waits.CauseJob && cause != waits.CauseJob) {
+	if err == nil && (!state.Issued || state.Revision != "" || state.Cause == model.CauseJob && cause != model.CauseJob) {
 		err = waits.EnqueueItem(r.t, r.system, it, r.t.Now, false, cause)
 	}
 	return state.Attempts > 0, err
@@ -211,14 +212,14 @@ func (r *run) finishRead(key connectors.Key, item *agentv1.ScanItem) error {
 }
 
 // Ingest syncs a record that the work queue has read for the given cause, and passes it to the scans that wait for it.
-func Ingest(t *txn.Txn, e *event.Observed, read record.ReadInfo, cause waits.WorkCause) error {
+func Ingest(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause model.WorkCause) error {
 	r, item, err := awaiting(t, e.System, model.JobSlot, e.Record.Key)
 	if err != nil {
 		return err
 	}
 	if r != nil {
 		r.Failures = 0
-		if err := (job{r}).ingest(t, &e.Record, read, cause == waits.CauseJob); err != nil {
+		if err := (job{r}).ingest(t, &e.Record, read, cause == model.CauseJob); err != nil {
 			return err
 		}
 		err = r.finishRead(e.Record.Key, item)
@@ -239,8 +240,8 @@ func Ingest(t *txn.Txn, e *event.Observed, read record.ReadInfo, cause waits.Wor
 }
 
 // ingestUnawaited syncs a record, unless it is unlinked and was read only for a job that has ended.
-func ingestUnawaited(t *txn.Txn, e *event.Observed, read record.ReadInfo, cause waits.WorkCause) error {
-	if cause == waits.CauseJob {
+func ingestUnawaited(t *txn.Txn, e *event.Observed, read plan.ReadInfo, cause model.WorkCause) error {
+	if cause == model.CauseJob {
 		if _, linked, err := t.RecordByKey(e.System, e.Record.Key); err != nil || !linked {
 			return err
 		}
@@ -271,7 +272,7 @@ func HandleReadFailed(t *txn.Txn, e *event.ReadFailed) error {
 func dropUnawaited(t *txn.Txn, e *event.ReadFailed) error {
 	it := model.KeyItem(e.Key)
 	state, _, err := waits.LoadWork(t, e.System, it)
-	if err != nil || state.Cause != waits.CauseJob || state.Issued {
+	if err != nil || state.Cause != model.CauseJob || state.Issued {
 		return err
 	}
 	if _, linked, err := t.RecordByKey(e.System, e.Key); err != nil || linked {
@@ -313,7 +314,7 @@ func (r *run) failRead(e *event.ReadFailed, item *agentv1.ScanItem) error {
 // isHopeless reports whether the reads of a record keep failing although polls succeed.
 func (r *run) isHopeless(key connectors.Key, item *agentv1.ScanItem) (bool, error) {
 	state, _, err := waits.LoadWork(r.t, r.system, model.KeyItem(key))
-	if err != nil || item.FailedMillis == 0 || state.Attempts < waits.MaxUnlinkedReads {
+	if err != nil || item.FailedMillis == 0 || state.Attempts < stages.MaxUnlinkedReads {
 		return false, err
 	}
 	st, err := waits.LoadSystemState(r.t.Tx, r.system)

@@ -42,6 +42,11 @@ func MarkKeyErased(t *Txn, system string, hash, id crdt.RecordID, erasedMillis i
 	if old, err := row.Load(t.Tx); err != nil || old.ErasedMillis > erasedMillis {
 		return err
 	}
-	t.ids.record = crdt.RecordID{}
 	return row.Put(t.Tx, &agentv1.ErasedKey{Record: id[:], ErasedMillis: erasedMillis})
+}
+
+func (t *Txn) erasedAs(system string, key connectors.Key) crdt.RecordID {
+	erased, err := ErasedRecordOf(t, system, key)
+	t.Fail(err)
+	return erased
 }

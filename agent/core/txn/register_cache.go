@@ -1,9 +1,9 @@
 package txn
 
 import (
-	"cmp"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -113,12 +113,7 @@ func findDesired(t *Txn, key *crdt.Key) (id crdt.OpID, pending *crdt.Op, err err
 		return id, nil, err
 	}
 	entries, err := pendingEntries(t, key)
-	for _, e := range entries {
-		// This is [crdt.Register.Compare] without digests.
-		if op := &e.Op; op.Key.Field == key.Field && cmp.Or(cmp.Compare(op.Stamp, stamp), op.Author.Compare(id.Author), cmp.Compare(op.Seq, id.Seq)) > 0 {
-			id, stamp, pending = op.ID(), op.Stamp, op
-		}
-	}
+	id, pending = plan.NewestOf(key.Field, id, stamp, entries)
 	return id, pending, err
 }
 
@@ -260,4 +255,18 @@ func loadAllShadows(t *Txn, key crdt.Key, all []*shadow.Record) ([]*shadow.Recor
 		all = append(all, sh)
 	}
 	return all, nil
+}
+
+// Registers returns all registers of key's record, as they are now.
+func (t *Txn) Registers(key crdt.Key) (r plan.Registers, err error) {
+	r.Key = key.Sibling("")
+	received, err := ReceivedRecord(t, &key)
+	if err != nil {
+		return r, err
+	}
+	if r.Received, err = received.Snapshot(&key); err != nil {
+		return r, err
+	}
+	r.Pending, err = pendingEntries(t, &key)
+	return r, err
 }

@@ -1,15 +1,9 @@
 package txn
 
 import (
-	"bytes"
-	"cmp"
-	"errors"
-	"fmt"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -19,52 +13,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Codes of received values that cannot be opened.
-const (
-	CodeKeyMissing = model.CodeKeyMissing
-	CodeForged     = "value.forged"
-	CodeUnreadable = "value.unreadable"
-)
-
 // Open returns the value of op; see [keyring.Keyring.Open].
 func (t *Txn) Open(op *crdt.Op) (value.Value, error) { return Keys(t).Open(op) }
 
 // LacksKey reports whether the encryption key of r has not arrived yet.
 func (t *Txn) LacksKey(r *crdt.Register) bool { return Keys(t).LacksKey(&r.Op) }
 
-// ReadableValue returns the value of a register. It reports false if the register is unwritten,
-// cannot be opened, or violates the pact.
+// ReadableValue returns the result of [plan.Env.ReadableValue].
 func ReadableValue(t *Txn, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
-	if c := &t.readable; r.IsZero() || c.pact != p || c.key != r.Op.Key || c.id != r.Op.ID() || c.digest != r.Digest {
-		v, code, _ := CheckRegister(t, p, r)
-		if code != "" {
-			return v, false
-		}
-		*c = readableValue{p, r.Op.Key, r.Op.ID(), r.Digest, v}
-	}
-	return t.readable.value, true
-}
-
-// readableValue is the last value that ReadableValue has returned. The rules ask for a record's natural key many times.
-type readableValue struct {
-	pact   *pact.Pact
-	key    crdt.Key
-	id     crdt.OpID
-	digest crdt.Digest
-	value  value.Value
-}
-
-// OpenRegister returns r with the result of CheckRegister, or nil if r is unwritten.
-func OpenRegister(t *Txn, p *pact.Pact, r *crdt.Register) *plan.Register {
-	if r.IsZero() {
-		return nil
-	}
-	opened := &plan.Register{Register: *r}
-	var code, message string
-	if opened.Value, code, message = CheckRegister(t, p, &opened.Register); code != "" {
-		opened.Problem = &model.Problem{Code: code, Message: message}
-	}
-	return opened
+	return t.ReadableValue(Keys(t), p, r)
 }
 
 // RankOf returns [plan.RankOf] for the value of r. A value that cannot be read never prevails.
@@ -86,111 +43,19 @@ func RankOf(t *Txn, r *crdt.Register) plan.Rank {
 // Prevails reports whether r has a value that wins over every edit that has not seen it: an unsubscribe.
 func Prevails(t *Txn, r *crdt.Register) bool { return RankOf(t, r) == plan.RankPrevails }
 
-// CheckRegister opens a register's value and validates it against this site's copy of the pact.
-// code is empty if the value is valid.
-func CheckRegister(t *Txn, p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
-	if r.IsZero() {
-		return v, "register.empty", "the field has no value yet"
-	}
-	v, err := t.Open(&r.Op)
-	if errors.Is(err, keyring.ErrKeyMissing) { // first, because the key may come with a new pact version
-		return v, CodeKeyMissing, err.Error()
-	}
-	if reason := p.CheckFeedOp(&r.Op); reason != "" {
-		if f, ok := p.FieldForKey(r.Op.Key); ok && reason == pact.ReasonVersion && f.Since > r.Op.PactVersion {
-			return value.Value{}, reason, describeOutdated(&r.Op, fmt.Sprintf("field %s: changed in version %d of the pact", f.Name, f.Since))
-		}
-		return value.Value{}, reason, fmt.Sprintf("the pact version that this site accepted does not allow this change by agent %s of site %s",
-			r.Op.Author.Agent, r.Op.Author.Site)
-	}
-	if err != nil {
-		code = CodeUnreadable
-		if errors.Is(err, keyring.ErrForged) {
-			code = CodeForged
-		}
-		return v, code, fmt.Sprintf("the change by agent %s of site %s is not applied: %v", r.Op.Author.Agent, r.Op.Author.Site, err)
-	}
-	field, ok := p.ViewFor(r.Op.Key.Type).FieldForRegister(r.Op.Key.Field)
-	if !ok {
-		return v, "", ""
-	}
-	if err := pact.CheckRegister(field, r.Op.Key, v); err != nil {
-		return v, pact.ReasonValue, cmp.Or(OutdatedValue(p, &r.Op, v), err.Error())
-	}
-	return v, "", ""
-}
-
-// OutdatedValue returns the message of a hold if v, the value of op, was valid under the version of
-// the pact that op names, but is not under p. Otherwise it returns "".
-func OutdatedValue(p *pact.Pact, op *crdt.Op, v value.Value) string {
-	then := p.Earlier(op.PactVersion)
-	if then == nil {
-		return ""
-	}
-	old, existed := then.FieldForKey(op.Key)
-	field, exists := p.FieldForKey(op.Key)
-	if !existed || !exists {
-		return ""
-	}
-	if err := pact.CheckRegister(field, op.Key, v); err != nil && pact.CheckRegister(old, op.Key, v) == nil {
-		return describeOutdated(op, err.Error())
-	}
-	return ""
-}
-
-func describeOutdated(op *crdt.Op, problem string) string {
-	return fmt.Sprintf("%s, but this value was written under version %d; to sync it, edit it again at a site that has it, such as %s",
-		problem, op.PactVersion, op.Author.Site)
-}
-
-// PartRegisters returns the registers of a record's set elements, counter shares and counter
-// baselines, including pending ops, sorted by name.
+// PartRegisters returns the result of [plan.Registers.Parts].
 func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
-	names, err := inbox.PartsOf(t.Tx, key)
-	if err != nil {
-		return nil, err
-	}
-	pending, err := t.PendingEntriesOf(key.Sibling(""))
-	if err != nil {
-		return nil, err
-	}
-	for i := range pending {
-		if name := pending[i].Op.Key.Field; name.IsPart() {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	out := make([]crdt.Register, len(names))
-	for i, name := range names {
-		if out[i], err = t.DesiredRegister(key.Sibling(name)); err != nil {
-			return nil, err
-		}
-	}
-	return out, nil
+	r, err := t.Registers(key)
+	return r.Parts(), err
 }
 
-// FillVersionOrigin returns v with its origin, if the feed has delivered that version since v was
-// stored. A shadow gets the origin of this agent's own op only when the inbox replaces that op.
-func (t *Txn) FillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
-	if v.ID.IsZero() {
-		return v, nil
-	}
-	r, err := ReceivedRegister(t, key)
-	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
-		v.Origin = r.Origin
-	}
-	return v, err
-}
-
-// ShadowVersionOf returns the version in r in the form that a shadow stores.
+// ShadowVersionOf returns the result of [plan.Registers.VersionOf].
 func (t *Txn) ShadowVersionOf(r *crdt.Register) (shadow.Version, error) {
-	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
-	if !v.Origin.IsZero() {
-		return v, nil
+	if r.IsZero() {
+		return shadow.Version{}, nil
 	}
-	v.Origin = r.Op.Base.Origin // a pending op inherits the origin of its base
-	return t.FillVersionOrigin(r.Op.Key, v)
+	all, err := t.Registers(r.Op.Key)
+	return all.VersionOf(r), err
 }
 
 // BaseCovers reports whether the author of an edit on base had seen the version in r.
@@ -234,23 +99,14 @@ func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	return r, len(pending) > 0, err
 }
 
-// MergeTargetOf returns the record that id is merged into, or zero, and whether id was ever merged.
+// MergeTargetOf returns the result of [plan.Registers.MergeTarget].
 func (t *Txn) MergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
 	if !p.EverAllowedMerges() {
 		return target, false, nil
 	}
-	r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldMergedInto})
-	if err != nil || r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
-		return target, false, err
-	}
-	v, unreadable := t.Open(&r.Op)
-	if unreadable != nil {
-		return target, false, nil // not an unmerge
-	}
-	if b := v.AsBytes(); len(b) == len(target) && bytes.Compare(b, id[:]) < 0 {
-		target = crdt.RecordID(b)
-	}
-	return target, true, nil
+	r, err := t.Registers(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	target, everMerged = r.MergeTarget(Keys(t), p)
+	return target, everMerged, err
 }
 
 // IsOlderThan reports whether r precedes the version with the given stamp and author. That happens
@@ -293,25 +149,8 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
 }
 
-// AffectsSync reports whether the sync of a record at this site may depend on its register f. It
-// does not depend on conflict records, or on the links and reports of other sites.
-func AffectsSync(t *Txn, f crdt.Field) bool {
-	owner, owned := f.Owner()
-	return !f.IsConflict() && (!owned || owner == t.Config.Site)
-}
-
-// RecordLacksKey reports whether the encryption key is missing for a register of a record that
-// AffectsSync.
-func RecordLacksKey(t *Txn, p *pact.Pact, id crdt.RecordID) (bool, error) {
-	waits, err := inbox.CountKeyWaits(t.Tx, p.Name)
-	if err != nil {
-		return false, err
-	}
-	if waits.All == 0 {
-		return false, nil
-	}
-	registers, err := inbox.OfRecord(t.Tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
-	return slices.ContainsFunc(registers, func(r crdt.Register) bool {
-		return AffectsSync(t, r.Op.Key.Field) && t.LacksKey(&r)
-	}), err
+// SharingEnd returns the result of [plan.Env.SharingEnd] for key's record or entry.
+func SharingEnd(t *Txn, key crdt.Key, except string) (*crdt.Op, error) {
+	r, err := t.Registers(key)
+	return t.SharingEnd(Keys(t), &r, except), err
 }

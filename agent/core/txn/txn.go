@@ -1,6 +1,6 @@
 // Package txn holds the state of one step: the store transaction, the configuration, the time, the
 // agent's identity, and the output that the step has produced so far. It has no sync rules, and
-// owns only the table Identity.
+// owns the tables Identity and ErasedKeys.
 //
 // Every function of the core that reads or writes state takes a [Txn]. Journal lines are
 // buffered, and [Txn.Finish] stores them and returns the effects. A dry run uses a Txn whose
@@ -14,58 +14,32 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
-	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // ErrUnopened means that the store has no identity, because it never received an Opened event.
 var ErrUnopened = errors.New("agent core: the first event must be Opened")
 
-const (
-	// maxStepBytes limits how much one step writes for child entries, because a record may have
-	// thousands and a transaction is small.
-	maxStepBytes = 256 << 10
-	// rowOverheadBytes estimates the size of the rows of one op, link or hold, without any text.
-	rowOverheadBytes = 1 << 10
-)
-
 // Txn holds the state of one call of Step. It is not safe for concurrent use.
 type Txn struct {
-	Tx     store.Tx
-	Config *model.Config
-	Now    int64    // the event's time, in Unix milliseconds
-	Self   Identity // call SaveIdentity after changing it
-	Facts  Facts
+	Tx       store.Tx
+	plan.Env // call SaveIdentity after changing Self
 
 	changedShadows []shadowKey // may have duplicates
 	registers      registerCache
 	disclosed      disclosedKeys
-	readable       readableValue
-	linkKey        *keyring.LinkCipher // cache of LinkKey
-
-	ids derivedIDs
 
 	effects []effect.Effect
 	publish map[crdt.Pact]bool // the pacts to publish, with Publish.Rewind
 	journal journal.Batch
 	offers  []Offer
 
-	bound struct { // the last result of SystemsOf
-		pact    crdt.Pact
-		systems []string
-	}
-	positioned struct { // the last result of KeepsPosition
-		system string
-		keeps  bool
-	}
 	unscheduled []string // sorted; see RequestScheduling
 
 	forked  bool                 // made by ForkDryRun
@@ -80,7 +54,7 @@ type Txn struct {
 // New returns the state for a step at the time now, in Unix milliseconds. A caller that only reads
 // registers may pass a nil cfg.
 func New(tx store.Tx, cfg *model.Config, now int64) *Txn {
-	return &Txn{Tx: tx, Config: cfg, Now: now}
+	return &Txn{Tx: tx, Env: plan.Env{Config: cfg, Now: now}}
 }
 
 // Finish stores the changed shadows and the journal lines, and returns the step's effects.
@@ -140,7 +114,7 @@ func (t *Txn) JournalLines() []journal.RecordLine { return t.lines }
 
 // SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work
 // that the next step need not repeat; otherwise that step would stop at the same place.
-func (t *Txn) SpendRow() { t.spentBytes += rowOverheadBytes }
+func (t *Txn) SpendRow() { t.spentBytes += plan.RowOverheadBytes }
 
 // SpendBytes charges a text of n bytes to the step's write budget.
 func (t *Txn) SpendBytes(n int) { t.spentBytes += n }
@@ -149,39 +123,4 @@ func (t *Txn) SpendBytes(n int) { t.spentBytes += n }
 func (t *Txn) Spent() int { return t.spentBytes }
 
 // BudgetExhausted reports whether the remaining entries must be left to a later step.
-func (t *Txn) BudgetExhausted() bool { return t.spentBytes > maxStepBytes }
-
-// SystemsOf returns the names of the systems bound to a pact, sorted. The result must not be modified.
-func (t *Txn) SystemsOf(name crdt.Pact) []string {
-	if t.bound.pact != name {
-		t.bound.pact, t.bound.systems = name, nil
-		for system, sys := range t.Config.Systems {
-			if sys.Binding.Pact() == name {
-				t.bound.systems = append(t.bound.systems, system)
-			}
-		}
-		slices.Sort(t.bound.systems)
-	}
-	return slices.Clip(t.bound.systems)
-}
-
-// SystemsFor returns the names of the systems that sync records of type typ, or the parents of child
-// records of that type, sorted.
-func (t *Txn) SystemsFor(name crdt.Pact, typ crdt.Type) []string {
-	systems, p := t.SystemsOf(name), t.Config.Pacts[name]
-	if p == nil || len(p.Related) == 0 {
-		return systems
-	}
-	record, _, _ := strings.Cut(string(typ), ".")
-	return slices.DeleteFunc(slices.Clone(systems), func(system string) bool {
-		return cmp.Or(t.Config.Systems[system].Record, p.Record) != cmp.Or(crdt.Type(record), p.Record)
-	})
-}
-
-// PactOf returns the view of a system's pact. It returns nil if the system is not configured or this
-// site has not accepted its pact. The configuration may change between steps, so that can happen while
-// one of the system's calls is in flight.
-func (t *Txn) PactOf(system string) *pact.Pact { return t.Config.PactOf(system) }
-
-// SystemNow returns the current time on the system's clock, in Unix milliseconds.
-func (t *Txn) SystemNow(ahead time.Duration) int64 { return t.Now + ahead.Milliseconds() }
+func (t *Txn) BudgetExhausted() bool { return t.spentBytes > plan.MaxStepBytes }

@@ -1,6 +1,7 @@
 package waits
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
@@ -27,32 +28,23 @@ const (
 // hourMillis is the length of the window in which a brake counts.
 const hourMillis = int64(60 * 60 * 1000)
 
-// ApplyBrake counts the change that h describes against a brake. If the brake stops the change,
-// Apply opens the hold and returns true. The hold stays until an operator resolves it: a brake
-// that reset itself would only spread the damage over the day.
-func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h model.Hold) (bool, error) {
+// ApplyBrake is like [plan.Planner.ApplyBrake] for an incoming change, and acts at once.
+func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h model.Hold) (stopped bool, err error) {
 	h.Code = kind.Code()
-	if passed, err := UsePass(t, kind, &h); err != nil || passed {
-		return false, err
-	}
-	if old, ok, err := LoadHold(t, h.System, h.Record, h.Field); err != nil {
-		return false, err
-	} else if ok && old.Code == h.Code && old.Version == h.Version {
-		return true, OpenHold(t, h)
-	} else if old.IsRefusal() && old.Version == h.Version {
-		return false, nil // the first attempt was counted
-	}
-	st, err := brakeRow(h.System, kind).Load(t.Tx)
+	s, err := LoadHolds(t.Tx, h.System, h.Record)
 	if err != nil {
 		return false, err
 	}
-	if exceeded, err := countChange(t, h.System, kind, st); err != nil || !exceeded {
-		return false, err
+	stopped, counts := s.Braking(&h)
+	if counts {
+		if stopped, err = CountForBrake(t, h.System, kind); err != nil {
+			return false, err
+		}
 	}
-	if err := OpenHold(t, h); err != nil {
-		return true, err
+	if stopped {
+		err = OpenHold(t, h)
 	}
-	return true, engage(t, h.System, kind, st)
+	return stopped, err
 }
 
 // countChange counts one change. It returns true, without counting, if the change must be
@@ -64,37 +56,32 @@ func countChange(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Br
 	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
 		st.WindowStartMillis, st.Count, st.Limit = t.Now, 0, 0
 	}
-	limit, err := hourlyLimit(t, system, kind, st)
+	limit, err := hourlyLimit(t, system, kind, st.Count, st.Limit)
 	if err != nil || st.Count >= limit {
 		return true, err
 	}
-	st.Count++
+	if st.Count++; st.Count > minDeleteLimit { // records that are shared meanwhile do not raise it
+		st.Limit = limit
+	}
 	return false, brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// hourlyLimit returns the hourly limit of a brake. A limit that depends on the number of records is
-// cached in st for the rest of the window.
-func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (uint64, error) {
-	switch configured := t.Config.Systems[system].Brakes[kind]; {
+// hourlyLimit returns the hourly limit of a brake that has counted some changes. fixed is the limit that it had before, or 0.
+func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, count, fixed uint64) (uint64, error) {
+	sys := t.Config.Systems[system]
+	switch configured := sys.Brakes[kind]; {
 	case configured < 0:
 		return math.MaxUint64, nil
 	case configured > 0:
 		return uint64(configured), nil
-	case t.Config.Systems[system].Capabilities.Table:
-		linked, inactive, err := shadow.Count(t.Tx, system)
-		return tableLimit(kind, uint64(linked-inactive), st.Count), err //nolint:gosec // not negative
-	case kind != model.BrakeDeleteOut && kind != model.BrakeDeleteIn:
+	case !sys.Capabilities.Table && kind != model.BrakeDeleteOut && kind != model.BrakeDeleteIn:
 		return defaultBrakeLimit, nil
-	case st.Count < minDeleteLimit:
-		return minDeleteLimit, nil
-	case st.Limit == 0:
-		linked, _, err := shadow.Count(t.Tx, system)
-		if err != nil {
-			return 0, err
-		}
-		st.Limit = min(maxDeleteLimit, max(minDeleteLimit, uint64(linked)/deleteLimitDivisor))
 	}
-	return st.Limit, nil
+	linked, inactive, err := shadow.Count(t.Tx, system)
+	if sys.Capabilities.Table {
+		return tableLimit(kind, uint64(linked-inactive), count), err //nolint:gosec // not negative
+	}
+	return cmp.Or(fixed, min(maxDeleteLimit, max(minDeleteLimit, uint64(linked)/deleteLimitDivisor))), err
 }
 
 // RemainingCreates returns how many more local records a system may share in the current window
@@ -103,31 +90,30 @@ func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis i
 	return BrakeRemaining(txn.New(tx, cfg, nowMillis), system, model.BrakeCreateOut)
 }
 
-// BrakeRemaining returns how many more changes a brake allows in the current window. It is not for deletes, whose limit
-// changes with their number.
+// BrakeRemaining returns how many more changes a brake allows in the current window.
 func BrakeRemaining(t *txn.Txn, system string, kind model.BrakeKind) (uint64, error) {
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil || st.Engaged {
 		return 0, err
 	}
-	count := st.Count
+	count, fixed := st.Count, st.Limit
 	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
-		count = 0
+		count, fixed = 0, 0
 	}
-	limit, err := hourlyLimit(t, system, kind, st)
+	limit, err := hourlyLimit(t, system, kind, count, fixed)
 	return limit - min(limit, count), err
 }
 
-// CountForBrake counts a change of a field, or engages the brake if [BrakeRemaining] is zero. The plan opens the hold.
-func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
+// CountForBrake counts a change. If [BrakeRemaining] is zero, it engages the brake instead, and returns true.
+func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) (stopped bool, err error) {
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if exceeded, err := countChange(t, system, kind, st); err != nil || !exceeded {
-		return err
+		return false, err
 	}
-	return engage(t, system, kind, st)
+	return true, engage(t, system, kind, st)
 }
 
 // engage engages a brake, which then stops all changes of its kind.

@@ -50,7 +50,7 @@ func ForgetRetries(t *txn.Txn, system string) error {
 	first, err := until.First(t.Tx, maxForgotten)
 	for i := 0; err == nil && i < len(first) && int64(first[i].Order) < t.Now; i++ {
 		record, f := parseSubject(first[i].Subject)
-		if err = until.At(first[i].Order, first[i].Subject).Delete(t.Tx); err == nil { // an erasure may have removed the decision
+		if err = until.At(first[i].Order, first[i].Subject).Delete(t.Tx); err == nil {
 			err = Decide(t, system, record, model.Decision{Field: f})
 		}
 	}
@@ -63,41 +63,6 @@ func SetSearch(t *txn.Txn, system string, record crdt.RecordID, search *agentv1.
 		return err
 	}
 	return changeHolds(t, system, record, "", func(s model.Holds) model.Holds { s.Search = search; return s })
-}
-
-// TEMP
-func UsePass(t *txn.Txn, kind model.BrakeKind, h *model.Hold) (bool, error) {
-	if d, err := DecisionOn(t.Tx, h); err != nil || !d.Approves(h) {
-		return false, err
-	}
-	if !h.Outgoing {
-		return true, nil
-	}
-	return true, DropPass(t, h.System, h.Record, h.Field)
-}
-
-// DropPass deletes the approval of a change that has been applied.
-func DropPass(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
-	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Decision(field).Kind != model.Approved {
-		return err
-	}
-	return Decide(t, system, record, model.Decision{Field: field})
-}
-
-// TEMP
-const PassKindLink = ""
-
-// TEMP
-func HoldUnrecognized(t *txn.Txn, h model.Hold, suspect bool) (held bool, err error) {
-	h.Code, h.Outgoing = model.CodeUnrecognized, true
-	old, _, err := LoadHold(t, h.System, h.Record, h.Field)
-	if err != nil || !suspect && old.Code != model.CodeUnrecognized {
-		return false, err
-	}
-	if released, err := UsePass(t, PassKindLink, &h); err != nil || released {
-		return false, err
-	}
-	return true, OpenHold(t, h)
 }
 
 // limitationID is the pseudo-record whose decisions are those of [AcceptLimitation].
@@ -113,4 +78,12 @@ func AcceptLimitation(t *txn.Txn, system string, f crdt.Field, by string) error 
 func IsLimitationAccepted(tx store.Tx, system string, f crdt.Field) (bool, error) {
 	s, err := LoadHolds(tx, system, limitationID)
 	return s.Decision(f).Kind == model.Acknowledged, err
+}
+
+// DropApproval deletes the approval of a record's change that has been applied.
+func DropApproval(t *txn.Txn, system string, record crdt.RecordID) error {
+	if s, err := LoadHolds(t.Tx, system, record); err != nil || s.Approval("").Kind != model.Approved {
+		return err
+	}
+	return Decide(t, system, record, model.Decision{Kind: model.Used})
 }

@@ -111,7 +111,7 @@ func alertTime(old, h *model.Hold, sinceMillis, graceMillis, nowMillis int64) in
 // Release retries the write of a refusal's hold, which stays open. It reports false if the write is due
 // already, was skipped by an operator, or must still wait for the effect of its last attempt.
 func Release(t *txn.Txn, h model.Hold) (bool, error) {
-	if !h.IsRefusal() || h.Refusal.Due || h.Code == model.CodeFailed && h.Refusal.RetryMillis > t.Now {
+	if !h.MayRelease(t.Now) {
 		return false, nil
 	}
 	h.Refusal.Due = true

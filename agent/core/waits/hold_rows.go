@@ -1,6 +1,8 @@
 package waits
 
 import (
+	"slices"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -25,6 +27,9 @@ func LoadHolds(tx store.Tx, system string, record crdt.RecordID) (s model.Holds,
 
 // nameHolds fills in the part of decoded holds that is in their row's key.
 func nameHolds(s model.Holds, system string, record crdt.RecordID) {
+	if len(s.Open) == 0 || s.Open[0].System != "" { // the row was in the buffer
+		return
+	}
 	for _, h := range s.Open {
 		h.System, h.Record = system, record
 	}
@@ -95,7 +100,7 @@ func parseSubject(s string) (record crdt.RecordID, f crdt.Field) {
 func encodeHolds(s model.Holds) *agentv1.Holds {
 	return &agentv1.Holds{
 		Open: table.Map(s.Open, encodeHold), Watched: s.Watched, State: s.State, Search: s.Search,
-		Decisions: table.Map(s.Decisions, func(d model.Decision) *agentv1.Decision {
+		Decisions: table.Map(slices.Concat(s.Decisions, s.Approvals), func(d model.Decision) *agentv1.Decision {
 			return &agentv1.Decision{
 				Field: string(d.Field), Kind: uint32(d.Kind), Code: d.Code, Version: table.EncodeOpID(d.Version), AtMillis: d.AtMillis,
 				SinceMillis: d.SinceMillis, Choice: string(d.Choice), By: d.By, Reason: d.Reason,
@@ -105,15 +110,18 @@ func encodeHolds(s model.Holds) *agentv1.Holds {
 }
 
 func decodeHolds(d *table.Decoder, m *agentv1.Holds) model.Holds {
-	return model.Holds{
-		Open: table.Map(m.Open, func(m *agentv1.Hold) *model.Hold { return decodeHold(d, m) }), Watched: m.Watched, State: m.State, Search: m.Search,
-		Decisions: table.Map(m.Decisions, func(m *agentv1.Decision) model.Decision {
-			return model.Decision{
-				Field: crdt.Field(m.Field), Kind: model.DecisionKind(m.Kind), Code: m.Code, Version: d.OpID(m.Version), AtMillis: m.AtMillis,
-				SinceMillis: m.SinceMillis, Choice: model.Choice(m.Choice), By: m.By, Reason: m.Reason,
-			}
-		}),
+	s := model.Holds{Open: table.Map(m.Open, func(m *agentv1.Hold) *model.Hold { return decodeHold(d, m) }), Watched: m.Watched, State: m.State, Search: m.Search}
+	for _, m := range m.Decisions {
+		all := &s.Decisions
+		if model.DecisionKind(m.Kind) == model.Approved {
+			all = &s.Approvals
+		}
+		*all = append(*all, model.Decision{
+			Field: crdt.Field(m.Field), Kind: model.DecisionKind(m.Kind), Code: m.Code, Version: d.OpID(m.Version), AtMillis: m.AtMillis,
+			SinceMillis: m.SinceMillis, Choice: model.Choice(m.Choice), By: m.By, Reason: m.Reason,
+		})
 	}
+	return s
 }
 
 func encodeHold(h *model.Hold) *agentv1.Hold {

@@ -34,29 +34,17 @@ type WorkState struct {
 	Stale     bool
 	Attempts  uint64
 	InBacklog bool // queued in the Backlog lane
-	Cause     WorkCause
+	Cause     model.WorkCause
 	// Missing means that the item backs off because the system did not return the record.
 	Missing bool
 	// Revision is set if the next read is needed only to see this revision.
 	Revision string
+	// Reason says what the item waits for, if that is not only its turn. It contains no field value.
+	Reason string
 	// fresh moves a recently created or changed record to the front of the backlog. It is stored
 	// only through its effect on DueMillis.
 	fresh bool
 }
-
-// WorkCause is the reason why an item is queued, if there is only one.
-type WorkCause uint64
-
-// Values of Cause.
-const (
-	CauseOther   WorkCause = iota // any other reason, or several
-	CauseListing                  // a listing carried the record
-	CauseSweep                    // a sweep checks the record
-	CauseHint                     // a webhook named the key, which may be outside the system's scope
-	CauseParked                   // a fresh item of the backlog waits in the live lane until it is due; see Unpark
-	CauseFeed                     // the feed has new values of a linked record's scalar fields
-	CauseJob                      // a job reads the record
-)
 
 // SystemState is the stored state of one system.
 type SystemState = agentv1.SystemState
@@ -138,7 +126,7 @@ func put(t *txn.Txn, system string, it model.Item, old, state *WorkState) error 
 			return err
 		}
 		if state.InBacklog && state.fresh && state.DueMillis > t.Now {
-			state.InBacklog, state.Cause = false, CauseParked
+			state.InBacklog, state.Cause = false, model.CauseParked
 		} else if state.InBacklog && state.fresh {
 			state.DueMillis = min(state.DueMillis, t.Now-freshHeadStart.Milliseconds())
 		}
@@ -168,7 +156,7 @@ func StartRead(t *txn.Txn, system string, it model.Item, old *WorkState) error {
 	if old != nil {
 		state = *old
 	}
-	state.Issued, state.Requeue, state.Stale, state.DueMillis, state.Revision = true, false, false, t.Now, ""
+	state.Issued, state.Requeue, state.Stale, state.DueMillis, state.Revision, state.Reason = true, false, false, t.Now, "", ""
 	if err := AddInFlight(t, system, t.Config.Cost(system, model.CallRead)); err != nil {
 		return err
 	}
@@ -190,7 +178,7 @@ func FinishRead(t *txn.Txn, system string, it model.Item) (WorkState, error) {
 	case state.Stale:
 		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now})
 	case state.Requeue:
-		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.next()})
+		return state, put(t, system, it, &old, &WorkState{DueMillis: t.Now, Revision: state.Revision, Cause: state.Cause.Next()})
 	}
 	return state, put(t, system, it, &old, nil)
 }
@@ -239,9 +227,9 @@ func firstItem(t *txn.Txn, until wait.Until, fromMillis int64) (it model.Item, d
 // backdated due time, is a user's new record and has live priority.
 func (state *WorkState) Priority(nowMillis int64) connectors.Priority {
 	switch {
-	case state.Cause == CauseSweep:
+	case state.Cause == model.CauseSweep:
 		return connectors.PrioritySweep
-	case state.Cause == CauseJob, state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
+	case state.Cause == model.CauseJob, state.InBacklog && state.DueMillis > nowMillis-freshHeadStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
 	return connectors.PriorityLive
@@ -259,7 +247,7 @@ func RequeueIssued(t *txn.Txn, system string) error {
 		if err != nil {
 			return err
 		}
-		if err := put(t, system, it, &old, &WorkState{DueMillis: t.Now, Cause: old.Cause.next()}); err != nil {
+		if err := put(t, system, it, &old, &WorkState{DueMillis: t.Now, Cause: old.Cause.Next()}); err != nil {
 			return err
 		}
 	}
@@ -313,7 +301,7 @@ func SharedRecords(tx store.Tx, system string, limit int) (ids []crdt.RecordID, 
 			return err
 		case it.Kind == model.ItemRecord:
 			ids = append(ids, crdt.RecordID([]byte(it.Name)))
-		case it.Kind == model.ItemKey && state.Cause != CauseSweep:
+		case it.Kind == model.ItemKey && state.Cause != model.CauseSweep:
 			keys = append(keys, connectors.Key(it.Name))
 		}
 		return nil
@@ -352,7 +340,7 @@ func HasUnreadLinked(t *txn.Txn, system string) (found bool, err error) {
 		if err != nil {
 			return err
 		}
-		if found = state.Cause == CauseListing || state.Attempts == 0 && state.Cause != CauseFeed; found {
+		if found = state.Cause == model.CauseListing || state.Attempts == 0 && state.Cause != model.CauseFeed; found {
 			return store.ErrStop
 		}
 		return nil
@@ -384,27 +372,19 @@ func forEachKeyItem(t *txn.Txn, system string, f func(connectors.Key) error) err
 	return work.Range(system).After(work.At(system, last.String()).Key()).Keys(t.Tx, visit)
 }
 
-// next returns the cause of a read that repeats one with cause c. Only CauseHint and CauseJob are kept.
-func (c WorkCause) next() WorkCause {
-	if c == CauseHint || c == CauseJob {
-		return c
-	}
-	return CauseOther
-}
-
 var work = table.Convert(table.Work, encodeWork, decodeWork)
 
 func encodeWork(state WorkState) *agentv1.WorkState {
 	return &agentv1.WorkState{
 		DueMillis: state.DueMillis, Issued: state.Issued, Requeue: state.Requeue, Stale: state.Stale, Attempts: state.Attempts,
-		InBacklog: state.InBacklog, Cause: uint64(state.Cause), Missing: state.Missing, Revision: state.Revision,
+		InBacklog: state.InBacklog, Cause: uint64(state.Cause), Missing: state.Missing, Revision: state.Revision, Reason: state.Reason,
 	}
 }
 
 func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
 	return WorkState{
 		DueMillis: m.DueMillis, Issued: m.Issued, Requeue: m.Requeue, Stale: m.Stale, Attempts: m.Attempts,
-		InBacklog: m.InBacklog, Cause: WorkCause(m.Cause), Missing: m.Missing, Revision: m.Revision,
+		InBacklog: m.InBacklog, Cause: model.WorkCause(m.Cause), Missing: m.Missing, Revision: m.Revision, Reason: m.Reason,
 	}
 }
 
@@ -412,7 +392,7 @@ func decodeWork(_ *table.Decoder, m *agentv1.WorkState) WorkState {
 // system. An item that is only scheduled for later is not waiting.
 func IsWaiting(tx store.Tx, system string, it model.Item, nowMillis int64) (bool, error) {
 	state, ok, err := work.At(system, it.String()).Get(tx)
-	return ok && !state.Missing && state.Cause != CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
+	return ok && !state.Missing && state.Cause != model.CauseSweep && (state.Issued || state.Attempts > 0 || state.DueMillis <= nowMillis), err
 }
 
 // FirstLiveItems returns at most n items from the front of a system's live lane.

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/crdt"
 )
 
 // The backlog is a low-priority queue for bulk loads of new records, from a first listing or from a
@@ -20,14 +20,7 @@ const (
 	// freshHeadStart backdates a fresh item, whose record was created or changed recently, so that
 	// it goes to the front of the backlog. It is longer than any bulk load takes.
 	freshHeadStart = 365 * 24 * time.Hour
-	// MaxFreshAge is the age up to which a record from the feed counts as fresh.
-	MaxFreshAge = time.Hour
 )
-
-// IsFresh reports whether a shared record is fresh, given the stamp of its lifecycle register.
-func IsFresh(t *txn.Txn, life crdt.Stamp) bool {
-	return t.Now-t.Self.AheadMillis-life.Millis() < MaxFreshAge.Milliseconds()
-}
 
 // PriorityOfCreate returns the priority of a create that starts without being queued, as one of n.
 func PriorityOfCreate(fresh bool, n int) connectors.Priority {
@@ -37,11 +30,11 @@ func PriorityOfCreate(fresh bool, n int) connectors.Priority {
 	return connectors.PriorityBackfill
 }
 
-// Unpark returns a due item with CauseParked to the backlog, ahead of the items that have not had a
+// Unpark returns a due item with model.CauseParked to the backlog, ahead of the items that have not had a
 // turn yet. The backlog is ordered by due time alone, so an item that waited there would come after all
 // fresh ones, and after any bulk load. old is the item's current state.
 func Unpark(t *txn.Txn, system string, it model.Item, old WorkState) error {
-	return put(t, system, it, &old, &WorkState{DueMillis: t.Now - (freshHeadStart + MaxFreshAge).Milliseconds(), Attempts: old.Attempts})
+	return put(t, system, it, &old, &WorkState{DueMillis: t.Now - (freshHeadStart + plan.MaxFreshAge).Milliseconds(), Attempts: old.Attempts})
 }
 
 // belongsInBacklog reports whether an item that is enqueued now goes to the backlog.

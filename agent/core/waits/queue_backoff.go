@@ -10,13 +10,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the
-// system does not return.
-const MaxUnlinkedReads = 10
-
 // RetryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
-// the number of its earlier failures.
-func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait time.Duration) error {
+// the number of its earlier failures, and reason becomes its WorkState.Reason.
+func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait time.Duration, reason string) error {
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
@@ -27,7 +23,7 @@ func RetryLater(t *txn.Txn, system string, it model.Item, attempts uint64, wait 
 	}
 	backoff := min(model.MinRetryDelay<<min(attempts, 20), t.Config.MaxRetryDelay())
 	due := min(t.Now+max(max(backoff, wait).Milliseconds(), 1), latestDueTime(t))
-	return put(t, system, it, old, &WorkState{DueMillis: due, Attempts: attempts + 1})
+	return put(t, system, it, old, &WorkState{DueMillis: due, Attempts: attempts + 1, Reason: reason})
 }
 
 // ResetBackoff forgets the failed attempts of a queued item and makes it due now.
@@ -79,23 +75,6 @@ func EndBackoffs(t *txn.Txn, system string, limit int) error {
 	return nil
 }
 
-// BackOffMissing schedules the next read of a record that the system did not return. before is the
-// work state of the failed read.
-func BackOffMissing(t *txn.Txn, system string, it model.Item, before WorkState, wait time.Duration) error {
-	if before.Requeue { // the record may have come back while it was read
-		wait = 0
-	}
-	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
-		return err
-	}
-	state, _, err := LoadWork(t, system, it)
-	if err != nil {
-		return err
-	}
-	state.Missing = true
-	return work.At(system, it.String()).Put(t.Tx, state)
-}
-
 // WakeMissing makes the read of a missing record due now, because a listing or a webhook
 // suggests that it is back. Reads that back off for another reason keep waiting.
 func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
@@ -109,34 +88,6 @@ func WakeMissing(t *txn.Txn, system string, key connectors.Key) error {
 	old := state
 	state.Missing, state.DueMillis = false, t.Now
 	return put(t, system, model.KeyItem(key), &old, &state)
-}
-
-// RetryNow makes an item due at once, and counts one failed attempt.
-func RetryNow(t *txn.Txn, system string, it model.Item) error {
-	if err := EnqueueNow(t, system, it); err != nil {
-		return err
-	}
-	old, _, err := LoadWork(t, system, it)
-	if err != nil {
-		return err
-	}
-	state := old
-	state.Attempts = max(state.Attempts, 1)
-	return put(t, system, it, &old, &state)
-}
-
-// RetryRead schedules the next attempt of a read whose failure leaves open whether the record
-// exists. before is the work state of that read.
-func RetryRead(t *txn.Txn, system string, it model.Item, before WorkState, wait time.Duration) error {
-	if err := RetryLater(t, system, it, before.Attempts, wait); err != nil {
-		return err
-	}
-	state, _, err := LoadWork(t, system, it)
-	if err != nil {
-		return err
-	}
-	state.Cause = before.Cause.next()
-	return work.At(system, it.String()).Put(t.Tx, state)
 }
 
 // Unfinished returns those of the first limit items of a queue that are in flight, or wait for another attempt although

@@ -1,7 +1,10 @@
 package waits
 
 import (
+	"time"
+
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -20,21 +23,21 @@ func EnqueueSoon(t *txn.Txn, system string, it model.Item) error {
 
 // EnqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
 func EnqueueAt(t *txn.Txn, system string, it model.Item, dueMillis int64) error {
-	return EnqueueItem(t, system, it, dueMillis, false, CauseOther)
+	return EnqueueItem(t, system, it, dueMillis, false, model.CauseOther)
 }
 
 // EnqueueItem is EnqueueAt with the fresh flag and the cause of [WorkState]. An item that is queued
 // already loses its Revision, and also its Cause if that differs, because it now has several
 // reasons.
-func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fresh bool, cause WorkCause) error {
+func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fresh bool, cause model.WorkCause) error {
 	dueMillis = min(dueMillis, latestDueTime(t))
 	state, ok, err := LoadWork(t, system, it)
 	if err != nil {
 		return err
 	}
-	if mixed := state.Cause != CauseOther && state.Cause != cause; ok && (mixed || state.Revision != "") {
+	if mixed := state.Cause != model.CauseOther && state.Cause != cause; ok && (mixed || state.Revision != "") {
 		if state.Revision = ""; mixed {
-			state.Cause = CauseOther
+			state.Cause = model.CauseOther
 		}
 		if err := work.At(system, it.String()).Put(t.Tx, state); err != nil {
 			return err
@@ -61,7 +64,7 @@ func EnqueueItem(t *txn.Txn, system string, it model.Item, dueMillis int64, fres
 // EnqueueRevision queues a read of a record. If nothing else asks for that read, it
 // is dropped when a read or a write in progress returns the revision first. An empty
 // revision is always read.
-func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause WorkCause) error {
+func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision string, fresh bool, cause model.WorkCause) error {
 	it := model.KeyItem(key)
 	before, queued, err := LoadWork(t, system, it)
 	if err != nil {
@@ -83,7 +86,7 @@ func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision str
 }
 
 // EnqueueNamed enqueues a read of a key that a webhook or an operator named.
-func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string, cause WorkCause) error {
+func EnqueueNamed(t *txn.Txn, system string, key connectors.Key, revision string, cause model.WorkCause) error {
 	if err := WakeMissing(t, system, key); err != nil {
 		return err
 	}
@@ -123,4 +126,31 @@ func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
 		}
 	}
 	return nil
+}
+
+// Wait applies a [plan.Wait].
+func Wait(t *txn.Txn, w plan.Wait) (err error) {
+	if w.Backoff {
+		err = RetryLater(t, w.System, w.Item, w.Attempts, time.Duration(w.AtMillis-t.Now)*time.Millisecond, w.Reason)
+	} else {
+		err = EnqueueItem(t, w.System, w.Item, w.AtMillis, w.Fresh, w.Cause)
+	}
+	if plain := w.Reason == "" && !w.Missing && w.Cause == model.CauseOther && w.Attempts == 0; err != nil || plain {
+		return err
+	}
+	old, _, err := LoadWork(t, w.System, w.Item)
+	if err != nil {
+		return err
+	}
+	state := old
+	if !state.Issued && w.Reason != "" {
+		state.Reason = w.Reason
+	}
+	if w.Backoff {
+		state.Missing, state.Cause = w.Missing, w.Cause
+	} else if state.Attempts < w.Attempts {
+		state.Attempts = w.Attempts
+		return put(t, w.System, w.Item, &old, &state)
+	}
+	return work.At(w.System, w.Item.String()).Put(t.Tx, state)
 }

@@ -51,7 +51,7 @@ func AdvancePast(st *SystemState, until time.Time, next connectors.Cursor, more 
 
 // EnqueuePast is EnqueueRevision for a record from the past. The backlog takes such records in the order of
 // updated, the most recent one first.
-func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string, updated time.Time, cause WorkCause) error {
+func EnqueuePast(t *txn.Txn, system string, key connectors.Key, revision string, updated time.Time, cause model.WorkCause) error {
 	it := model.KeyItem(key)
 	_, queued, err := LoadWork(t, system, it)
 	if err != nil {

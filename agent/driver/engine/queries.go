@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/feed"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -215,9 +216,9 @@ func (r Shadows) IsCheckingRestore() (checking bool, err error) {
 type Attachments struct{ Engine *Engine }
 
 // LookupAttachment implements transfer.Store.
-func (r Attachments) LookupAttachment(entry crdt.Key, site crdt.Site) (at entries.AttachmentLocation, ok bool, err error) {
+func (r Attachments) LookupAttachment(entry crdt.Key, site crdt.Site) (at transfers.AttachmentLocation, ok bool, err error) {
 	err = r.Engine.View(func(tx store.Tx) error {
-		at, ok, err = entries.LocateAttachment(tx, r.Engine.Core(), entry, site)
+		at, ok, err = transfers.LocateAttachment(tx, r.Engine.Core(), entry, site)
 		return err
 	})
 	return at, ok, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/notemark"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/systemio"
@@ -68,7 +69,7 @@ func (w *Writer) enqueueIfChanged(tx store.Tx, id crdt.RecordID) error {
 		return err
 	}
 	for _, rule := range w.config.OnChange() {
-		r, _, err := txn.Desired(tx, record.Key(w.config.Pact, sh.Shared(), rule.Field))
+		r, _, err := txn.Desired(tx, plan.RegisterKey(w.config.Pact, sh.Shared(), rule.Field))
 		if err != nil {
 			return err
 		}
@@ -82,7 +83,7 @@ func (w *Writer) enqueueIfChanged(tx store.Tx, id crdt.RecordID) error {
 // maySee reports whether the notes of a record may tell of the field f. Most fields are hidden from a follower, because
 // they can contain the text of another customer.
 func (p *planner) maySee(sh *shadow.Record, f crdt.Field) bool {
-	return !sh.IsFollower() || record.IsFollowed(p.config.Pact, f)
+	return !sh.IsFollower() || plan.IsFollowed(p.config.Pact, f)
 }
 
 // planChanges returns the note for a change that another system has made to a record, and enqueues its followers.

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/notemark"
 	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -54,7 +55,7 @@ func (w *Writer) runCommand(ctx context.Context, t *task, rec *connectors.Record
 	comments := rec.Comments()
 	i := slices.IndexFunc(comments, func(c connectors.Entry) bool { return c.Key == t.command })
 	answered := slices.ContainsFunc(comments, func(c connectors.Entry) bool { return notemark.Of(&c) == notemark.AnswerTo(t.command) })
-	if i < 0 || answered || t.row.Answer != "" || rec.Deleted || w.config.Now().Sub(comments[i].At) > pipeline.MaxCommandAge {
+	if i < 0 || answered || t.row.Answer != "" || rec.Deleted || w.config.Now().Sub(comments[i].At) > stages.MaxCommandAge {
 		return nil, nil
 	}
 	command, ok := notemark.ParseCommand(&comments[i])

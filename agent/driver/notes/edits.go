@@ -7,9 +7,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -202,7 +202,7 @@ func (p *planner) heldFieldNote(h *model.Hold, f crdt.Field, why explanation, re
 func (p *planner) heldEntryNote(h *model.Hold, parent crdt.RecordID, collection connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
 	i, core := -1, p.config.Core()
 	err := p.config.Store.View(func(tx store.Tx) (err error) {
-		i, err = entries.HeldEntry(tx, core, h, parent, collection, rec.Children[collection])
+		i, err = transfers.HeldEntry(tx, core, h, parent, collection, rec.Children[collection])
 		return err
 	})
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/notemark"
-	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/reports"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -104,7 +104,7 @@ func (p *planner) partnerLinks(tx store.Tx, sh *shadow.Record) (links []connecto
 	bySite := map[crdt.Site]int{p.config.Site: 0}
 	ids := map[string]bool{}
 	for _, n := range numbers {
-		if sh.IsFollower() && !record.FollowsSystem(sh, n.Site, n.System) {
+		if sh.IsFollower() && !plan.FollowsSystem(sh, n.Site, n.System) {
 			continue
 		}
 		bySite[n.Site]++

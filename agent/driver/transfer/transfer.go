@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/keys/keyring"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -37,7 +38,7 @@ type Engine interface {
 
 // Store finds the local attachment of an entry, if the given site may have it.
 type Store interface {
-	LookupAttachment(entry crdt.Key, site crdt.Site) (entries.AttachmentLocation, bool, error)
+	LookupAttachment(entry crdt.Key, site crdt.Site) (transfers.AttachmentLocation, bool, error)
 	// LookupValue is core.LocateLargeValue.
 	LookupValue(key crdt.Key, site crdt.Site) (core.LargeValue, bool, error)
 	// LargeValues returns the active binding of a system.
@@ -194,7 +195,7 @@ func (c *Service) openAttachment(ctx context.Context, w wire.BlobRequest) (io.Re
 
 // openOriginal opens the content of an attachment in one of the agent's systems. Content that is no longer in the
 // spool is downloaded again. The caller closes the file.
-func (c *Service) openOriginal(ctx context.Context, p crdt.Pact, at entries.AttachmentLocation) (*upload, error) {
+func (c *Service) openOriginal(ctx context.Context, p crdt.Pact, at transfers.AttachmentLocation) (*upload, error) {
 	owner, sum := Owner{Pact: p, Record: at.Record, System: at.System, Local: at.Attachment}, Sum(at.Sum)
 	file, err := c.config.Spool.Open(owner, sum)
 	if err != nil {

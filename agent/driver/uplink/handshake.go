@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/platform/retry"
 	"github.com/entente-sync/entente/proto/wire"
@@ -92,7 +92,7 @@ func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (response wir
 // checkIncarnations refuses a handshake with an incarnation that no clock can have produced. The agent
 // would move above it, and could be left without further incarnations.
 func checkIncarnations(response *wire.HandshakeResponse, now time.Time) error {
-	limit := txn.IncarnationAt(now.AddDate(1000, 0, 0).UnixMilli())
+	limit := plan.IncarnationAt(now.AddDate(1000, 0, 0).UnixMilli())
 	for i := range response.Pacts {
 		for _, a := range response.Pacts[i].Authors {
 			if a.Author.Incarnation > limit {

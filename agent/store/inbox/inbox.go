@@ -3,7 +3,7 @@
 // row also holds the record's shadows and its positions in the outbox. Its functions operate on a [store.Tx] and
 // make no sync decisions.
 //
-// Within agent, it may import keys/..., shadow, store and table.
+// Within agent, it may import keys/keyring, store, shadow, table and wait.
 package inbox
 
 import (

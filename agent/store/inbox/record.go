@@ -103,6 +103,12 @@ func (v *version) load(tx store.Tx, key *crdt.Key, out *crdt.Register) error {
 	if v.value == nil {
 		return v.loadSigned(tx, key, out)
 	}
+	v.loadInline(key, out)
+	return nil
+}
+
+// loadInline is load for a version that has its value.
+func (v *version) loadInline(key *crdt.Key, out *crdt.Register) {
 	op := &out.Op
 	op.Key, op.Stamp, op.Author, op.Seq, op.Base = key.Sibling(v.field), v.stamp, v.author, v.seq, crdt.Base{}
 	op.PactVersion, op.Binding, op.Evidence, op.Value, op.Batch, op.Opened = v.pactVersion, v.binding, v.evidence, v.value, nil, nil
@@ -113,7 +119,6 @@ func (v *version) load(tx store.Tx, key *crdt.Key, out *crdt.Register) error {
 		op.Base = *v.base
 	}
 	out.Digest, out.Origin = v.digest, v.origin
-	return nil
 }
 
 // compareFields orders names as the keys of a table do.

@@ -3,15 +3,17 @@
 // Rows are keyed by the name of a pact or a system. Both names can be used again after a pact has
 // ended, so the store also keeps the ID of each pact and the pact of each system.
 //
-// Within agent, it may import store and table.
+// Within agent, it may import store, table and wait.
 package pactrows
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -125,10 +127,10 @@ func Erase(db store.Store, name crdt.Pact) error {
 	})
 }
 
-// EraseRecords deletes the rows that [table.RecordFilters] selects, in many transactions. It reads the
+// EraseRecords deletes the rows that [table.RecordFilters] and [wait.RecordFilters] select, in many transactions. It reads the
 // keys of all rows of those tables.
 func EraseRecords(db store.Store, name crdt.Pact, ids map[crdt.RecordID]bool, keys map[string]map[string]bool) error {
-	for _, filter := range table.RecordFilters(string(name), ids, keys) {
+	for _, filter := range slices.Concat(table.RecordFilters(string(name), ids, keys), wait.RecordFilters(name, slices.Sorted(maps.Keys(keys)), ids)) {
 		if err := deleteRows(db, filter.Prefix, filter.Match); err != nil {
 			return err
 		}

@@ -1,8 +1,7 @@
 package shadow
 
 import (
-	"maps"
-	"slices"
+	"cmp"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -59,33 +58,11 @@ func parseEntryPath(s string) (connectors.Collection, string) {
 
 // EntryLinks returns the entry links of one collection of a record, by local key.
 func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, collection connectors.Collection) (map[string]EntryLink, error) {
-	out, perChild := map[string]EntryLink{}, map[crdt.RecordID]int{}
-	inCollection := func(key table.Key) bool {
-		of, _ := parseEntryPath(key.Text(2))
-		return of == collection
+	all, err := LoadEntries(tx, system, parent)
+	for _, child := range all.Children() {
+		err = cmp.Or(err, all.LoadChild(tx, system, child))
 	}
-	err := entryLinks.Range(system, table.ID(parent)).Filter(tx, inCollection, func(key table.Key, e EntryLink) error {
-		e.Collection, e.Key = parseEntryPath(key.Text(2))
-		out[e.Key] = e
-		perChild[e.Child]++
-		return nil
-	})
-	if err != nil {
-		return nil, err
-	}
-	for _, key := range slices.Sorted(maps.Keys(out)) {
-		e := out[key]
-		if perChild[e.Child] == 1 || e.Gone || e.CreatedHere {
-			continue
-		}
-		current, _, err := EntryLinkOf(tx, system, parent, e.Child)
-		if err != nil {
-			return nil, err
-		}
-		e.Superseded = current.Key != key
-		out[key] = e
-	}
-	return out, nil
+	return all.In(collection), err
 }
 
 // HasEntryLink reports whether the entry with a local key is linked to a child record.

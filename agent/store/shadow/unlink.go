@@ -105,3 +105,8 @@ func IsMarkedUnlinked(tx store.Tx, system string, key connectors.Key) (bool, err
 func UnlinkedFrom(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
 	return table.UnlinkMarks.At(system, string(key)).Get(tx)
 }
+
+// HasLeftoverEntries reports whether [DropLeftoverEntries] has work for a record.
+func HasLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
+	return table.LeftoverEntries.At(system, table.ID(id)).Exists(tx)
+}

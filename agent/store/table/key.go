@@ -16,7 +16,7 @@ import (
 // A scan checks each key against the table's layout, so the methods that return a part cannot fail.
 type Key []byte
 
-// Join builds a key. Record IDs are derived from its result, so the encoding must not change.
+// Join builds a key.
 func Join(prefix byte, parts ...string) Key {
 	size := 1
 	for _, p := range parts {

@@ -84,6 +84,7 @@ var (
 	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
 	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
 	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
+	Duplicates         = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 
 	// agent/core/record
 	TableRecoveries = define[agentv1.TableRecovery]('3', "table recoveries", system)
@@ -101,19 +102,14 @@ var (
 	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
 	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
 
-	// agent/core/entries
-	FileSums     = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
-	FetchedFiles = define[agentv1.Marker]('G', "fetched files", system, id("child"))
-
 	// agent/core/erasure
 	Erasures = define[agentv1.Erasure]('5', "erasures", pact, text("type"), record)
-
-	// agent/core/lifecycle
-	Duplicates = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
 
 	// agent/core/pipeline
 	Commands        = define[agentv1.NoteTask](0xa1, "commands", system, localKey, text("comment"))
 	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
+	FileSums        = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
+	FetchedFiles    = define[agentv1.Marker]('G', "fetched files", system, id("child"))
 
 	// agent/core/scan
 	Scans     = define[agentv1.Scan]('W', "scans", system, text("slot"))

@@ -129,3 +129,32 @@ func (w Wait) Register(name crdt.Pact) crdt.Key {
 	copy(key.Record[:], parts.Text(1))
 	return key
 }
+
+// Any reports whether match returns true for the subject of some wait for u.
+func (u Until) Any(tx store.Tx, match func(subject string) bool) (found bool, err error) {
+	err = table.Waits.Range(u.Owner, string(u.Event), u.Target).Keys(tx, func(key table.Key) error {
+		if found = match(key.Text(4)); found {
+			return store.ErrStop
+		}
+		return nil
+	})
+	return found, err
+}
+
+// RecordFilters selects the waits of erased records that nothing else ends in time.
+func RecordFilters(name crdt.Pact, systems []string, ids map[crdt.RecordID]bool) (all []table.Filter) {
+	add := func(u Until, record func(subject string) string) {
+		all = append(all, table.Filter{Prefix: table.Waits.At(u.Owner, string(u.Event)).Key(), Match: func(_ store.Tx, key table.Key) (bool, error) {
+			var id crdt.RecordID
+			copy(id[:], record(key.Text(4)))
+			return ids[id], nil
+		}})
+	}
+	for _, e := range []Event{Expired, Disclosed, Rewritten} {
+		add(OfPact(name, e), func(subject string) string { return table.Key(subject).Text(1) })
+	}
+	for _, system := range systems {
+		add(Until{Owner: system, Event: Forgotten}, func(subject string) string { return subject })
+	}
+	return all
+}

@@ -61,17 +61,20 @@ func envelopeExamples() map[string]example {
 
 func pureExamples() map[string]example {
 	return map[string]example{
-		"clock":           {"pure", "hub/state/x.go", calling("time", "time.Now()"), []string{"uses time.Now"}},
-		"clock, renamed":  {"pure", "hub/state/x.go", "package p\nimport t \"time\"\nvar x = t.Since\n", []string{"uses time.Since"}},
-		"no clock":        {"pure", "hub/state/x.go", calling("time", "time.UnixMilli(1)"), nil},
-		"own time":        {"pure", "hub/state/x.go", "package p\nimport \"time\"\nfunc f(time clock) { time.Now() }\n", nil},
-		"clock in a test": {"pure", "hub/state/x_test.go", calling("time", "time.Now()"), nil},
-		"clock elsewhere": {"pure", "hub/service/x.go", calling("time", "time.Now()"), nil},
-		"random":          {"pure", "agent/core/x.go", importing("", "math/rand/v2"), []string{"imports math/rand/v2"}},
-		"log":             {"pure", "agent/core/x.go", importing("", "log/slog"), []string{"imports log/slog"}},
-		"disk":            {"pure", "crdt/value/x.go", importing("", "os"), []string{"imports os"}},
-		"goroutine":       {"pure", "crdt/pact/x.go", "package p\nfunc f() { go f() }\n", []string{"goroutine"}},
-		"print":           {"pure", "crdt/pact/x.go", calling("fmt", "fmt.Println()"), []string{"fmt.Println"}},
+		"clock":             {"pure", "hub/state/x.go", calling("time", "time.Now()"), []string{"uses time.Now"}},
+		"rule with a store": {"rules", "agent/core/entries/x.go", importing("", "github.com/entente-sync/entente/agent/core/txn"), []string{"may not import agent/core/txn"}},
+		"rule with a type":  {"rules", "agent/core/entries/x.go", importing("", "github.com/entente-sync/entente/agent/store/shadow"), nil},
+		"second pipeline":   {"rules", "agent/core/feed/x.go", "package p\nvar x = &plan.Planner{}\n", []string{"only agent/core/pipeline"}},
+		"clock, renamed":    {"pure", "hub/state/x.go", "package p\nimport t \"time\"\nvar x = t.Since\n", []string{"uses time.Since"}},
+		"no clock":          {"pure", "hub/state/x.go", calling("time", "time.UnixMilli(1)"), nil},
+		"own time":          {"pure", "hub/state/x.go", "package p\nimport \"time\"\nfunc f(time clock) { time.Now() }\n", nil},
+		"clock in a test":   {"pure", "hub/state/x_test.go", calling("time", "time.Now()"), nil},
+		"clock elsewhere":   {"pure", "hub/service/x.go", calling("time", "time.Now()"), nil},
+		"random":            {"pure", "agent/core/x.go", importing("", "math/rand/v2"), []string{"imports math/rand/v2"}},
+		"log":               {"pure", "agent/core/x.go", importing("", "log/slog"), []string{"imports log/slog"}},
+		"disk":              {"pure", "crdt/value/x.go", importing("", "os"), []string{"imports os"}},
+		"goroutine":         {"pure", "crdt/pact/x.go", "package p\nfunc f() { go f() }\n", []string{"goroutine"}},
+		"print":             {"pure", "crdt/pact/x.go", calling("fmt", "fmt.Println()"), []string{"fmt.Println"}},
 	}
 }
 

@@ -25,6 +25,7 @@ func rules() map[string]func(*tidy.Tree) ([]tidy.Finding, error) {
 		"imports":      noError(tidy.CheckImports),
 		"envelopes":    noError(tidy.CheckEnvelopes),
 		"pure":         noError(tidy.CheckPure),
+		"rules":        noError(tidy.CheckRules),
 		"declarations": noError(tidy.CheckDeclarations),
 		"methods":      noError(tidy.CheckMethods),
 		"design":       noError(tidy.CheckDesign),
@@ -68,7 +69,7 @@ func TestRulesNameRealPackages(t *testing.T) {
 			return f.Dir == dir || strings.HasPrefix(f.Dir, dir+"/")
 		})
 	}
-	names := tidy.PurePackages()
+	names := append(tidy.PurePackages(), tidy.RulePackages()...)
 	for root, folders := range tidy.Folders() {
 		for _, folder := range folders {
 			names = append(names, path.Join(root, folder))

@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"reflect"
 	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -85,8 +86,12 @@ func view[T any](a *agent, read func(store.Tx) (T, error)) (v T) {
 func (a *agent) step(e event.Event) {
 	check(a.store.Update(func(tx store.Tx) error {
 		for _, out := range must(core.Step(tx, a.cfg, e)) {
-			switch out.(type) {
-			case effect.Wake, effect.Publish, effect.Notice:
+			switch n := out.(type) {
+			case effect.Wake, effect.Publish:
+			case effect.Notice:
+				if n.Code == model.CodeRecordBug {
+					return errors.New(n.Code)
+				}
 			default:
 				a.later(func() { a.execute(out) })
 			}
@@ -257,7 +262,7 @@ func (a *agent) write(e effect.Write) {
 // serveFile returns the content that the agent serves when a site requests an attachment, or nil.
 func (a *agent) serveFile(entry crdt.Key, site crdt.Site) []byte {
 	return view(a, func(tx store.Tx) ([]byte, error) {
-		at, ok, err := entries.LocateAttachment(tx, a.cfg, entry, site)
+		at, ok, err := transfers.LocateAttachment(tx, a.cfg, entry, site)
 		if !ok {
 			return nil, err
 		}

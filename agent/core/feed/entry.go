@@ -1,0 +1,66 @@
+package feed
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// holdIfUnreadable holds a received entry that fails authentication, cannot be decoded, or fits only
+// an earlier version of the pact, in each system that would receive it, and closes that hold for any
+// other version. The hold names no local record, because the entry's parent is part of its value.
+func holdIfUnreadable(t *txn.Txn, p *pact.Pact, content *crdt.Register) error {
+	key := content.Op.Key
+	isUnreadable := func(code string) bool {
+		return code == model.CodeForged || code == model.CodeUnreadable || code == pact.ReasonValue || code == pact.ReasonVersion
+	}
+	val, code, message := plan.CheckRegister(txn.Keys(t), p, content)
+	if code == "" {
+		if message = plan.OutdatedValue(p, &content.Op, val); message != "" {
+			code = pact.ReasonValue
+		}
+	}
+	for _, system := range t.SystemsFor(p.Name, p.Record) {
+		if !slices.ContainsFunc(t.Config.Systems[system].Binding.Collections(), func(rule model.CollectionRule) bool {
+			return rule.Receives() && p.EntriesType(rule.Field()) == key.Type
+		}) {
+			continue
+		}
+		old, _, err := waits.LoadHold(t, system, key.Record, "")
+		if err != nil {
+			return err
+		}
+		if isUnreadable(code) {
+			err = waits.OpenHold(t, model.Hold{System: system, Record: key.Record, Code: code, Message: message, Version: content.Op.ID()})
+		} else if isUnreadable(old.Code) && !old.Outgoing {
+			err = waits.CloseHold(t, system, key.Record, "")
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// needsSync reports whether a system must read the parent again to sync a child record.
+func needsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
+	link, linked, err := shadow.EntryLinkOf(t.Tx, system, parent, content.Op.Key.Record)
+	if err != nil || !linked {
+		return true, err
+	}
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
+		return !link.Gone, nil
+	}
+	val, err := t.Open(&content.Op)
+	if err != nil || link.SharedDigest == "" {
+		return false, nil
+	}
+	return link.Gone || link.SharedDigest != entries.ContentDigest(content, val), nil
+}

@@ -1,0 +1,199 @@
+package lifecycle
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// OtherAgent returns a message for the operator if record id must not be linked, because another agent of this site uses the
+// system's name, after which link registers are named. Otherwise it returns "".
+//
+// That holds for a record that the other agent has linked. If this agent has no links in the system, it holds for all records, so that
+// the agent that came second stops and the first one continues.
+func OtherAgent(p *plan.Planner, id crdt.RecordID) string {
+	other := p.State.OtherAgent
+	if r := p.LinkRegister(id); p.IsOfOtherAgent(&r) {
+		other = string(r.Op.Author.Agent)
+	} else if other == "" || p.HasUnreadableLinks(p.System, p.State) || p.LinkCount > 0 {
+		return ""
+	}
+	return "agent " + other + " of this site has linked records under the same system name, " + p.System +
+		"; set another system.name in the binding that was added last, such as " + p.System + "-" + string(p.Config.Agent) + ", then retry these holds"
+}
+
+// awaitKeyMatch reports whether the record must not be created yet, because a local one may have the same natural key. life is the
+// version of its lifecycle register, as in the functions below.
+func awaitKeyMatch(p *plan.Planner, life crdt.OpID) bool {
+	switch s := &p.Shared; {
+	case !s.HasKey:
+		return false
+	case !s.Scanned:
+		// A millisecond for each queued item neither delays a small first load, nor slows down a large one with retries.
+		delay := max(min(p.State.Items, p.Config.MaxRetryDelay().Milliseconds()/10), model.MinRetryDelay.Milliseconds())
+		p.WaitUntil(p.Now+delay, "the system's existing records are read first")
+	case p.Pact.PrimaryKey && awaitRivalRows(p):
+		p.WaitLonger("another record has its primary key")
+	case len(s.Unlinked) > 0:
+		p.Enqueue(model.KeyItem(s.Unlinked[0].Key)) // the read links it, or opens the hold of one that is out of scope
+		if !s.Unlinked[0].OutOfScope && p.Pact.PrimaryKey {
+			AwaitUnlinkedRow(p)
+		} else if !s.Unlinked[0].OutOfScope {
+			p.WaitLonger("a local record has its natural key")
+		}
+	default:
+		return !p.Pact.PrimaryKey && holdIfKeyLinked(p, life)
+	}
+	return true
+}
+
+func holdIfKeyLinked(p *plan.Planner, life crdt.OpID) bool {
+	for _, id := range p.Shared.Rivals {
+		if sh := p.Record(id).Shadow; sh != nil {
+			p.OpenHold(model.Hold{
+				Record: p.ID, Code: model.CodeDuplicateKey, Version: life, Rival: sh.Key,
+				Message: "not created: local record " + NameOf(sh) + " has the same natural key, but is linked to another shared record",
+			})
+			return true
+		}
+	}
+	return false
+}
+
+// NameOf returns the name by which users know a linked record.
+func NameOf(sh *shadow.Record) string { return cmp.Or(sh.Number, string(sh.Key)) }
+
+// awaitRivalRows reports whether another record has the primary key, or has its row here. It then ends that link, unless the row is
+// about to be written or deleted.
+func awaitRivalRows(p *plan.Planner) bool {
+	if p.Shared.Owner != p.ID {
+		return true // until its site gives it up, or the owner is deleted
+	}
+	for _, id := range p.Shared.Rivals {
+		rival := p.Record(id)
+		if rival.Shadow == nil {
+			continue
+		}
+		if rival.Shadow.State().IsDetached() { // otherwise a listing could show the new row as this one, restored
+			p.Do(plan.Unlink{Record: id})
+			continue
+		}
+		l, invalid := crdt.DecodeLifecycle(p.Life(id).Op.Value)
+		kept := rival.Shadow.State().IsPaused() || p.HoldCode(id) == model.CodeDeletedElsewhere
+		if rival.Write == nil && (invalid != nil || !l.Deleted || kept) {
+			p.Do(plan.MarkUnshared{Record: id})
+			p.Do(plan.Unlink{Record: id, Reason: "another record has its primary key"})
+		}
+		return true
+	}
+	return false
+}
+
+// AwaitUnlinkedRow schedules the next attempt to create a record whose primary key an unlinked row has. Not every table reports the
+// deletion of such a row, so each attempt reads it. The wait grows with the queue, which limits those reads to about ten a second.
+func AwaitUnlinkedRow(p *plan.Planner) {
+	delay := min(max(100*p.State.Items, model.MinAmbiguousWait.Milliseconds()), p.Config.MaxRetryDelay().Milliseconds())
+	p.Do(plan.Wait{Place: plan.SharedPlace(p.System, p.ID), AtMillis: p.Now + delay, Reason: "a local row has its primary key"})
+}
+
+// mergeWithSameRecord reports whether the system has the record already under another natural key; see pact.Field.Identifies. The two
+// shared records are then merged. If the site may not merge, or several local records match, it opens a hold.
+func mergeWithSameRecord(p *plan.Planner, life crdt.OpID) bool {
+	same := p.Shared.Same
+	if len(same) == 0 {
+		return false
+	}
+	h := model.Hold{
+		Record: p.ID, Code: model.CodeDuplicateKey, Version: life, Rival: same[0].Key,
+		Message: "not created: local record " + NameOf(same[0]) + " has some of the same " + string(p.Shared.SameField),
+	}
+	switch {
+	case len(same) > 1:
+		h.Message += ", and so has " + NameOf(same[1]) + "; change one of them and retry this hold"
+		p.OpenHold(h)
+	case !slices.Contains(p.Pact.Merges, p.Config.Site):
+		h.Message += "; if it is the same record, add this site to merge.grant in the pact and retry this hold"
+		p.OpenHold(h)
+	case p.Shared.SameBusy:
+		p.WaitBriefly("a write must end before the record is merged with another")
+	default:
+		p.Do(plan.Merge{With: same[0].ID})
+	}
+	return true
+}
+
+// awaitDecision reports whether a record that existed in its origin must not be created, because it waits for the decision between
+// copying and linking, or is linked to the only local one that matches it. It holds one that matches several, or whose number is unknown.
+func awaitDecision(p *plan.Planner, life *crdt.Register) bool {
+	s, phase, it := &p.Shared, model.Phase(p.State.GetExisting().GetPhase()), model.RecordItem(p.ID)
+	if !s.Existed || phase == model.PhaseFirst || phase == model.PhaseCopy || phase.IsUndecided() && s.NoneHere {
+		return false
+	}
+	if phase != model.PhaseMatching && phase != model.PhaseLinked {
+		p.Do(plan.AwaitDecision{Kind: model.ExistingIncoming, Item: it})
+		return true
+	}
+	if !s.Comparable || len(s.Matches) > 1 { // until it is settled, no local record is shared
+		message := "not linked: site " + string(life.Op.Author.Site) + " does not publish this record's primary key or number; its binding needs share_number: true"
+		if s.Comparable {
+			message = fmt.Sprintf("not linked: %d local records have the same %s, such as %s and %s; run entente record link for the right one",
+				len(s.Matches), cmp.Or(strings.Join(p.State.Existing.LinkBy, ", "), "number"), s.Matches[0].Key, s.Matches[1].Key)
+		}
+		p.Do(plan.AwaitDecision{Kind: model.ExistingUnmatched, Item: it})
+		p.OpenHold(model.Hold{Record: p.ID, Code: model.CodeExistingUnmatched, Version: life.Op.ID(), Message: message})
+		return true
+	}
+	if p.Do(plan.SettleExisting); len(s.Matches) == 0 {
+		return false
+	}
+	key := s.Matches[0].Key
+	p.Do(plan.ForgetExisting{Key: key})
+	p.Link(key, p.Self.Generation)
+	p.Journal(p.ID, journal.Line{Kind: journal.Linked, Note: "linked to " + string(key)})
+	p.Do(plan.PublishPlainLink)
+	p.Enqueue(model.KeyItem(key))
+	return true
+}
+
+// awaitForeignKey reports whether the target of a foreign key is shared, but not linked here.
+func awaitForeignKey(p *plan.Planner, life crdt.OpID) bool {
+	d := p.Shared.ForeignKey
+	if d != nil {
+		p.AwaitDependency(model.Hold{Record: p.ID, Code: model.CodeRefWaiting, Version: life, Message: "not created yet: field " + string(d.Field) + " refers to "}, d)
+	}
+	return d != nil
+}
+
+// valueGrace is how long a required reference may lack a value before its hold alerts. The site that shared the record sends the
+// value once it has shared the target.
+const valueGrace = 30 * time.Second
+
+// awaitReference reports whether the target of a reference does not exist here, and the reference is required or the target's type
+// precedes the record's own. The hold is quiet while the agent creates the target.
+func awaitReference(p *plan.Planner, life crdt.OpID) bool {
+	h, d := model.Hold{Record: p.ID, Code: model.CodeRefWaiting, Version: life}, p.Shared.Reference
+	switch {
+	case d == nil:
+		p.CloseHoldWithCode(p.ID, h.Code)
+		return false
+	case d.Reason != "":
+		h.Message = "not created yet: field " + string(d.Field) + " refers to "
+		p.AwaitDependency(h, d)
+		return true
+	}
+	alertMillis := p.Record(p.ID).Holds.OpeningTime(&h, p.Now) + valueGrace.Milliseconds()
+	h.Message = "not created yet: the required field " + string(d.Field) + " has no value; the site that shared the record may not share the one that it refers to"
+	if h.Quiet = p.Now < alertMillis; h.Quiet {
+		p.WaitUntil(alertMillis, "a required reference has no value")
+	}
+	p.OpenHold(h)
+	return true
+}

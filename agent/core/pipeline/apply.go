@@ -1,0 +1,355 @@
+package pipeline
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// maxRecent is the number of records that plan.RecheckSoon keeps.
+const maxRecent = 8
+
+// apply makes the changes that a stage has planned, and brings the facts up to date. No other function changes the store on behalf of
+// the rules.
+func apply(r *run) error {
+	actions, edited, err := r.Finish()
+	if err != nil || len(actions) == 0 {
+		return err
+	}
+	linked := r.Shadow != nil
+	for _, a := range actions { // first, because their numbers are in their seals, and other actions may add ops too
+		if emit, ok := a.(plan.Emit); ok {
+			if err := record.AppendPlanned(r.t, emit.Sealed); err != nil {
+				return err
+			}
+		}
+	}
+
+	for _, a := range actions {
+		if err := applyAction(r, a); err != nil {
+			return err
+		}
+	}
+	r.t.SpendBytes(max(0, r.SpentBytes-r.t.Spent()))
+	for _, id := range edited {
+		if id != r.ID {
+			reload(r, id)
+		}
+	}
+	if reload(r, r.ID); linked {
+		r.Shadow = loadRecord(r, r.ID).Shadow
+	}
+	return nil
+}
+
+//nolint:cyclop,funlen,gocyclo // one case for each action
+func applyAction(r *run, action plan.Action) error {
+	t, system, id := r.t, r.System, r.ID
+	switch a := action.(type) {
+	case plan.Task:
+		return applyTask(r, a)
+	case plan.Emit:
+		return record.Publish(t, system, a.Op, a.Sealed)
+	case plan.EmitAfter:
+		old, err := t.DesiredRegister(a.Key)
+		if err == nil {
+			_, err = record.Overwrite(t, system, &old, a.Op)
+		}
+		return err
+	case plan.SetShadow:
+		return withShadow(r, id, func(sh *shadow.Record) error { return setShadow(r, sh, a.Shadow) })
+	case plan.SetLoop:
+		return fields.SetLoop(t, system, id, a.Field, a.Loop)
+	case plan.SetDefended:
+		return fields.SetDefended(t, system, id, a.Field, a.Edit)
+	case plan.KeepOverwritten:
+		if r.Shadow.IsFollower() {
+			a.Reason = shadow.UnsharedFollower
+		}
+		return fields.KeepOverwritten(t, r.Context, &fields.Overwritten{
+			Field: a.Field, Reason: a.Reason, User: a.User, Locals: a.Locals, Value: a.Value, Converted: a.Converted,
+		})
+
+	case plan.OpenHold:
+		return waits.OpenHold(t, a.Hold)
+	case plan.Refuse:
+		return waits.Refuse(t, a.Hold, a.Cause)
+	case plan.Release:
+		return release(t, a.Hold)
+	case plan.RetryIfChanged:
+		return waits.ReleaseIfChanged(t, system, id, a.State, r.OpenWrite() != nil)
+	case plan.CloseHold:
+		return waits.CloseHold(t, system, a.Record, a.Field)
+	case plan.Decide:
+		return waits.Decide(t, system, a.Record, a.Decision)
+	case plan.CountChange:
+		_, err := waits.CountForBrake(t, system, a.Brake)
+		return err
+	case plan.Wait:
+		return waits.Wait(t, a)
+	case plan.EndBackoff:
+		return waits.ResetBackoff(t, system, a.Item)
+	case plan.Await:
+		return refs.Await(t, a.Until, a.Referrer)
+	case plan.AwaitListing:
+		return links.AwaitListing(t, a)
+	case plan.RequestTarget:
+		return refs.Request(t, a.Target, a.Referrer)
+	case plan.AwaitHub:
+		return fields.AwaitHub(t, plan.RegisterKey(r.Pact, id, ""), a.Op)
+	case plan.AwaitDecision:
+		return links.AwaitDecision(t, system, a.Kind, a.Item)
+
+	case plan.StartWrite:
+		if a.Deltas {
+			return intents.StartDeltas(t, system, r.Attempts, a.Intent)
+		}
+		return intents.StartWrite(t, system, r.Attempts, a.Intent, a.Write, a.Unguarded)
+	case plan.AddWrite:
+		if err := intents.Add(t, system, r.Attempts, a.Intent); err != nil || !a.InDoubt {
+			return err
+		}
+		return intents.MarkInDoubt(t, system, a.Intent)
+	case plan.RepeatWrite:
+		return intents.Repeat(t, system, a.Intent)
+	case plan.LookUp:
+		return intents.LookUp(t, system, a.Intent)
+	case plan.SaveWrite:
+		return intents.Save(t, system, a.Intent)
+	case plan.DoubtWrite:
+		return intents.MarkInDoubt(t, system, a.Intent)
+	case plan.CloseWrite:
+		return intents.Delete(t, system, a.Intent)
+	case plan.SuspendWrite:
+		return intents.Suspend(t, system, a.Intent)
+	case plan.SaveUnconfirmed:
+		return intents.SaveUnconfirmed(t, system, a.Intent)
+	case plan.DropUnconfirmed:
+		return intents.DeleteUnconfirmed(t, system, a.Intent)
+	case plan.SetSearch:
+		return waits.SetSearch(t, system, a.Record, a.Search)
+	case plan.ClaimUniqueValues:
+		return refs.ClaimUniqueValues(t, system, a.Intent)
+	case plan.SetDuplicate:
+		return putOrDelete(t, intents.DuplicateRow(system, r.Rec.Key), a.Duplicate)
+
+	case plan.Link:
+		sh, err := links.Link(t, system, id, a.Shadow.Key, a.Shadow.Generation)
+		if err != nil {
+			return err
+		}
+		return setShadow(r, sh, a.Shadow)
+	case plan.LinkCreated:
+		if err := links.LinkCreated(t, system, a.Intent, a.Key); err != nil {
+			return err
+		}
+		a.Intent.State = plan.IntentDone
+		return intents.Save(t, system, a.Intent)
+	case plan.ReportAbsent:
+		return links.ReportAbsent(t, system, id, a.Absence)
+	case plan.SetSurvivor:
+		return links.SetSurvivor(t, system, id, a.Record)
+	case plan.TakeLink:
+		return links.TakeLink(t, r.Context, a.Peer, a.Shadow)
+	case plan.PublishLink:
+		return links.EmitLinkValue(t, system, id, a.Value)
+	case plan.Unlink:
+		return withShadow(r, a.Record, func(sh *shadow.Record) error {
+			if a.Reason == "" {
+				return links.Revoke(t, system, sh)
+			}
+			return links.ReleaseRow(t, system, sh, a.Reason)
+		})
+	case plan.Unfollow:
+		return withShadow(r, id, func(sh *shadow.Record) error { return links.Unfollow(t, system, sh, a.Reason) })
+	case plan.MarkUnshared:
+		return record.MarkUnshared(t, system, a.Record)
+	case plan.Merge:
+		pair := []crdt.RecordID{id, a.With}
+		slices.SortFunc(pair, func(a, b crdt.RecordID) int { return bytes.Compare(a[:], b[:]) })
+		return links.SetMerged(t, r.Pact, pair[1], pair[0], true)
+	case plan.IndexUnlinked:
+		return links.IndexUnlinked(t, r.Context, a.OutOfScope)
+	case plan.IndexReferrer:
+		return refs.AddReferrer(t, a.Target, a.Referrer)
+	case plan.ForgetExisting:
+		return links.ForgetExisting(t, system, a.Key)
+
+	case plan.PutEntryLink:
+		return shadow.PutEntryLink(t.Tx, system, a.Parent, &a.Link)
+	case plan.UnlinkEntry:
+		return shadow.UnlinkEntry(t.Tx, system, id, &a.Link)
+	case plan.AddChild:
+		return inbox.AddChild(t.Tx, r.Pact.Name, id, a.Child)
+	case plan.SetFileSum:
+		return putOrDelete(t, FileSumRow(system, a.File), a.Sum)
+	case plan.Transfer:
+		return waits.EnqueueNow(t, table.TransferQueue(system), a.Item)
+	case plan.ForgetFetched:
+		return FetchedRow(system, a.Child).Delete(t.Tx)
+	case plan.DiscoverMerge:
+		return links.DiscoverMerge(t, system, a.Shadow)
+	case plan.AddCommand:
+		return addCommand(t, r.Context, a.Note, a.Position)
+
+	case plan.Notify:
+		t.AddEffect(a.Notice)
+	case plan.Journal:
+		t.AddJournalLine(r.Pact.Name, a.Record, a.Line)
+	default:
+		return fmt.Errorf("agent core: unknown action %T", action)
+	}
+	return nil
+}
+
+//nolint:cyclop,funlen,gocyclo // one case for each task
+func applyTask(r *run, task plan.Task) error {
+	t, system, id := r.t, r.System, r.ID
+	switch task {
+	case plan.WakeOtherSystems:
+		return waits.EnqueueInOtherSystems(t, system, r.Pact, id)
+	case plan.DropSuspended:
+		return intents.DropSuspended(t, system, id)
+	case plan.DropTombstone:
+		return waits.DropTombstone(t, system, r.Shadow.Key)
+	case plan.DropLeftovers:
+		_, err := shadow.DropLeftoverEntries(t.Tx, system, id)
+		return err
+	case plan.InvalidateRead:
+		return waits.InvalidateRead(t, system, r.Rec.Key)
+	case plan.RecheckSoon:
+		return recheckSoon(r)
+
+	case plan.PublishPlainLink:
+		return withShadow(r, id, func(sh *shadow.Record) error { return links.Emit(t, system, sh) })
+	case plan.EnsureLink:
+		return withShadow(r, id, func(sh *shadow.Record) error { return links.EmitIfMissing(t, system, sh) })
+	case plan.PublishNullLink:
+		return links.EmitNullLink(t, r.Context)
+	case plan.InheritLink:
+		return withShadow(r, id, func(old *shadow.Record) error { return links.InheritLink(t, r.Context, old) })
+	case plan.Exclude:
+		return shadow.MarkUnlinked(t.Tx, system, id, r.Rec.Key)
+
+	case plan.ForgetMerge:
+		return links.ForgetMerge(t, system, id)
+	case plan.StopSyncing:
+		return links.StopSyncing(t, system, id)
+	case plan.ResumeSyncing:
+		return links.OpenAbsenceHolds(t, system, id)
+	case plan.FinishMerge:
+		if err := links.ResumeMergeCopy(t, r.Pact, id); err != nil {
+			return err
+		}
+		return withShadow(r, id, func(sh *shadow.Record) error { return links.RevisitLinked(t, system, sh) })
+
+	case plan.IndexShared:
+		return links.IndexShared(t, r.Context)
+	case plan.IndexReferences:
+		return cmp.Or(links.WakeForeignKeys(t, r.Context), refs.WakeReferrers(t, system, r.Shadow), refs.IndexTargets(t, r.Context))
+	case plan.UnindexUnlinked:
+		return links.ForgetUnlinked(t, system, r.Rec.Key)
+	case plan.ForgetUnlinked:
+		return ForgetUnlinked(t, system, r.Rec.Key)
+	case plan.ReleaseKey:
+		return links.ReleasePrimaryKey(t, system, id)
+	case plan.OfferUniqueValues:
+		return refs.OfferUniqueValues(t, r.Context)
+	case plan.WithdrawOffers:
+		return refs.WithdrawUniqueValues(t, system, id)
+	case plan.AnnounceExisting:
+		return links.Announce(t, system)
+	case plan.CopyExisting:
+		return links.CopyExisting(t, system)
+	case plan.IndexExisting:
+		return links.IndexExisting(t, r.Context)
+	case plan.SettleExisting:
+		return links.SettleExisting(t, system, id)
+	case plan.EraseAgain:
+		_, err := erasure.Resume(t, plan.RegisterKey(r.Pact, id, ""))
+		return err
+	case plan.ReadErasedCopy:
+		_, err := erasure.HandleRead(t, r.Context)
+		return err
+	case plan.AddErasedCopy:
+		return erasure.AddCopy(t, r.Context, r.Local.Erased)
+	}
+	return fmt.Errorf("agent core: unknown task %d", task)
+}
+
+// holdForBug holds a record whose stage was discarded. Failing the step instead would stop all records, again after each restart.
+func holdForBug(r *run, cause error) error {
+	h := model.Hold{System: r.System, Record: r.ID, Code: model.CodeRecordBug, Message: "the record is not synced: " + cause.Error()}
+	if r.read != nil && r.read.Key != "" {
+		if h.Key = r.read.Key; r.linkedKey == "" {
+			h.Record = r.t.RecordID(r.System, h.Key)
+		}
+	}
+	_, held, err := waits.LoadHold(r.t, r.System, h.Record, "")
+	if err == nil && !held { // a later read may not find the cause of another hold again
+		err = waits.OpenHold(r.t, h)
+	}
+	return cmp.Or(err, waits.RetryLater(r.t, r.System, r.Item(), r.Attempts, time.Minute, h.Message))
+}
+
+// withShadow calls apply with the stored shadow of a record, if it is still linked.
+func withShadow(r *run, id crdt.RecordID, apply func(*shadow.Record) error) error {
+	sh, err := r.t.LoadShadow(r.System, id)
+	if err != nil || sh == nil {
+		return err
+	}
+	return apply(sh)
+}
+
+// setShadow changes a stored shadow in place, because the step's cache and its callers share it.
+func setShadow(r *run, stored, next *shadow.Record) error {
+	*stored = *next
+	r.t.MarkShadowDirty(r.System, stored)
+	return r.t.Err()
+}
+
+// release applies a [plan.Release] to the hold as it is stored.
+func release(t *txn.Txn, planned model.Hold) error {
+	h, _, err := waits.LoadHold(t, planned.System, planned.Record, planned.Field)
+	if err == nil {
+		h.Refusal.RetryMillis = min(h.Refusal.RetryMillis, planned.Refusal.RetryMillis)
+		_, err = waits.Release(t, h)
+	}
+	return err
+}
+
+func putOrDelete[R any](t *txn.Txn, row table.Row[*R], value *R) error {
+	if value == nil {
+		return row.Delete(t.Tx)
+	}
+	return row.Put(t.Tx, value)
+}
+
+func recheckSoon(r *run) error {
+	if !r.Sys.Capabilities.UnlistedEntryChanges {
+		return nil
+	}
+	return waits.UpdateSystemState(r.t, r.System, func(st *waits.SystemState) {
+		st.Recheck = cmp.Or(st.Recheck, new(agentv1.Recheck))
+		others := slices.DeleteFunc(st.Recheck.Recent, func(other string) bool { return other == string(r.Rec.Key) })
+		st.Recheck.Recent = append([]string{string(r.Rec.Key)}, others[:min(len(others), maxRecent-1)]...)
+	})
+}

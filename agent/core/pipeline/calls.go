@@ -1,0 +1,105 @@
+package pipeline
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ReadFailed applies [stages.ReadFailed]. id is zero if the record is not linked, and work is the item that the read has ended.
+func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.WorkState) error {
+	return runStage(t, contextOfKey(t, e.System, e.Key), id, func(r *run) {
+		loadCall(r, &e.Fault, work)
+		if id.IsZero() {
+			loadErasedAs(r, e.Key)
+			loadHolds(r, r.LocalID())
+		} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
+			r.Deletion.Replacement, _, r.err = links.FindReplacement(t, r.System, r.Pact, id)
+		}
+	}, func(p *plan.Planner) { stages.ReadFailed(p, e) })
+}
+
+// WriteEnded returns the result of [stages.WriteEnded] for the open write in.
+func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) (next stages.ReadBack, err error) {
+	err = runStage(t, contextOfKey(t, e.System, in.Key), in.Record, func(r *run) {
+		work, _, err := waits.LoadWork(t, r.System, plan.WorkItem(in))
+		r.check(err)
+		loadLink(r)
+		loadCall(r, e.Fault, work)
+		loadRefusal(r, in, e.Fault)
+		if in.IsEntryWrite() {
+			r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: r.ID})
+			loadEntryLinks(r)
+			loadEntry(r, in.Child)
+		}
+	}, func(p *plan.Planner) { next = stages.WriteEnded(p, e) })
+	return next, err
+}
+
+// Found applies [stages.Found] for the open create in.
+func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
+	rc := contextOfKey(t, e.System, "")
+	rc.Attempts = in.Attempts
+	return runStage(t, rc, in.Record, func(r *run) {
+		if loadRecord(r, r.ID); e.Fault == nil {
+			loadShared(r)
+		}
+		loadRefusal(r, in, e.Fault)
+		for _, key := range e.Keys {
+			id, linked, err := t.RecordByKey(r.System, key)
+			if r.check(err); linked {
+				loadRecord(r, id)
+			}
+			r.Call.Found = append(r.Call.Found, plan.FoundRecord{
+				Key: key, Linked: id, Excluded: get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r), Tombstone: get(waits.HasTombstone(t, r.System, key))(r),
+			})
+		}
+	}, func(p *plan.Planner) { stages.Found(p, e.Fault) })
+}
+
+// contextOfKey returns the context of a local record of which only the key is known, if even that.
+func contextOfKey(t *txn.Txn, system string, key connectors.Key) *plan.Context {
+	rc := record.NewContext(t, system)
+	rc.Rec = &connectors.Record{Key: key}
+	return rc
+}
+
+// loadCall loads the facts about a read or write that has ended. fault may be nil.
+func loadCall(r *run, fault *model.Fault, work waits.WorkState) {
+	t, key := r.t, r.Rec.Key
+	r.Call = plan.CallFacts{
+		Reading: work.Issued, Requeued: work.Requeue, Attempts: work.Attempts, Cause: work.Cause,
+		Tombstone: get(waits.HasTombstone(t, r.System, key))(r), IsTarget: refs.IsTarget(t, r.System),
+	}
+	r.Local.Duplicate = get(intents.DuplicateRow(r.System, key).Load(t.Tx))(r)
+	if fault == nil || fault.MergedInto == "" {
+		return
+	}
+	id, linked, err := t.RecordByKey(r.System, fault.MergedInto)
+	if r.check(err); linked {
+		r.Call.MergedInto = id
+		loadRecord(r, id)
+	}
+}
+
+// loadRefusal loads the facts that may explain why the write in has failed, if it is a create that has.
+func loadRefusal(r *run, in *plan.Intent, fault *model.Fault) {
+	if in.Kind != connectors.WriteCreate || fault == nil {
+		return
+	}
+	loadHolds(r, crdt.RecordID{}) // it has the last search that failed
+	r.check(links.ExplainRefusal(r.t, r.System, in, &r.Shared))
+	r.check(refs.ExplainRefusal(r.t, r.System, in, fault.Field, &r.Shared))
+}

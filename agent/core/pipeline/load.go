@@ -1,0 +1,246 @@
+package pipeline
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// get returns a function that returns a loaded value, and keeps its error in a run.
+func get[T any](v T, err error) func(*run) T {
+	return func(r *run) T {
+		r.check(err)
+		return v
+	}
+}
+
+// loadSystem loads the facts about the system and the step.
+func loadSystem(r *run) {
+	t := r.t
+	r.NextSeq, r.SpentBytes = get(record.NextSeq(t, r.Pact.Name))(r), t.Spent()
+	if r.State != nil { // it is shared with the store, and no action changes the others
+		return
+	}
+	r.State, r.Times = get(waits.LoadSystemState(t.Tx, r.System))(r), get(intents.LoadBackfillTimes(t, r.System))(r)
+	r.Feed, r.KeyWaits = get(inbox.GetFeed(t.Tx, r.Pact.Name))(r), get(inbox.CountKeyWaits(t.Tx, r.Pact.Name))(r)
+	if r.Sys.Capabilities.Table {
+		r.Recovery, r.CheckingRestore = get(record.LoadRecovery(t, r.System))(r), get(waits.IsCheckingRestore(t, r.System))(r)
+	}
+	if r.err == nil && r.State.OtherAgent != "" {
+		r.LinkCount, _, r.err = shadow.Count(t.Tx, r.System)
+	}
+	r.Allowed.ChangeOut, r.Allowed.ChangeIn = r.allowance(model.BrakeChangeOut), r.allowance(model.BrakeChangeIn)
+}
+
+func (r *run) allowance(kind model.BrakeKind) uint64 {
+	return get(waits.BrakeRemaining(r.t, r.System, kind))(r)
+}
+
+// loadHolds loads the holds and the open write that the store has under an ID, unless they are loaded.
+func loadHolds(r *run, id crdt.RecordID) *plan.Record {
+	known := r.Records[id]
+	if known == nil {
+		known = new(plan.Record)
+		r.Records[id] = known
+		known.Holds, known.Write = get(waits.LoadHolds(r.t.Tx, r.System, id))(r), clone(get(intents.Load(r.t, r.System, id))(r))
+	}
+	return known
+}
+
+// clone returns a copy of an intent, which the rules may change.
+func clone(in *plan.Intent) *plan.Intent {
+	if in == nil {
+		return nil
+	}
+	own := *in
+	own.Fields = own.Fields.Clone()
+	return &own
+}
+
+// loadRecord is loadHolds for all facts about a shared record of the system's type.
+func loadRecord(r *run, id crdt.RecordID) *plan.Record {
+	known := loadHolds(r, id)
+	if loadRegisters(r, known, plan.RegisterKey(r.Pact, id, "")) {
+		known.Shadow, known.Unconfirmed = get(r.t.LoadShadow(r.System, id))(r), get(intents.UnconfirmedWrites(r.t, r.System, id))(r)
+	}
+	return known
+}
+
+// loadRegisters adds the registers of key's record to known, and reports whether it lacked them.
+func loadRegisters(r *run, known *plan.Record, key crdt.Key) (added bool) {
+	if slices.ContainsFunc(known.Registers, func(all plan.Registers) bool { return all.Key.Type == key.Type }) {
+		return false
+	}
+	known.Registers = append(known.Registers, registersOf(r, key))
+	return true
+}
+
+func registersOf(r *run, key crdt.Key) plan.Registers {
+	all := get(r.t.Registers(key))(r)
+	all.Pending = slices.Clip(all.Pending)
+	return all
+}
+
+// reload replaces the facts about an ID after actions have changed them.
+func reload(r *run, id crdt.RecordID) {
+	known, t := r.Records[id], r.t
+	if known == nil {
+		return
+	}
+	known.Holds, known.Write = get(waits.LoadHolds(t.Tx, r.System, id))(r), clone(get(intents.Load(t, r.System, id))(r))
+	for i := range known.Registers {
+		if known.Registers[i] = registersOf(r, known.Registers[i].Key); known.Registers[i].Key.Type == r.Pact.Record {
+			known.Shadow, known.Unconfirmed = get(t.LoadShadow(r.System, id))(r), get(intents.UnconfirmedWrites(t, r.System, id))(r)
+		}
+	}
+}
+
+// loadErasedAs loads what the IDs that follow from a local key depend on.
+func loadErasedAs(r *run, key connectors.Key) {
+	if erased := get(txn.ErasedRecordOf(r.t, r.System, key))(r); !erased.IsZero() {
+		if r.ErasedAs == nil {
+			r.ErasedAs = map[connectors.Key]crdt.RecordID{}
+		}
+		r.ErasedAs[key] = erased
+	}
+}
+
+// loadLink loads the facts about the record r.ID that need no read, and sets its shadow, which is nil if it has no link.
+func loadLink(r *run) {
+	if r.Shadow = loadRecord(r, r.ID).Shadow; r.Shadow == nil {
+		return
+	}
+	loadConflicts(r)
+	if r.linkedKey == r.Shadow.Key {
+		return
+	}
+	t, system := r.t, r.System
+	r.linkedKey = r.Shadow.Key
+	loadRecord(r, r.Shadow.Shared())
+	loadErasedAs(r, r.Shadow.Key)
+	r.Suspended, r.Leftover = get(intents.LoadSuspended(t, system, r.ID))(r), get(shadow.HasLeftoverEntries(t.Tx, system, r.ID))(r)
+	r.Defended, r.Loops = get(fields.LoadAllDefended(t, system, r.ID))(r), get(fields.LoadLoops(t, system, r.ID))(r)
+}
+
+func loadConflicts(r *run) {
+	key := plan.RegisterKey(r.Pact, r.ID, "")
+	if r.Conflicts, r.Lost = nil, nil; r.Registers(key).Received.Fields(crdt.Field.IsConflict) != nil {
+		r.Conflicts, r.Lost = get(inbox.ConflictsOf(r.t.Tx, key))(r), get(fields.LoadLost(r.t, r.Pact, key))(r)
+	}
+}
+
+// loadLinked loads the facts for the Confirm stage of a linked record that was read.
+func loadLinked(r *run) {
+	t := r.t
+	if loadLink(r); r.Shadow == nil {
+		r.check(fmt.Errorf("%w: record %s has a link but no shadow", table.ErrCorrupt, r.ID))
+		return
+	}
+	r.SetShadow(r.Shadow)
+	r.HasSibling = get(hasSibling(t, r.Context))(r)
+	if in := r.OpenWrite(); r.Shadow.Exempt && in != nil && in.Kind == connectors.WriteCreate && r.Rec.Created.UnixMilli() < in.CalledMillis+r.ClockAhead.Milliseconds() && !r.Rec.Created.IsZero() {
+		loadOwnership(r) // the system may have answered the create with an older record
+	}
+	r.Targets = nil // they may include the record itself, which has just been linked
+	loadContent(r)
+}
+
+// loadContent adds the facts about what the fields and entries of a linked record refer to.
+func loadContent(r *run) {
+	loadEntries(r)
+	r.check(refs.LoadTargets(r.t, r.Planner, r.read))
+}
+
+// loadChanges loads the facts for the Capture stage.
+func loadChanges(r *run) {
+	t, rc := r.t, r.Context
+	loadLink(r)
+	loadContent(r)
+	if r.Mode == plan.Deleted || len(r.Sys.Binding.Collections()) > 0 {
+		r.Allowed.DeleteOut = r.allowance(model.BrakeDeleteOut)
+	}
+	if r.Mode == plan.Synced {
+		loadNewTarget(r, r.ID)
+	}
+	if r.Mode != plan.Deleted {
+		return
+	}
+	d := &r.Deletion
+	var err error
+	d.Replacement, _, err = links.FindReplacement(t, r.System, r.Pact, r.ID)
+	r.check(err)
+	d.Sends = get(record.SendsDelete(t, rc))(r)
+	if h, _ := r.Hold(r.ID, ""); h.Code == model.CodeMaybeMoved {
+		d.Listed = get(waits.PollListingProcessed(t, r.System, h.SinceMillis+lifecycle.MoveWait(&r.Sys.Capabilities).Milliseconds()))(r)
+	}
+}
+
+// loadNewTarget loads Facts.NewTarget for a row whose holds have the given ID.
+func loadNewTarget(r *run, id crdt.RecordID) {
+	if r.NewTarget = nil; len(r.Sys.KeyTargets) > 0 && !r.DryRun { // a dry run has only this record
+		h, _ := r.Hold(id, "")
+		r.NewTarget = get(links.NewTarget(r.t, r.Context, &h))(r)
+	}
+}
+
+// loadDeletion loads the facts for the Resolve stage.
+func loadDeletion(r *run) {
+	loadLink(r)
+	loadContent(r)
+	if life := r.Life(r.ID); life.IsZero() || !plan.IsDeleted(&life) {
+		return
+	}
+	if r.Allowed.DeleteIn = r.allowance(model.BrakeDeleteIn); !r.Sys.OnDelete.Delete {
+		return
+	}
+	d := &r.Deletion
+	var err error
+	d.Referrer, d.MoreReferrers, err = refs.FindReferrer(r.t, r.Context)
+	if r.check(err); r.HoldCode(r.ID) == model.CodeReferenced {
+		d.Claimed, d.DeadTargets = get(refs.ClaimedValues(r.t, r.Context))(r), get(links.DeadTargets(r.t, r.Context))(r)
+	}
+}
+
+// loadForeignKeys loads the facts for the Write stage.
+func loadForeignKeys(r *run) {
+	loadLink(r)
+	if loadContent(r); r.Writable && len(r.Sys.KeyTargets) > 0 && !r.Shadow.IsFollower() {
+		r.ForeignKeys = get(links.OutdatedKeyTargets(r.t, r.Context))(r)
+	}
+}
+
+// hasSibling returns Facts.HasSibling.
+func hasSibling(t *txn.Txn, rc *plan.Context) (bool, error) {
+	for _, system := range slices.Concat(rc.Sys.Siblings, rc.Sys.NeighborNames()) {
+		id, linked, err := t.RecordByKey(system, rc.Rec.Key)
+		if err != nil {
+			return false, err
+		}
+		if !linked {
+			continue
+		}
+		sh, err := t.LoadShadow(system, id)
+		if err != nil {
+			return false, err
+		}
+		if sh != nil && !sh.State().IsPaused() {
+			return true, nil
+		}
+	}
+	return false, nil
+}

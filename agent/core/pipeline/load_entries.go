@@ -1,0 +1,193 @@
+package pipeline
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// loadEntries loads the facts about the entries of the record with r.Shadow. A further call adds those that a stage has brought into play.
+func loadEntries(r *run) {
+	known := r.Record(r.ID)
+	isEntryWrite := func(in *plan.Intent) bool { return in != nil && in.IsEntryWrite() }
+	if !slices.ContainsFunc(r.Pact.Fields, func(f pact.Field) bool { return f.Type.IsCollection() }) && r.Sys.OnDelete.Comment == "" &&
+		!isEntryWrite(known.Write) && !isEntryWrite(r.Suspended) && !slices.ContainsFunc(known.Unconfirmed, isEntryWrite) { // a collection may have been removed
+		return
+	}
+	if r.Entries.Children == nil || r.entriesKey != r.Shadow.Key {
+		loadEntryLinks(r)
+		loadChildren(r)
+		loadFiles(r)
+	}
+	for _, in := range append([]*plan.Intent{known.Write, r.Suspended}, known.Unconfirmed...) {
+		if isEntryWrite(in) {
+			loadEntry(r, in.Child)
+		}
+	}
+
+	if life := r.Life(r.ID); r.Sys.OnDelete.Comment != "" && !life.IsZero() && plan.IsDeleted(&life) {
+		loadEntry(r, lifecycle.DeleteCommentID(r.Planner, &life))
+	}
+	if r.read == nil || r.err != nil {
+		return
+	}
+	r.Entries.Refused = get(waits.WaitingRefusals(r.t, r.System, r.ID))(r)
+	for _, h := range r.Entries.Refused {
+		loadEntry(r, h.Record)
+	}
+	for _, rule := range r.Sys.Binding.Collections() {
+		for i := range r.read.Children[rule.Collection()] {
+			loadLocalEntry(r, rule.Collection(), &r.read.Children[rule.Collection()][i])
+		}
+	}
+	for _, id := range entries.DerivedIDs(r.Planner) {
+		loadEntry(r, id)
+	}
+}
+
+// loadEntryLinks begins the facts about the entries of the record with r.Shadow.
+func loadEntryLinks(r *run) {
+	r.entriesKey = r.Shadow.Key
+	r.Entries = plan.EntryFacts{Links: get(shadow.LoadEntries(r.t.Tx, r.System, r.ID))(r), Children: map[crdt.RecordID][]crdt.RecordID{}}
+	r.loadedEntries = map[crdt.RecordID]bool{}
+	if !r.Shadow.IsFollower() {
+		r.Entries.Merged = get(links.MergedInto(r.t, r.System, r.ID))(r)
+	}
+}
+
+// loadChildren loads the shared entries of the record, and those that its local ones are linked to.
+func loadChildren(r *run) {
+	for _, parent := range slices.Compact(append([]crdt.RecordID{r.Shadow.Shared(), r.ID}, r.Entries.Merged...)) {
+		loadRecord(r, parent)
+		r.Entries.Children[parent] = get(inbox.Children(r.t.Tx, r.Pact.Name, parent))(r)
+		for _, child := range r.Entries.Children[parent] {
+			if parent != r.ID {
+				child = r.AliasOf(child)
+			}
+			loadEntry(r, child)
+		}
+	}
+	for _, child := range r.Entries.Links.Children() { // order does not matter
+		loadEntry(r, child)
+	}
+	r.Entries.Copies = map[connectors.Collection]map[string]bool{}
+	for _, rule := range r.Sys.Binding.Collections() {
+		r.Entries.Copies[rule.Collection()] = get(record.Copies(r.t, &r.Origin, rule.Collection()))(r)
+	}
+}
+
+// loadEntry loads the facts about a child record, under the ID by which the record knows it.
+func loadEntry(r *run, child crdt.RecordID) {
+	if r.loadedEntries[child] {
+		return
+	}
+	r.loadedEntries[child] = true
+	loadHolds(r, child)
+	r.check(r.Entries.Links.LoadChild(r.t.Tx, r.System, child))
+	shared := loadHolds(r, r.AliasOf(child))
+	for i := range r.Pact.Fields {
+		if f := &r.Pact.Fields[i]; f.Type.IsCollection() {
+			loadRegisters(r, shared, r.ChildKey(f.Name, child, ""))
+		}
+	}
+	if r.Entries.Transfers != nil {
+		loadDownload(r, child)
+	}
+}
+
+// loadLocalEntry loads the child records that a local entry may be, if it is not linked to one.
+func loadLocalEntry(r *run, collection connectors.Collection, c *connectors.Entry) {
+	link, linked := r.Entries.Links.At(collection, c.Key)
+	if linked && !link.Gone && link.MissingMillis == 0 && r.Shadow.Key == r.Rec.Key {
+		return
+	}
+	if c.MergedFrom != "" {
+		loadCarrier(r, collection, c)
+		loadEntry(r, r.EntryID(r.Shadow.Key, collection, c.Key)) // it has the holds of a transfer
+	}
+	if named, ok := r.CorrelatedID(r.Pact, c.Correlation); ok {
+		loadEntry(r, named)
+	}
+	for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
+		loadEntry(r, entries.LocalEntryID(r.Planner, key, collection, c, false))
+		if linked {
+			loadEntry(r, entries.LocalEntryID(r.Planner, key, collection, c, true))
+		}
+	}
+}
+
+// loadCarrier loads the record from which a merge has moved the entry c.
+func loadCarrier(r *run, collection connectors.Collection, c *connectors.Entry) {
+	loadErasedAs(r, c.MergedFrom)
+	id, linked, err := r.t.RecordByKey(r.System, c.MergedFrom)
+	if r.check(err); !linked || loadRecord(r, id).Shadow == nil {
+		return
+	}
+	if r.Entries.Carried == nil {
+		r.Entries.Carried = map[connectors.Key]plan.Carrier{}
+	}
+	if _, known := r.Entries.Carried[c.MergedFrom]; !known {
+		r.Entries.Carried[c.MergedFrom] = plan.Carrier{Shadow: r.Records[id].Shadow, Linked: map[plan.EntryKey]bool{}}
+	}
+	r.Entries.Carried[c.MergedFrom].Linked[plan.EntryKey{Collection: collection, Key: c.Key}] = get(shadow.HasEntryLink(r.t.Tx, r.System, id, collection, c.Key))(r)
+}
+
+// loadFiles loads what is known about the contents of the record's attachments.
+func loadFiles(r *run) {
+	if r.read == nil || entries.RuleOf(r.Sys.Binding, connectors.Attachments) == nil {
+		return
+	}
+	facts := &r.Entries
+	facts.Sums, facts.Fetched, facts.Transfers = map[plan.FileKey]plan.FileSum{}, map[crdt.RecordID]bool{}, map[model.Item]uint64{}
+	for _, c := range r.read.Attachments() {
+		for _, key := range slices.Compact([]connectors.Key{r.Shadow.Key, r.Rec.Key}) {
+			sum, known, err := FileSumRow(r.System, plan.FileKey{Record: key, Attachment: c.Key}).Get(r.t.Tx)
+			if r.check(err); known {
+				facts.Sums[plan.FileKey{Record: key, Attachment: c.Key}] = sum
+			}
+		}
+		loadTransfer(r, model.ReadFileItem(r.Shadow.Key, c.Key))
+	}
+	for child := range r.loadedEntries { // order does not matter
+		loadDownload(r, child)
+	}
+}
+
+// loadDownload loads the progress of fetching the content of a child record, if that is an attachment.
+func loadDownload(r *run, child crdt.RecordID) {
+	rule := entries.RuleOf(r.Sys.Binding, connectors.Attachments)
+	if !r.DesiredID(r.ChildKey(rule.Field(), child, pact.FieldEntry)).IsZero() {
+		r.Entries.Fetched[child] = get(FetchedRow(r.System, child).Exists(r.t.Tx))(r)
+		loadTransfer(r, model.FetchFileItem(r.ID, child))
+	}
+}
+
+func loadTransfer(r *run, it model.Item) {
+	state, queued, err := waits.LoadWork(r.t, table.TransferQueue(r.System), it)
+	if r.check(err); queued {
+		r.Entries.Transfers[it] = state.Attempts
+	}
+}
+
+// FileSumRow returns the row that describes the content of a local attachment.
+func FileSumRow(system string, file plan.FileKey) table.Row[plan.FileSum] {
+	return table.FileSums.At(system, string(file.Record), file.Attachment)
+}
+
+// FetchedRow returns the row that exists while the content of a shared attachment is ready to be written.
+func FetchedRow(system string, child crdt.RecordID) table.Row[*agentv1.Marker] {
+	return table.FetchedFiles.At(system, table.ID(child))
+}

@@ -1,0 +1,202 @@
+package pipeline
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/erasure"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// loadLocal loads the facts for the Identify stage of a local record that has no link.
+func loadLocal(r *run) {
+	t, rc, local := r.t, r.Context, &r.Local
+	loadSelection(r)
+	loadHolds(r, r.LocalID())
+	r.Existing, local.Erasure = get(links.IsExisting(t, rc))(r), get(erasure.Classify(t, rc))(r)
+	local.Moves = get(links.Moves(t, rc))(r)
+	for _, m := range local.Moves {
+		loadRecord(r, m.Shadow.ID)
+	}
+	loadCreates(r)
+	loadMatches(r)
+	if local.KeyMatch || r.Rec.Deleted || local.Erasure == plan.StillErased {
+		loadBlocked(r)
+	}
+	if r.err != nil || r.Rec.Deleted && !r.Rec.CreatedBy.Self {
+		return
+	}
+	r.Allowed.CreateOut = r.allowance(model.BrakeCreateOut)
+	loadNewTarget(r, r.LocalID())
+	var err error
+	if !r.Preview { // it has only this record
+		local.Unshared, local.Reference, err = refs.UnsharedTargets(t, rc)
+		r.check(err)
+	}
+	r.check(refs.LoadTargets(t, r.Planner, r.read))
+}
+
+// loadSelection loads what operators, backfills and other records have asked for a local record.
+func loadSelection(r *run) {
+	t, key := r.t, r.Rec.Key
+	loadErasedAs(r, key)
+	r.Local.Excluded = get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r)
+	r.Local.Selected = get(table.SelectedRecords.At(r.System, string(key)).Exists(t.Tx))(r)
+	r.Local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
+}
+
+// loadOwnership loads whether a record belongs to somebody else than this pact.
+func loadOwnership(r *run) {
+	r.Local.Excluded = get(shadow.IsMarkedUnlinked(r.t.Tx, r.System, r.Rec.Key))(r)
+	r.Local.OtherPactsCopy = get(links.IsCopyInOtherPact(r.t, r.Context))(r)
+}
+
+// loadCreates loads the agent's creates that may have made a local record.
+func loadCreates(r *run) {
+	t, local := r.t, &r.Local
+	switch named, ok := r.CorrelatedID(r.Pact, r.Rec.Correlation); {
+	case ok && (r.Sys.Capabilities.Correlation || r.Rec.CreatedBy.Self):
+		if known := loadRecord(r, named); r.Sys.Capabilities.Correlation {
+			local.Creates, local.LateCreates = creates(known.Write), creates(known.Unconfirmed...)
+			break
+		}
+		fallthrough
+	case r.Rec.CreatedBy.Self && !r.Sys.Capabilities.Correlation:
+		local.Creates = table.Map(creates(get(intents.List(t.Tx, r.System))(r)...), clone)
+		local.LateCreates = creates(get(intents.AllUnconfirmed(t, r.System))(r)...)
+		if len(local.Creates)+len(local.LateCreates) > 0 {
+			loadOwnership(r)
+		}
+	}
+	if !r.Rec.CreatedBy.Self {
+		local.LateCreates = nil
+	}
+	local.Duplicate = get(intents.DuplicateRow(r.System, r.Rec.Key).Load(t.Tx))(r)
+	for _, in := range slices.Concat(local.Creates, local.LateCreates) {
+		loadRecord(r, in.Record)
+	}
+	if local.Duplicate != nil {
+		loadRecord(r, local.Duplicate.Create.Record)
+	}
+	if local.Duplicate != nil || len(local.LateCreates) > 0 { // the delete of a duplicate is a write of its own
+		loadRecord(r, r.LocalID())
+	}
+}
+
+// creates returns those of some writes that are creates.
+func creates(writes ...*plan.Intent) (all []*plan.Intent) {
+	for _, in := range writes {
+		if in != nil && in.Kind == connectors.WriteCreate {
+			all = append(all, in)
+		}
+	}
+	return all
+}
+
+// loadMatches loads the shared records that a local one may be, and sets r.ID.
+func loadMatches(r *run) {
+	t, rc, local := r.t, r.Context, &r.Local
+	var err error
+	local.ByKey, local.KeyMatch, err = links.MatchByKey(t, rc)
+	r.check(err)
+	candidate, _ := stages.Candidate(r.Planner)
+	loadRecord(r, candidate)
+	local.Former, local.FormerCertain, err = links.FormerRecord(t, rc)
+	r.check(err)
+	r.ID, local.Erased, err = erasure.Successor(t, rc, cmp.Or(local.Former, candidate))
+	r.check(err)
+	if local.FormerCertain {
+		loadRecord(r, local.Former)
+	}
+	local.SealedKey = get(links.MayMatchSealedKey(t, rc))(r)
+	local.RivalSystem, local.Rival, err = links.NeighborsRival(t, rc)
+	r.check(err)
+	switch old := loadRecord(r, r.ID).Shadow; {
+	case !local.KeyMatch:
+	case old != nil: // the record may inherit that link
+		r.Shadow = old
+		loadErasedAs(r, old.Key)
+		loadEntries(r)
+		r.Shadow = nil
+	case r.Pact.PrimaryKey:
+		local.Disputed = get(links.MissingKeyTarget(t, rc, r.ID, true))(r)
+		if r.Existing {
+			local.Policy = get(links.InitialSyncPolicy(t, r.System))(r)
+		}
+	}
+}
+
+// loadBlocked loads the shared records that a local one would keep from being created.
+func loadBlocked(r *run) {
+	t, local := r.t, &r.Local
+	if local.Blocked = get(links.BlockedByKey(t, r.Context))(r); len(local.Blocked) == 0 {
+		return
+	}
+	for _, id := range local.Blocked {
+		loadEarlierLink(r, id)
+	}
+	local.Siblings = map[string]plan.Claim{}
+	for _, name := range r.Sys.Siblings {
+		sys, configured := r.Config.Systems[name]
+		if !configured {
+			continue
+		}
+		_, linked, err := t.RecordByKey(name, r.Rec.Key)
+		r.check(err)
+		excluded := get(shadow.IsMarkedUnlinked(t.Tx, name, r.Rec.Key))(r)
+		local.Siblings[name] = plan.Claim{Unselected: !linked && (excluded || sys.Manual || sys.PredatesBackfill(r.Rec))}
+	}
+}
+
+// loadEarlierLink is loadRecord for a shared record without a shadow, and sets its KeyTaken.
+func loadEarlierLink(r *run, id crdt.RecordID) {
+	known := loadRecord(r, id)
+	if register := r.LinkRegister(id); !register.IsZero() {
+		link, _ := r.OpenLink(&register)
+		var err error
+		_, known.KeyTaken, err = r.t.RecordByKey(r.System, link.Key)
+		r.check(err)
+	}
+}
+
+// loadShared loads the facts for the create of a shared record.
+func loadShared(r *run) {
+	t, rc, shared := r.t, r.Context, &r.Shared
+	known := loadRecord(r, r.ID)
+	if known.Shadow != nil || r.err != nil {
+		return
+	}
+	loadEarlierLink(r, r.ID)
+	if known.Write != nil {
+		loadHolds(r, crdt.RecordID{}) // it has the last search that failed
+	}
+	if !r.Sys.Capabilities.Correlation {
+		shared.Creates = creates(get(intents.List(t.Tx, r.System))(r)...)
+		shared.Unread = known.Write != nil && get(waits.HasUnreadUnlinked(t, r.System))(r)
+	}
+	life := r.Life(r.ID)
+	if life.IsZero() || plan.IsDeleted(&life) {
+		return
+	}
+	r.Allowed.CreateIn = r.allowance(model.BrakeCreateIn)
+	r.check(links.LoadKeyMatches(t, rc, r.ID, shared))
+	for _, id := range shared.Rivals {
+		loadRecord(r, id)
+	}
+	shared.Placement, shared.ImpliedKey = get(record.Place(t, r.System, r.ID))(r), get(links.ImpliedKey(t, r.System, r.ID))(r)
+	r.check(links.LoadSame(t, rc, r.ID, shared))
+	r.check(links.LoadExisting(t, rc, &life, shared))
+	shared.ForeignKey, shared.Reference = get(links.MissingKeyTarget(t, rc, r.ID, false))(r), get(refs.MissingTarget(t, r.System, r.ID))(r)
+	r.check(refs.LoadTargets(t, r.Planner, nil))
+}

@@ -1,0 +1,244 @@
+// Package pipeline takes a record through the stages. It is the only way from the store to the rules and back: load.go and its
+// siblings load the facts before a stage, and apply.go applies the actions that the stage returns. Start reading at syncRecord.
+//
+// The package owns the tables SelectedRecords, FileSums, FetchedFiles and Commands. A command's row stays when its task is done, so that deleting the
+// answer does not run it again; package agent/driver/notes runs the tasks.
+//
+// Within agent, it may import store/..., effect, entries, erasure, event, fields, intents, lifecycle, links, model, notemark, plan, record,
+// refs, stages, txn and waits.
+package pipeline
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// syncRecord takes one read through the five stages. A stage that leaves the record without a link is the last.
+func syncRecord(r *run) error {
+	if r.Shadow == nil && !r.stage(loadLocal, identify) {
+		return r.err
+	}
+	if !r.stage(loadLinked, stages.Confirm) || r.Mode == plan.Ignored {
+		return r.err
+	}
+	if !r.stage(loadChanges, stages.Capture) || r.Mode != plan.Synced {
+		return r.err
+	}
+	if r.stage(loadDeletion, stages.Resolve) {
+		r.stage(loadForeignKeys, stages.Write)
+	}
+	return r.err
+}
+
+// A run is the way of one record through some stages.
+type run struct {
+	*plan.Planner
+	t    *txn.Txn
+	read *connectors.Record // as the system returned it, or nil
+	// linkedKey and entriesKey are the local keys for which the facts of a linked record and of its entries were loaded.
+	linkedKey, entriesKey connectors.Key
+	loadedEntries         map[crdt.RecordID]bool
+	err                   error // the first; no stage runs after it
+}
+
+func newRun(t *txn.Txn, rc *plan.Context, id crdt.RecordID) *run {
+	r := &run{Planner: &plan.Planner{Env: &t.Env, Context: rc}, t: t, read: rc.Rec}
+	r.ID, r.Records, r.DryRun, r.Preview = id, map[crdt.RecordID]*plan.Record{}, txn.IsDryRun(t), t.IsPreview()
+	return r
+}
+
+// check keeps the first error.
+func (r *run) check(err error) { r.err = cmp.Or(r.err, err) }
+
+// stage loads facts, runs the rules, and applies their actions. It reports whether the record is linked then.
+func (r *run) stage(load func(*run), rules func(*plan.Planner)) (linked bool) {
+	if r.inspect(load, rules); r.err != nil {
+		return false
+	}
+	if r.err = apply(r); errors.Is(r.err, plan.ErrFact) {
+		r.err = holdForBug(r, r.err)
+		return false
+	}
+	return r.err == nil && r.Shadow != nil
+}
+
+// inspect is stage without applying the actions.
+func (r *run) inspect(load func(*run), rules func(*plan.Planner)) {
+	if r.err != nil {
+		return
+	}
+	loadSystem(r)
+	if load(r); r.err == nil {
+		rules(r.Planner)
+	}
+}
+
+// identify is [stages.Identify], and leaves a shadow in the planner only if the record is linked then.
+func identify(p *plan.Planner) {
+	if !stages.Identify(p) {
+		p.Shadow = nil
+	} else if p.Shadow == nil { // an action makes the link
+		p.Shadow = &shadow.Record{ID: p.ID}
+	}
+}
+
+// NewContext returns the context for a read of a record, without its shadow.
+func NewContext(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) *plan.Context {
+	rc := record.NewContext(t, system)
+	rec = plan.SeparateNotes(rec, rc.Sys.Addressees)
+	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
+	rc.Rec, rc.ReadInfo = rc.Sys.Binding.WithNumberAndURL(rec), read
+	t.Fail(record.LoadOrigin(t, rc))
+	return rc
+}
+
+// IngestRecord processes a record that was read from a system, whether linked or not.
+func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) error {
+	id, _, err := t.RecordByKey(system, rec.Key)
+	if err != nil {
+		return err
+	}
+	return IngestWritten(t, system, id, rec, read)
+}
+
+// IngestWritten is IngestRecord for a record that is likely to be linked to the shared record id, or to none if that is zero. It saves the
+// lookup of the link.
+func IngestWritten(t *txn.Txn, system string, id crdt.RecordID, rec *connectors.Record, read plan.ReadInfo) (err error) {
+	rc := NewContext(t, system, rec, read)
+	if !id.IsZero() {
+		if rc.Shadow, err = t.LoadShadow(system, id); err != nil {
+			return err
+		}
+		if rc.Shadow == nil || rc.Shadow.Key != rec.Key {
+			return ingestByKey(t, rc)
+		}
+	}
+	return syncRecord(newRun(t, rc, id))
+}
+
+func ingestByKey(t *txn.Txn, rc *plan.Context) error {
+	id, linked, err := t.RecordByKey(rc.System, rc.Rec.Key)
+	if rc.Shadow = nil; err == nil && linked {
+		rc.Shadow, err = t.LoadShadow(rc.System, id)
+	}
+	if err != nil {
+		return err
+	}
+	return syncRecord(newRun(t, rc, id))
+}
+
+// IngestCreated links and syncs the record that was read back after the create in.
+func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.Record, read plan.ReadInfo) error {
+	sh, err := links.LinkUnpublished(t, system, in, rec.Key)
+	if err != nil {
+		return err
+	}
+	if err := intents.Save(t, system, in); err != nil {
+		return err
+	}
+	earlier, err := links.Register(t, system, in.Record)
+	if err != nil {
+		return err
+	}
+	rc := NewContext(t, system, rec, read)
+	// Without a history the link needs a checkpoint, and a first link can carry that in the same op.
+	if rc.Shadow, rc.LinkDue = sh, plan.CheckpointDue; rc.Sys.Capabilities.History || rec.Deleted || rc.IsRebuilding() || !earlier.IsZero() {
+		rc.LinkDue = plan.PlainLinkDue
+	}
+	return syncRecord(newRun(t, rc, in.Record))
+}
+
+// WriteFromShadow returns the result of [stages.WriteFromShadow] for the record id, if that is linked to key.
+func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) (started bool, err error) {
+	err = Run(t, system, id, func(p *plan.Planner) { started = p.Shadow != nil && p.Shadow.Key == key && stages.WriteFromShadow(p) })
+	return started, err
+}
+
+// Run applies the actions of a rule for a shared record that was not read. The rule has the facts about the record and its link, if any.
+// It does not run if the system has no active pact.
+func Run(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
+	return runStage(t, record.NewContext(t, system), id, loadLink, rule)
+}
+
+// RunWithEntries is like Run, and adds the facts about the record's entries. An unlinked record gets an empty shadow.
+func RunWithEntries(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
+	return runStage(t, record.NewContext(t, system), id, func(r *run) {
+		loadLink(r)
+		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
+		loadEntries(r)
+	}, rule)
+}
+
+// RunForEntry is like RunWithEntries for one entry.
+func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*plan.Planner)) error {
+	return runStage(t, record.NewContext(t, system), id, func(r *run) {
+		loadLink(r)
+		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
+		loadEntryLinks(r)
+		loadEntry(r, child)
+	}, rule)
+}
+
+// RunCreate is like Run for a rule that may create the record. attempts counts earlier failures.
+func RunCreate(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, rule func(*plan.Planner)) error {
+	rc := record.NewContext(t, system)
+	rc.Rec, rc.Attempts = &connectors.Record{}, attempts
+	return runStage(t, rc, id, loadShared, rule)
+}
+
+func runStage(t *txn.Txn, rc *plan.Context, id crdt.RecordID, load func(*run), rule func(*plan.Planner)) error {
+	if rc.Pact == nil {
+		return nil
+	}
+	r := newRun(t, rc, id)
+	r.stage(load, rule)
+	return r.err
+}
+
+// Inspect calls a rule with the facts about the read in rc, and discards its actions.
+func Inspect(t *txn.Txn, rc plan.Context, rule func(*plan.Planner)) error {
+	r := newRun(t, &rc, crdt.RecordID{})
+	if rc.Shadow == nil {
+		r.inspect(loadSelection, rule)
+	} else {
+		r.ID = rc.Shadow.ID
+		r.inspect(loadLinked, rule)
+	}
+	_, _, err := r.Finish()
+	return cmp.Or(r.err, err)
+}
+
+// ForgetUnlinked closes the holds and waits of an unlinked record that is deleted, missing or out of scope.
+func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
+	if err := links.ForgetExisting(t, system, key); err != nil {
+		return err
+	}
+	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
+	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
+		return err
+	}
+	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {
+		return err
+	}
+	natural, indexed, err := shadow.NaturalIDOfUnlinked(t.Tx, system, key)
+	if err != nil || !indexed {
+		return err
+	}
+	if _, err := refs.WakeByID(t, system, natural); err != nil { // the record that has waited for this key wakes any others
+		return err
+	}
+	return links.ForgetUnlinked(t, system, key)
+}

@@ -1,0 +1,228 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// Context holds a freshly read record with its shadow, binding and pact, and what each stage has found out for the next.
+// It lives for one step.
+type Context struct {
+	System string
+	// Sys is the system as it applies to the record; see [ExpandSets].
+	Sys    model.System
+	Pact   *pact.Pact
+	Rec    *connectors.Record // nil unless the record was read
+	Shadow *shadow.Record     // nil while the record is unlinked
+	ReadInfo
+	Origin Origin
+
+	// The results of Identify.
+	Existing  bool // the unlinked record was in its system before that was bound
+	Inherited bool // the record has taken over the link of a missing one with its natural key
+	Recreated bool // it is another record than that one
+	Revived   bool // it undeletes the shared record
+	LinkDue   LinkDue
+
+	// The results of Confirm.
+	Mode      Mode
+	Released  bool // an operator accepted the record's state after a restore from backup as an edit
+	Reentered bool // the record was out of scope until this read
+	// OwnAccount lists the fields that were edited under the agent's account, but not by the agent; see [Attribute].
+	OwnAccount []crdt.Field
+	LastWrite  *Intent      // the write whose outcome this read shows, or nil
+	Replaced   []crdt.Field // see [Confirm]
+	// EntryFailed means that the last write was of an entry, and had no effect.
+	EntryFailed bool
+	// Before has the mapped fields as the last checkpoint knew them. Checkpointed means that this read has published one
+	// already, and NeedsCheckpoint that it must publish one even if no field changes.
+	Before                        []FieldState
+	Checkpointed, NeedsCheckpoint bool
+
+	// The results of Capture and Resolve.
+	Unsettled  Unsettled
+	Duplicates []shadow.EntryLink // entries that a late write added a second time
+	Writable   bool               // the record is live and has no open write
+}
+
+// Mode is what the later stages do with a read.
+type Mode uint8
+
+// The values of Mode.
+const (
+	Ignored Mode = iota // nothing
+	Synced              // edits are captured, and the pact's values are written
+	Deleted             // the deletion is captured
+	Paused              // only withdrawals are, because the record is restricted or no longer shared
+)
+
+// LinkDue states whether the link of a record is still to be published.
+type LinkDue uint8
+
+// The values of LinkDue.
+const (
+	LinkNotDue LinkDue = iota
+	PlainLinkDue
+	CheckpointDue // with a first checkpoint, if the read confirms the record's create
+)
+
+// FieldState is the part of a field's shadow that a checkpoint describes.
+type FieldState struct {
+	Field    crdt.Field
+	Observed shadow.Values
+	Version  crdt.OpID
+}
+
+// ReadInfo describes the read that returned a record.
+type ReadInfo struct {
+	ClockAhead      time.Duration // how far the system's clock is ahead of the agent's
+	ReadStartMillis int64         // when the read started; 0 means now
+	Attempts        uint64        // how often the record's work item has failed before
+	Backfill        bool          // a backfill job has chosen the record
+}
+
+// Key returns the key of the linked record's register f. The fields of a follower are those of the record
+// that it follows, but the reserved registers are its own.
+func (rc *Context) Key(f crdt.Field) crdt.Key {
+	if rc.Shadow.IsFollower() && f != "" && !f.Reserved() {
+		return RegisterKey(rc.Pact, rc.Shadow.Follows.Record, f)
+	}
+	return RegisterKey(rc.Pact, rc.Shadow.ID, f)
+}
+
+// ChildKey returns the key of a register of an entry in the child collection field.
+func (rc *Context) ChildKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
+	return crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.EntriesType(field), Record: rc.AliasOf(child), Field: register}
+}
+
+// IsRestricted reports whether the record must stay at this site. An inactive record must only while it
+// is unlinked.
+func (rc *Context) IsRestricted() bool {
+	return rc.Sys.Binding.IsRestricted(rc.Rec) && (!rc.Rec.Inactive || rc.Shadow == nil)
+}
+
+// IsRebuilding reports whether the record's field shadows were lost and are not yet recovered.
+func (rc *Context) IsRebuilding() bool { return rc.Shadow.Generation == 0 }
+
+// RegisterKey returns the key of the register f of a shared record.
+func RegisterKey(p *pact.Pact, id crdt.RecordID, f crdt.Field) crdt.Key {
+	return crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f}
+}
+
+// OutgoingHold returns a hold that keeps the changes of the whole linked record from being sent.
+func (rc *Context) OutgoingHold(code, message string) model.Hold {
+	return model.Hold{System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: code, Message: message, Outgoing: true}
+}
+
+// Origin describes the parts of a local record that other syncs have written. The zero Origin has none.
+type Origin struct {
+	// Values has the local values that must not be sent, as the shadows and the intents of other syncs have them.
+	Values []model.Tuple
+
+	Links    []NeighborLink
+	Source   crdt.Pact // the pact from whose partner the record came, or whose values it has
+	Customer crdt.Pact // the pact of another customer with whom the record is linked
+}
+
+// NeighborLink is the link of the same local record in another pact, or one that an operator has ended.
+type NeighborLink struct {
+	model.Neighbor
+	ID     crdt.RecordID  // zero if there is neither
+	Shadow *shadow.Record // nil unless it is linked
+	Write  *Intent        // nil if none is open
+}
+
+// Claimant returns the pact that keeps rc.Rec from entering this one, or "". A record that has been in this pact
+// before may return unless another customer has it now.
+func (rc *Context) Claimant() crdt.Pact {
+	if rc.Shadow != nil {
+		return rc.Origin.Customer
+	}
+	return cmp.Or(rc.Origin.Customer, rc.Origin.Source)
+}
+
+// IsUndecided reports whether an entry that Copies lacks may be one all the same, because another sync has not yet
+// confirmed its write, or recovered its links.
+func (o *Origin) IsUndecided(env *Env, collection connectors.Collection, e *connectors.Entry) bool {
+	return slices.ContainsFunc(o.Links, func(l NeighborLink) bool {
+		isAdding := l.Write != nil && l.Write.Kind == connectors.WriteAddEntry && l.Write.Collection == collection
+		return isAdding || e.Author.Self && l.Shadow != nil && l.Shadow.Generation < env.Self.Generation && !l.Shadow.State().IsPaused()
+	})
+}
+
+// Published is what the pact has about a record's link.
+type Published struct {
+	Link crdt.Register
+	// Checkpoint is nil if Link does not name this local record.
+	Checkpoint *model.Checkpoint
+}
+
+// Claim is the agent's own evidence that a local record belongs to a pact. It must come from the store,
+// from a sealed link register or from a correlation key, and never from a value that a partner chooses,
+// such as a record ID or a natural key. The zero Claim is that of any record in the system.
+type Claim struct {
+	// Linked means that this agent has linked the record in this pact.
+	Linked bool
+	// Exempt means that this agent created the record in this pact, or that an operator linked it, and
+	// that it has not matched the binding since. See shadow.Record.Exempt.
+	Exempt bool
+	// Unselected means that the record is shared only on request or by a backfill, and neither has happened.
+	Unselected bool
+}
+
+// Verdict states whether a local record may be synced, or why not.
+type Verdict uint8
+
+// The values of Verdict.
+const (
+	NoMatch     Verdict = iota // the binding's match is false
+	MatchFailed                // the binding's match cannot be evaluated
+	Unselected                 // see Claim.Unselected
+	Restricted                 // the record is in scope, but restricted in its system
+	OtherPact                  // the record is in scope, but belongs to another pact; see Context.Claimant
+	Erased                     // the record is the copy of an erased one; package erasure decides that
+	Archived                   // the record is deleted, but a create with its natural key would restore it
+	Admitted                   // values may be sent from the record, and written to it
+)
+
+// Admission is the result of [Admit].
+type Admission struct {
+	Verdict Verdict
+	// Linkable reports whether the record may have a link. Unless it is admitted, that link is paused.
+	Linkable bool
+	// Matches reports whether the binding's match is true, and Problem why it has failed, if it has.
+	Matches bool
+	Problem *model.Problem
+}
+
+// Admit is the gate between a system and a pact: it decides whether the local record rc.Rec may be linked
+// and synced. Every read passes it before anything is sent or written. The paths that link a record
+// without reading it (lookup, merge, rebuild, an operator's command) therefore only determine the Claim
+// of the next read.
+func Admit(rc *Context, c Claim) Admission {
+	var a Admission
+	a.Matches, a.Problem = rc.Sys.Binding.InScope(rc.Rec.Fields)
+	a.Matches = a.Matches && a.Problem == nil
+	inScope := a.Matches && !c.Unselected || c.Exempt || rc.Shadow.IsFollower() || c.Linked && rc.Sys.KeepOutOfScope
+	switch {
+	case inScope && rc.IsRestricted():
+		a.Verdict = Restricted
+	case inScope && !c.Linked && !c.Exempt && !rc.Shadow.IsFollower() && rc.Claimant() != "":
+		a.Verdict = OtherPact
+	case inScope:
+		a.Verdict = Admitted
+	case c.Unselected:
+		a.Verdict = Unselected
+	case a.Problem != nil:
+		a.Verdict = MatchFailed
+	}
+	a.Linkable = a.Verdict == Admitted || c.Linked || c.Exempt
+	return a
+}

@@ -1,0 +1,285 @@
+package plan
+
+import (
+	"cmp"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/hmac"
+	"crypto/sha256"
+	"hash"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Env is what a step knows without the store: the configuration, the time and the agent's identity. It is not safe for
+// concurrent use.
+type Env struct {
+	Config *model.Config
+	Now    int64 // the event's time, in Unix milliseconds
+	Self   Identity
+
+	// Caches.
+	ids      derivedIDs
+	linkKey  *keyring.LinkCipher
+	readable readableValue
+	bound    struct { // the last result of SystemsOf
+		pact    crdt.Pact
+		systems []string
+	}
+	positioned struct { // the last result of KeepsPosition
+		system string
+		keeps  bool
+	}
+}
+
+// Identity is the agent-wide state in the store.
+type Identity struct {
+	Seed [32]byte
+	// SeedHash is stored in place of a Seed that comes from the configuration, and is otherwise zero.
+	SeedHash    [16]byte
+	Incarnation uint64
+	// Generation is 1 in a new store, and increases whenever the store turns out to be stale or
+	// rebuilt.
+	Generation uint64
+	// AheadMillis is how far the agent's clock was ahead of the hub's when the hub refused a stamp.
+	// It is 0 if that never happened.
+	AheadMillis int64
+	NextIntent  model.IntentID
+
+	// Leased is the incarnation under which this copy emitted its lease. It is reset to 0 when the
+	// store is opened or found to be stale.
+	Leased uint64
+	// Superseded is the incarnation of the copy that has taken over, or 0.
+	Superseded uint64
+	// LeaseRefused is the incarnation whose lease the hub refused. It does not try again.
+	LeaseRefused uint64
+}
+
+// IsRecovered reports whether the store was ever restored from a backup or rebuilt.
+func (id Identity) IsRecovered() bool { return id.Generation > 1 }
+
+// derivedIDs caches what a step derives repeatedly for one record.
+type derivedIDs struct {
+	seed [32]byte
+	mac  hash.Hash // keyed with seed, or nil
+
+	// The last call of DeriveRecordID.
+	system string
+	key    connectors.Key
+	erased crdt.RecordID
+	record crdt.RecordID
+
+	// The last call of correlationCipher.
+	correlated  *pact.Pact
+	correlation cipher.Block
+
+	// The last call of NaturalID.
+	pact    *pact.Pact
+	values  []value.Value
+	natural crdt.RecordID
+	hasher  *crdt.IDHasher
+}
+
+// Author returns the author of the ops that the agent emits now.
+func (e *Env) Author() crdt.Author {
+	return crdt.Author{Site: e.Config.Site, Agent: e.Config.Agent, Incarnation: e.Self.Incarnation}
+}
+
+// IsOwnAuthor reports whether a is any incarnation of this agent.
+func (e *Env) IsOwnAuthor(a crdt.Author) bool {
+	return a.Site == e.Config.Site && a.Agent == e.Config.Agent
+}
+
+// nonceBits is the number of low bits of an incarnation that are chosen at random when the store is
+// opened.
+const nonceBits = 16
+
+// IncarnationAt returns the least incarnation that an agent starts at a time in Unix milliseconds.
+func IncarnationAt(millis int64) uint64 { return uint64(max(millis/1000, 0)) << nonceBits }
+
+// IncarnationMillis returns the earliest time at which an incarnation can have started, to the second.
+func IncarnationMillis(incarnation uint64) int64 { return int64(incarnation>>nonceBits) * 1000 }
+
+// SystemsOf returns the names of the systems bound to a pact, sorted. The result must not be modified.
+func (e *Env) SystemsOf(name crdt.Pact) []string {
+	if e.bound.pact != name {
+		e.bound.pact, e.bound.systems = name, nil
+		for system, sys := range e.Config.Systems {
+			if sys.Binding.Pact() == name {
+				e.bound.systems = append(e.bound.systems, system)
+			}
+		}
+		slices.Sort(e.bound.systems)
+	}
+	return slices.Clip(e.bound.systems)
+}
+
+// SystemsFor returns the names of the systems that sync records of type typ, or the parents of child
+// records of that type, sorted.
+func (e *Env) SystemsFor(name crdt.Pact, typ crdt.Type) []string {
+	systems, p := e.SystemsOf(name), e.Config.Pacts[name]
+	if p == nil || len(p.Related) == 0 {
+		return systems
+	}
+	record, _, _ := strings.Cut(string(typ), ".")
+	return slices.DeleteFunc(slices.Clone(systems), func(system string) bool {
+		return cmp.Or(e.Config.Systems[system].Record, p.Record) != cmp.Or(crdt.Type(record), p.Record)
+	})
+}
+
+// PactOf returns the view of a system's pact. It returns nil if the system is not configured or this
+// site has not accepted its pact. The configuration may change between steps, so that can happen while
+// one of the system's calls is in flight.
+func (e *Env) PactOf(system string) *pact.Pact { return e.Config.PactOf(system) }
+
+// SystemNow returns the current time on the system's clock, in Unix milliseconds.
+func (e *Env) SystemNow(ahead time.Duration) int64 { return e.Now + ahead.Milliseconds() }
+
+// KeepsPosition reports whether a system recovers from a position in its database, and so publishes no checkpoints. A position
+// says nothing about sets, counters and entries, nor about what another sync has written to the same rows.
+func (e *Env) KeepsPosition(system string) bool {
+	if c := &e.positioned; c.system != system {
+		sys, p := e.Config.Systems[system], e.PactOf(system)
+		c.system = system
+		c.keeps = sys.Capabilities.Log && p != nil && len(sys.Neighbors)+len(sys.Siblings)+len(sys.Peers)+len(sys.Binding.Collections()) == 0 &&
+			!slices.ContainsFunc(sys.Binding.Fields(), func(name crdt.Field) bool {
+				f, ok := p.Field(name)
+				return ok && f.Type.IsSet() || model.IsCounter(p, name)
+			})
+	}
+	return e.positioned.keeps
+}
+
+// DeriveFromSeed returns 32 pseudorandom bytes that depend only on the agent's seed and the
+// arguments.
+func (e *Env) DeriveFromSeed(purpose string, parts ...string) []byte {
+	if e.ids.mac == nil || e.ids.seed != e.Self.Seed {
+		e.linkKey = nil
+		e.ids = derivedIDs{seed: e.Self.Seed, mac: hmac.New(sha256.New, e.Self.Seed[:])}
+	}
+	input := protowire.AppendString(make([]byte, 1, 128), purpose) // record IDs depend on this encoding
+	for _, part := range parts {
+		input = protowire.AppendString(input, part)
+	}
+	e.ids.mac.Reset()
+	e.ids.mac.Write(input)
+	return e.ids.mac.Sum(nil)
+}
+
+// deriveForPact is DeriveFromSeed for a result that also depends on a pact's ID, so that it means nothing
+// in another pact, even a later one with the same name.
+func deriveForPact(e *Env, purpose string, name crdt.Pact, parts ...string) []byte {
+	id := e.Config.Keyring.PactID(name)
+	return e.DeriveFromSeed(purpose, append(append(make([]string, 0, 6), string(name), string(id[:])), parts...)...)
+}
+
+// NaturalID returns [crdt.IDKey.NaturalID] for a record of type p.Record. values must not be modified
+// afterward.
+func (e *Env) NaturalID(p *pact.Pact, values []value.Value) crdt.RecordID {
+	if c := &e.ids; c.pact != p || !slices.EqualFunc(c.values, values, value.Value.Equal) {
+		if c.pact != p {
+			c.hasher = e.Config.Keyring.IDKey(p.Name).NewHasher()
+		}
+		c.pact, c.values = p, values
+		if p.PrimaryKey { // the texts in a list are not trimmed
+			values = []value.Value{value.List(values...)}
+		}
+		c.natural = c.hasher.NaturalID(p.Name, p.Record, values)
+	}
+	return e.ids.natural
+}
+
+// LinkKey returns the cipher that seals link registers.
+func (e *Env) LinkKey() *keyring.LinkCipher {
+	if e.linkKey == nil || e.ids.seed != e.Self.Seed {
+		e.linkKey = e.Config.Keyring.LinkCipher(keyring.LinkKey(e.DeriveFromSeed("link")))
+	}
+	return e.linkKey
+}
+
+// DeriveID returns an ID that depends on the agent's seed, a system, its pact and the other arguments. erased is the last
+// erased record whose copy had the key, or zero; the key's earlier IDs have tombstones.
+func (e *Env) DeriveID(purpose, system string, key connectors.Key, entry string, erased crdt.RecordID) crdt.RecordID {
+	var name crdt.Pact
+	if b := e.Config.Systems[system].Binding; b != nil {
+		name = b.Pact()
+	}
+	if !erased.IsZero() {
+		purpose += " after " + erased.String()
+	}
+	return crdt.RecordID(deriveForPact(e, purpose, name, system, string(key), entry)[:16])
+}
+
+// DeriveRecordID derives a record ID from a local key. It is the same after a restart and in every copy of the store, but
+// differs between pacts. erased is as for DeriveID.
+func (e *Env) DeriveRecordID(system string, key connectors.Key, erased crdt.RecordID) crdt.RecordID {
+	if c := &e.ids; c.record.IsZero() || c.seed != e.Self.Seed || c.system != system || c.key != key || c.erased != erased {
+		id := e.DeriveID("record", system, key, "", erased)
+		c.system, c.key, c.erased, c.record = system, key, erased, id
+	}
+	return e.ids.record
+}
+
+// DeriveEntryID is like DeriveRecordID for the child record of a local entry. The ID belongs to this site.
+func (e *Env) DeriveEntryID(system string, key connectors.Key, collection connectors.Collection, entry string, erased crdt.RecordID) crdt.RecordID {
+	purpose := string(collection)
+	if collection == connectors.Comments {
+		purpose = "comment"
+	}
+	return crdt.EntryID(e.Config.Site, e.DeriveID(purpose, system, key, entry, erased))
+}
+
+// A correlation key is a record ID, encrypted as one AES block with a key that derives from the agent's
+// seed, the pact and the record type. A partner chooses record IDs, but cannot find the ID that gives
+// the correlation key of another pact's record. Unlike a hash, the key can be reversed, so a rebuilt
+// store needs no index to recognize its copies.
+
+// Correlation returns the correlation key, 32 hex digits, for the local copy of a record of type p.Record
+// or of one of its entries.
+func (e *Env) Correlation(p *pact.Pact, id crdt.RecordID) string {
+	correlationCipher(e, p).Encrypt(id[:], id[:])
+	return id.String()
+}
+
+// CorrelatedID reverses Correlation. ok is false if key is malformed. The key of another agent, pact or
+// record type gives an ID that no partner can predict.
+func (e *Env) CorrelatedID(p *pact.Pact, key string) (id crdt.RecordID, ok bool) {
+	id, err := crdt.ParseRecordID(key)
+	if err != nil || id.IsZero() {
+		return id, false
+	}
+	correlationCipher(e, p).Decrypt(id[:], id[:])
+	return id, true
+}
+
+func correlationCipher(e *Env, p *pact.Pact) cipher.Block {
+	if c := &e.ids; c.correlated != p || c.seed != e.Self.Seed {
+		block, _ := aes.NewCipher(deriveForPact(e, "correlation", p.Name, string(p.Record))) // fails only for other key sizes
+		c.correlated, c.correlation = p, block
+	}
+	return e.ids.correlation
+}
+
+// MaxFreshAge is the age up to which a record from the feed counts as fresh.
+const MaxFreshAge = time.Hour
+
+// IsFresh reports whether a shared record goes ahead of a backlog, given the stamp of its lifecycle register.
+func (e *Env) IsFresh(life crdt.Stamp) bool {
+	return e.Now-e.Self.AheadMillis-life.Millis() < MaxFreshAge.Milliseconds()
+}
+
+// IsGuarded reports whether a system has no key, and must choose between copying and linking its existing records.
+func (e *Env) IsGuarded(system string) bool {
+	return e.Config.Systems[system].OnExisting != "" && len(e.PactOf(system).Key) == 0
+}

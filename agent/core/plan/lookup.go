@@ -1,0 +1,112 @@
+package plan
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/verified"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ErrFact means that a rule has asked for a fact that was not loaded, which is a bug.
+var ErrFact = errors.New("a fact was not loaded")
+
+// Record returns what the store has under an ID.
+func (s *Facts) Record(id crdt.RecordID) *Record {
+	if s.last == nil || s.lastID != id {
+		if s.last, s.lastID = s.Records[id], id; s.last == nil {
+			s.lacks("record " + id.String())
+			s.last = new(Record)
+			s.Records[id] = s.last
+		}
+	}
+	return s.last
+}
+
+// edit is Record for a caller that changes the result.
+func (s *Facts) edit(id crdt.RecordID) *Record {
+	r := s.Record(id)
+	if !r.edited {
+		r.edited, s.edited = true, append(s.edited, id)
+	}
+	return r
+}
+
+// Registers returns the registers of key's record.
+func (s *Facts) Registers(key crdt.Key) *Registers {
+	all := s.Record(key.Record).Registers
+	for i := range all {
+		if all[i].Key.Type == key.Type {
+			return &all[i]
+		}
+	}
+	s.lacks("the registers of a " + string(key.Type))
+	return new(Registers)
+}
+
+// Desired returns the result of [Registers.Desired].
+func (s *Facts) Desired(key crdt.Key) crdt.Register { return s.Registers(key).Desired(key.Field) }
+
+// DesiredID returns the ID of the op in Desired, and is faster.
+func (s *Facts) DesiredID(key crdt.Key) crdt.OpID {
+	id, _ := s.Registers(key).newest(key.Field)
+	return id
+}
+
+// VersionOf returns the result of [Registers.VersionOf].
+func (s *Facts) VersionOf(r *crdt.Register) shadow.Version {
+	if r.IsZero() {
+		return shadow.Version{}
+	}
+	return s.Registers(r.Op.Key).VersionOf(r)
+}
+
+// IsErased reports whether the feed has delivered a tombstone of key's record.
+func (s *Facts) IsErased(key crdt.Key) bool { return s.Registers(key).Received.Erased }
+
+// IsCaughtUp reports whether the feed was read up to the last known head. Only then can an unknown record that the agent's account
+// created be treated as new: the store may be an old backup, and the feed may still deliver the record's link.
+func (s *Facts) IsCaughtUp() bool { return s.Feed.Offset >= s.Feed.Head }
+
+// Hold returns the hold of a field, or of a whole record or entry if f is "", and whether there is one.
+func (s *Facts) Hold(id crdt.RecordID, f crdt.Field) (model.Hold, bool) {
+	return s.Record(id).Holds.Hold(f)
+}
+
+// HoldCode returns the code of the hold of a whole record or entry, or "".
+func (s *Facts) HoldCode(id crdt.RecordID) string {
+	h, _ := s.Hold(id, "")
+	return h.Code
+}
+
+// Decision returns the last decision on the hold of a field.
+func (s *Facts) Decision(id crdt.RecordID, f crdt.Field) model.Decision {
+	return s.Record(id).Holds.Decision(f)
+}
+
+// IsSkipped reports whether an operator has discarded the change behind h.
+func (s *Facts) IsSkipped(h *model.Hold) bool {
+	return h.Code != "" && s.Decision(h.Record, h.Field).Skips(h)
+}
+
+// Explain returns the result of [model.Hold.Explain].
+func (s *Facts) Explain(d verified.Difference, h *model.Hold) verified.Difference {
+	return h.Explain(d, s.Decision(h.Record, h.Field))
+}
+
+func (s *Facts) lacks(fact string) { s.fail(fmt.Errorf("%w: %s", ErrFact, fact)) }
+
+func (s *Facts) fail(err error) { s.err = cmp.Or(s.err, err) }
+
+// SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work that the next step need not
+// repeat; otherwise that step would stop at the same place.
+func (s *Facts) SpendRow() { s.SpentBytes += RowOverheadBytes }
+
+// SpendBytes charges a text of n bytes to the step's write budget.
+func (s *Facts) SpendBytes(n int) { s.SpentBytes += n }
+
+// BudgetExhausted reports whether the remaining entries must be left to a later step.
+func (s *Facts) BudgetExhausted() bool { return s.SpentBytes > MaxStepBytes }

@@ -1,0 +1,344 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store/wait"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Place is a record in one of the agent's systems. Its item is a model.RecordItem for a shared
+// record, or a model.KeyItem for a local one.
+type Place struct {
+	System string
+	Item   model.Item
+}
+
+// SharedPlace returns the place of a shared record.
+func SharedPlace(system string, id crdt.RecordID) Place { return Place{system, model.RecordItem(id)} }
+
+// LocalPlace returns the place of a local record.
+func LocalPlace(system string, key connectors.Key) Place { return Place{system, model.KeyItem(key)} }
+
+// IsShared reports whether p names a shared record.
+func (p Place) IsShared() bool { return p.Item.Kind == model.ItemRecord }
+
+// ID returns the ID of a shared record.
+func (p Place) ID() crdt.RecordID { return crdt.RecordID([]byte(p.Item.Name)) }
+
+// Describe names the record, which has the given type, in the message of a hold.
+func (p Place) Describe(typ crdt.Type) string {
+	if p.IsShared() {
+		return fmt.Sprintf("the %s %s", typ, p.ID())
+	}
+	return fmt.Sprintf("the %s with key %s in system %s", typ, p.Item.Name, p.System)
+}
+
+// MappedRef is a reference that a binding maps. ref is field, or a part of its items.
+type MappedRef struct{ Field, Ref *pact.Field }
+
+// MappedRefs returns the references of p.Record that a system maps, in the order of the pact's fields.
+func MappedRefs(e *Env, p *pact.Pact, system string) (all []MappedRef) {
+	sys := e.Config.Systems[system]
+	for i := range p.Fields {
+		field := &p.Fields[i]
+		for _, ref := range field.Refs() {
+			r := MappedRef{field, ref}
+			if r.isMappedBy(sys.Binding) && TargetSystem(e, p, system, ref) != "" {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+func (r MappedRef) isMappedBy(b model.Binding) bool {
+	if m, ok := b.(model.PartMapper); ok && r.Ref != r.Field {
+		return slices.Contains(m.MappedParts(r.Field.Name), string(r.Ref.Name))
+	}
+	return slices.Contains(b.Fields(), r.Field.Name)
+}
+
+// TargetSystem returns the system whose links resolve the reference ref of a record in system.
+func TargetSystem(e *Env, p *pact.Pact, system string, ref *pact.Field) string {
+	if target := p.Target(ref); target != p.Record {
+		return e.Config.Systems[system].Targets[target]
+	}
+	return system
+}
+
+// IsEssential reports whether the record is unusable without the target. One reference in an item
+// would hold all items.
+func (r MappedRef) IsEssential() bool { return r.Ref.Required || r.Ref != r.Field }
+
+// IsOrdered reports whether the target of a reference of p.Record is created before the referring
+// record, and deleted after it.
+func IsOrdered(p *pact.Pact, ref *pact.Field) bool { return ref.Required || p.Precedes(p.Target(ref)) }
+
+// ValuesIn returns the references r in v, a value of its field or one element of a set.
+func (r MappedRef) ValuesIn(v value.Value) (refs []value.Value) {
+	if v.Kind() != value.KindList {
+		refs = append(refs, v)
+	} else {
+		for i := range v.Len() {
+			ref := v.At(i)
+			if r.Ref != r.Field {
+				ref, _ = ref.Get(string(r.Ref.Name))
+			}
+			refs = append(refs, ref)
+		}
+	}
+	return slices.DeleteFunc(refs, value.Value.IsNull)
+}
+
+// RecordIDOf returns the ID in a reference, or in an element of a set, that the pact has validated.
+func RecordIDOf(ref value.Value) (id crdt.RecordID) {
+	if ref.Kind() == value.KindText {
+		id, _ = crdt.ParseRecordID(ref.AsText())
+	}
+	copy(id[:], ref.AsBytes())
+	return id
+}
+
+// refBinding wraps a Binding and translates references between local keys and record IDs.
+type refBinding struct {
+	model.Binding
+	planner  *Planner
+	pact     *pact.Pact
+	refs     []MappedRef
+	referrer Place
+}
+
+// refersTo reports whether the reference ref of field f points to key in the given local values.
+func (b *refBinding) refersTo(f crdt.Field, ref *pact.Field, key connectors.Key, local map[string]value.Value) bool {
+	field, _ := b.pact.Field(f)
+	current, _ := b.Binding.Get(f, local) // null if there is a problem
+	return slices.ContainsFunc(MappedRef{field, ref}.ValuesIn(current), func(v value.Value) bool { return v.AsText() == string(key) })
+}
+
+// A resolver returns the translation of v, a value of the reference ref to a record in system. If
+// there is none, it returns the missing target.
+type resolver func(ref *pact.Field, system string, v value.Value) (out value.Value, missing *missingTarget)
+
+// translate returns v, a value of f, with each reference replaced by the result of resolve, and the
+// first one that is unresolved, if any. A part of an item that the binding does not map stays as it is.
+func (b *refBinding) translate(f crdt.Field, v value.Value, resolve resolver) (out value.Value, missing *missingTarget) {
+	at := slices.IndexFunc(b.refs, func(r MappedRef) bool { return r.Field.Name == f })
+	if at < 0 || v.IsNull() {
+		return v, nil
+	}
+	field := b.refs[at].Field
+	one := func(ref *pact.Field, v value.Value) (value.Value, error) {
+		if v.IsNull() || !slices.Contains(b.refs, MappedRef{field, ref}) {
+			return v, nil
+		}
+		v, target := resolve(ref, TargetSystem(b.planner.Env, b.pact, b.referrer.System, ref), v)
+		if missing == nil && target != nil {
+			missing, target.ref = target, MappedRef{field, ref}
+		}
+		return v, nil
+	}
+	switch field.Type {
+	case pact.TypeRef:
+		out, _ = one(field, v)
+	case pact.TypeRefSet:
+		var elements []value.Value
+		for _, text := range model.TextsOf(v) {
+			element, _ := one(field, value.Text(text))
+			elements = append(elements, element)
+		}
+		out = value.List(elements...)
+	default:
+		out, _ = field.MapRefs(v, one)
+	}
+	return out, missing
+}
+
+// Merge implements Merger if the wrapped binding does, and otherwise calls Get.
+func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+	if field, ok := b.pact.Field(f); ok && len(field.Refs()) == 0 {
+		if m, ok := b.Binding.(model.Merger); ok {
+			return m.Merge(f, had, before, after)
+		}
+	}
+	return b.Get(f, after)
+}
+
+// ForeignKey is a mapped field that holds the primary key of a row in System. As a target, that row is named by the
+// natural ID of its key, in place of a record ID. Package links has the rules for sharing and creating.
+type ForeignKey struct {
+	Field  *pact.Field
+	System string
+}
+
+// ForeignKeys returns the foreign keys that a system maps, if the agent syncs their targets.
+func ForeignKeys(e *Env, system string) (all []ForeignKey) {
+	targets := e.Config.Systems[system].KeyTargets
+	if len(targets) == 0 {
+		return nil
+	}
+	p, b := e.PactOf(system), e.Config.Systems[system].Binding
+	for _, name := range b.Fields() {
+		if f, ok := p.Field(name); ok && f.IsForeignKey() && targets[f.To] != "" {
+			all = append(all, ForeignKey{f, targets[f.To]})
+		}
+	}
+	return all
+}
+
+// LocalTarget returns the natural ID of the row that k names in the local values of a row of system.
+func (k ForeignKey) LocalTarget(e *Env, system string, local map[string]value.Value) (natural crdt.RecordID, ok bool) {
+	b := e.Config.Systems[system].Binding
+	observed, complete := model.TupleOf(local, b.Locals(k.Field.Name))
+	if !complete {
+		return natural, false
+	}
+	v, problem := b.Get(k.Field.Name, observed)
+	if problem != nil || v.IsNull() {
+		return natural, false
+	}
+	return e.NaturalID(e.PactOf(k.System), []value.Value{v}), true
+}
+
+// unwrapRefs returns the binding that wrapRefs has wrapped in b, and true, or else b and false.
+func unwrapRefs(b model.Binding) (model.Binding, bool) {
+	if wrapper, ok := b.(*refBinding); ok {
+		return wrapper.Binding, true
+	}
+	return b, false
+}
+
+// Target is what a reference to a [Place] resolves to.
+type Target struct {
+	// ID is the shared record, or zero if a local one is not shared. For a merged one, it is the merge target.
+	ID crdt.RecordID
+	// Key is the local record, or "" if a shared one does not exist here.
+	Key connectors.Key
+	// Unshared means that the local record is out of scope or restricted. A partner cannot add a reference to it, because a system
+	// shows that on the target too, and may copy values from it.
+	Unshared bool
+	// These describe a target that is not resolved. Ambiguity is the end of a sentence if two local records have its natural key.
+	// Underway means that the agent is about to link it without anybody's help.
+	Ambiguity string
+	Underway  bool
+}
+
+// missingTarget is a reference that is not resolved.
+type missingTarget struct {
+	ref   MappedRef
+	place Place
+	Target
+}
+
+// wrapRefs wraps the binding in a refBinding if it maps references. id is the ID that the record has or will have.
+func wrapRefs(p *Planner, id crdt.RecordID) {
+	if _, wrapped := p.Sys.Binding.(*refBinding); wrapped {
+		return
+	}
+	if refs := MappedRefs(p.Env, p.Pact, p.System); len(refs) > 0 {
+		p.Sys.Binding = &refBinding{Binding: p.Sys.Binding, planner: p, pact: p.Pact, refs: refs, referrer: SharedPlace(p.System, id)}
+	}
+}
+
+func (b *refBinding) target(at Place) Target {
+	target, loaded := b.planner.Targets[at]
+	if !loaded {
+		b.planner.lacks("the target of a reference")
+	}
+	return target
+}
+
+// Get implements Binding.
+func (b *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+	v, problem := b.Binding.Get(f, local)
+	if problem != nil {
+		return v, problem
+	}
+	v, missing := b.translate(f, v, func(ref *pact.Field, system string, v value.Value) (value.Value, *missingTarget) {
+		at := LocalPlace(system, connectors.Key(v.AsText()))
+		switch target := b.target(at); {
+		case target.ID.IsZero():
+			b.planner.Do(RequestTarget{at, b.referrer})
+			return value.Null(), &missingTarget{place: at, Target: target}
+		case ref.Type == pact.TypeRefSet:
+			return value.Text(target.ID.String()), nil
+		default:
+			return value.Bytes(target.ID[:]), nil
+		}
+	})
+	if missing != nil {
+		return value.Null(), b.unresolved(missing, "the field refers to a local record that is not shared")
+	}
+	return v, nil
+}
+
+// Put implements Binding.
+func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	v, missing := b.translate(f, v, func(ref *pact.Field, system string, v value.Value) (value.Value, *missingTarget) {
+		target := b.target(SharedPlace(system, RecordIDOf(v)))
+		if target.Key == "" || target.Unshared && !b.refersTo(f, ref, target.Key, local) {
+			return value.Null(), &missingTarget{place: SharedPlace(system, target.ID), Target: target}
+		}
+		if IsOrdered(b.pact, ref) { // the write may take effect before a read shows it
+			b.planner.Do(IndexReferrer{LocalPlace(system, target.Key), b.referrer})
+		}
+		return value.Text(string(target.Key)), nil
+	})
+	if missing != nil { // only the first is awaited: the field needs them all, and a partner can name any number
+		b.planner.Do(Await{missing.place.Until(wait.Linked), b.referrer})
+		return nil, b.unresolved(missing, "the field refers to a shared record that does not exist in this system, or is no longer shared here")
+	}
+	return b.Binding.Put(f, v, local)
+}
+
+// unresolved returns the problem of a field with a missing target. It alerts only if the target is essential, of another type,
+// and not on its way.
+func (b *refBinding) unresolved(m *missingTarget, message string) *model.Problem {
+	name := m.place.Describe(b.pact.Target(m.ref.Ref))
+	switch {
+	case m.Ambiguity != "":
+		return &model.Problem{Code: model.CodeRefUnresolved, Message: "the field refers to " + name + ", which " + m.Ambiguity}
+	case m.place.System == b.referrer.System:
+		return &model.Problem{Code: model.CodeRefUnresolved, Message: message, Keep: true}
+	case m.Underway:
+		b.planner.Do(Await{m.place.Until(wait.Stalled), b.referrer})
+	}
+	return &model.Problem{Code: model.CodeRefUnresolved, Message: message + " (" + name + ")", Keep: m.Underway || !m.ref.IsEssential(), Transient: m.Underway}
+}
+
+// Until returns an event of the record.
+func (p Place) Until(e wait.Event) wait.Until {
+	return wait.Until{Owner: p.System, Event: e, Target: p.Item.String()}
+}
+
+// Dependency is another record that one has to wait for, because it refers to that.
+type Dependency struct {
+	Field crdt.Field
+	// Reason names the other record, and says why it is missing. It is "" if a required reference has no value.
+	Reason   string
+	Underway bool         // the wait is expected to end by itself
+	Until    []wait.Until // any of these events ends it
+	// ListingMillis is not 0 if it also ends with a listing of the owner of Until that has started since then.
+	ListingMillis int64
+}
+
+// AwaitDependency opens the hold h, whose message lacks its end, until d no longer keeps the record from going on.
+func (p *Planner) AwaitDependency(h model.Hold, d *Dependency) {
+	referrer := SharedPlace(p.System, h.Record)
+	if h.Record != p.ID || p.Shadow == nil && h.Outgoing {
+		referrer = LocalPlace(p.System, h.Key)
+	}
+	for _, until := range d.Until {
+		p.Do(Await{until, referrer})
+	}
+	if d.ListingMillis != 0 {
+		p.Do(AwaitListing{d.Until[0].Owner, d.ListingMillis, referrer})
+	}
+	h.Quiet, h.Message = d.Underway, h.Message+d.Reason
+	p.OpenHold(h)
+}

@@ -1,0 +1,246 @@
+package plan
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Registers has the registers of one record or entry.
+type Registers struct {
+	Key      crdt.Key // without a field
+	Received inbox.Snapshot
+	Pending  []*outbox.Entry // this agent's ops in the outbox, oldest first
+}
+
+// newest returns the ID of a register's newest op, and that op if it is in the outbox and not yet in the inbox.
+func (r *Registers) newest(f crdt.Field) (crdt.OpID, *crdt.Op) {
+	received := r.Received.Version(f)
+	return NewestOf(f, received.ID, received.Stamp, r.Pending)
+}
+
+// NewestOf returns the ID of the newest among a received version of f and the pending ops of its record, and that op if it is pending.
+func NewestOf(f crdt.Field, id crdt.OpID, stamp crdt.Stamp, entries []*outbox.Entry) (_ crdt.OpID, pending *crdt.Op) {
+	for _, e := range entries {
+		// This is [crdt.Register.Compare] without digests.
+		if op := &e.Op; op.Key.Field == f && cmp.Or(cmp.Compare(op.Stamp, stamp), op.Author.Compare(id.Author), cmp.Compare(op.Seq, id.Seq)) > 0 {
+			id, stamp, pending = op.ID(), op.Stamp, op
+		}
+	}
+	return id, pending
+}
+
+// Desired returns the version of a register that the systems should have: the newest of the received one and the pending ops.
+// It is zero if the register is unwritten, and has no digest if it is pending.
+func (r *Registers) Desired(f crdt.Field) (out crdt.Register) {
+	if _, pending := r.newest(f); pending != nil {
+		return crdt.Register{Op: *pending}
+	}
+	return r.Delivered(f)
+}
+
+// Delivered returns the received version of a register.
+func (r *Registers) Delivered(f crdt.Field) (out crdt.Register) {
+	key := r.Key.Sibling(f)
+	r.Received.Register(&key, &out)
+	return out
+}
+
+// Fields returns the names of the received and pending registers for which match returns true, sorted.
+func (r *Registers) Fields(match func(crdt.Field) bool) []crdt.Field {
+	names := r.Received.Fields(match)
+	for _, e := range r.Pending {
+		if f := e.Op.Key.Field; match(f) {
+			names = append(names, f)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Parts returns the desired registers of the set elements, counter shares and counter baselines, sorted by name.
+func (r *Registers) Parts() (parts []crdt.Register) {
+	for _, name := range r.Fields(crdt.Field.IsPart) {
+		parts = append(parts, r.Desired(name))
+	}
+	return parts
+}
+
+// WithOrigin returns the version v of f with its origin, if the feed has delivered it since v was stored. A shadow gets the
+// origin of this agent's own op only when the inbox replaces that op.
+func (r *Registers) WithOrigin(f crdt.Field, v shadow.Version) shadow.Version {
+	if delivered := r.Received.Version(f); !v.ID.IsZero() && delivered.ID == v.ID && !delivered.Origin.IsZero() {
+		v.Origin = delivered.Origin
+	}
+	return v
+}
+
+// VersionOf returns the version in one of the registers in the form that a shadow stores.
+func (r *Registers) VersionOf(of *crdt.Register) shadow.Version {
+	v := shadow.Version{ID: of.Op.ID(), Stamp: of.Op.Stamp, Origin: of.Origin}
+	if !v.Origin.IsZero() {
+		return v
+	}
+	v.Origin = of.Op.Base.Origin // a pending op inherits the origin of its base
+	return r.WithOrigin(of.Op.Key.Field, v)
+}
+
+// MergeTarget returns the record that this one is merged into, or zero, and whether it was ever merged.
+func (r *Registers) MergeTarget(keys *keyring.Keyring, p *pact.Pact) (target crdt.RecordID, everMerged bool) {
+	merge := r.Desired(crdt.FieldMergedInto)
+	if merge.IsZero() || !p.EverAllowedMerges() || p.CheckFeedOp(&merge.Op) != "" {
+		return target, false
+	}
+	v, unreadable := keys.Open(&merge.Op)
+	if b := v.AsBytes(); len(b) == len(target) && bytes.Compare(b, r.Key.Record[:]) < 0 {
+		target = crdt.RecordID(b)
+	}
+	return target, unreadable == nil // what cannot be read is not an unmerge
+}
+
+// SharingEnd returns the op that ended the sharing of a record or entry: its delete, or the mark that its origin has set in a
+// [crdt.UnsharedField], whichever has the lower pact version. It returns nil if there is none. The mark of this site's system
+// except, which may be "", does not count.
+func (e *Env) SharingEnd(keys *keyring.Keyring, r *Registers, except string) (end *crdt.Op) {
+	life := r.Desired(crdt.FieldLifecycle)
+	if l, invalid := crdt.DecodeLifecycle(life.Op.Value); invalid == nil && l.Deleted {
+		end = new(life.Op)
+	}
+	p := e.Config.Pacts[r.Key.Pact]
+	for _, f := range r.Fields(crdt.Field.IsUnshared) {
+		mark := r.Desired(f)
+		// Removing a member lifts the marks that it has put on the records of others.
+		counts := p.IsMember(mark.Op.Author.Site) || mark.Op.Author.Site == life.Op.Author.Site
+		if !counts || f == crdt.UnsharedField(e.Config.Site, except) {
+			continue
+		}
+		if v, ok := e.ReadableValue(keys, p, &mark); ok && v.AsBool() && (end == nil || mark.Op.PactVersion < end.PactVersion) {
+			end = &mark.Op
+		}
+	}
+	return end
+}
+
+// IsDeleted reports whether a lifecycle register marks its record as deleted. An unreadable value counts as deleted.
+func IsDeleted(life *crdt.Register) bool {
+	l, err := crdt.DecodeLifecycle(life.Op.Value)
+	return err != nil || l.Deleted
+}
+
+// ReadableValue returns the value of a register. It reports false if the register is unwritten, cannot be opened, or violates the pact.
+func (e *Env) ReadableValue(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (value.Value, bool) {
+	if c := &e.readable; r.IsZero() || c.pact != p || c.key != r.Op.Key || c.id != r.Op.ID() || c.digest != r.Digest {
+		v, code, _ := CheckRegister(keys, p, r)
+		if code != "" {
+			return v, false
+		}
+		*c = readableValue{p, r.Op.Key, r.Op.ID(), r.Digest, v}
+	}
+	return e.readable.value, true
+}
+
+// readableValue is the last value that ReadableValue has returned. The rules ask for a record's natural key many times.
+type readableValue struct {
+	pact   *pact.Pact
+	key    crdt.Key
+	id     crdt.OpID
+	digest crdt.Digest
+	value  value.Value
+}
+
+// CheckRegister opens a register's value and validates it against this site's copy of the pact.
+// code is empty if the value is valid.
+func CheckRegister(keys *keyring.Keyring, p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
+	if r.IsZero() {
+		return v, "register.empty", "the field has no value yet"
+	}
+	v, err := keys.Open(&r.Op)
+	if errors.Is(err, keyring.ErrKeyMissing) { // first, because the key may come with a new pact version
+		return v, model.CodeKeyMissing, err.Error()
+	}
+	if reason := p.CheckFeedOp(&r.Op); reason != "" {
+		if f, ok := p.FieldForKey(r.Op.Key); ok && reason == pact.ReasonVersion && f.Since > r.Op.PactVersion {
+			return value.Value{}, reason, describeOutdated(&r.Op, fmt.Sprintf("field %s: changed in version %d of the pact", f.Name, f.Since))
+		}
+		return value.Value{}, reason, fmt.Sprintf("the pact version that this site accepted does not allow this change by agent %s of site %s",
+			r.Op.Author.Agent, r.Op.Author.Site)
+	}
+	if err != nil {
+		code = model.CodeUnreadable
+		if errors.Is(err, keyring.ErrForged) {
+			code = model.CodeForged
+		}
+		return v, code, fmt.Sprintf("the change by agent %s of site %s is not applied: %v", r.Op.Author.Agent, r.Op.Author.Site, err)
+	}
+	field, ok := p.ViewFor(r.Op.Key.Type).FieldForRegister(r.Op.Key.Field)
+	if !ok {
+		return v, "", ""
+	}
+	if err := pact.CheckRegister(field, r.Op.Key, v); err != nil {
+		return v, pact.ReasonValue, cmp.Or(OutdatedValue(p, &r.Op, v), err.Error())
+	}
+	return v, "", ""
+}
+
+// OutdatedValue returns the message of a hold if v, the value of op, was valid under the version of
+// the pact that op names, but is not under p. Otherwise it returns "".
+func OutdatedValue(p *pact.Pact, op *crdt.Op, v value.Value) string {
+	then := p.Earlier(op.PactVersion)
+	if then == nil {
+		return ""
+	}
+	old, existed := then.FieldForKey(op.Key)
+	field, exists := p.FieldForKey(op.Key)
+	if !existed || !exists {
+		return ""
+	}
+	if err := pact.CheckRegister(field, op.Key, v); err != nil && pact.CheckRegister(old, op.Key, v) == nil {
+		return describeOutdated(op, err.Error())
+	}
+	return ""
+}
+
+func describeOutdated(op *crdt.Op, problem string) string {
+	return fmt.Sprintf("%s, but this value was written under version %d; to sync it, edit it again at a site that has it, such as %s",
+		problem, op.PactVersion, op.Author.Site)
+}
+
+// AffectsSync reports whether the sync of a record at this site may depend on its register f. It
+// does not depend on conflict records, or on the links and reports of other sites.
+func (e *Env) AffectsSync(f crdt.Field) bool {
+	owner, owned := f.Owner()
+	return !f.IsConflict() && (!owned || owner == e.Config.Site)
+}
+
+// OpenRegister returns r with the result of [CheckRegister]. The result for an unwritten register must not be modified.
+func OpenRegister(keys *keyring.Keyring, p *pact.Pact, r crdt.Register) *Register {
+	if r.IsZero() {
+		return noRegister
+	}
+	opened := &Register{Register: r}
+	var code, message string
+	if opened.Value, code, message = CheckRegister(keys, p, &opened.Register); code != "" {
+		opened.Problem = &model.Problem{Code: code, Message: message}
+	}
+	return opened
+}
+
+// Counter returns the baseline and the shares of the counter f.
+func (r *Registers) Counter(keys *keyring.Keyring, p *pact.Pact, f crdt.Field) (parts []*Register) {
+	for _, name := range r.Fields(func(name crdt.Field) bool { return strings.HasPrefix(string(name), string(f)+"/") }) {
+		parts = append(parts, OpenRegister(keys, p, r.Desired(name)))
+	}
+	return parts
+}

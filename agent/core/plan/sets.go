@@ -1,0 +1,210 @@
+package plan
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A set is one local field, but one register per element. After [ExpandSets], each element is a field
+// named after its register, so the rules for scalars (echoes, ambiguous writes, holds, brakes,
+// undo) apply to it. [CollapseSets] combines the element writes again.
+//
+// Systems normalize elements, so one local item may represent several registers, and several items
+// one register. An element's field is null if the element is absent, and otherwise its shared text.
+// If the local items differ from that text, the field is a list of the text followed by the items.
+
+// ExpandSets gives rc a field for each set element of the record id, if the binding has sets. It may
+// be called again after the shadow has changed.
+func ExpandSets(p *Planner, id crdt.RecordID) {
+	if b, expanded := p.Sys.Binding.(*expandedBinding); expanded {
+		p.Sys, p.Rec = b.sys, b.rec
+	}
+	wrapRefs(p, id)
+	if !hasSets(p.Pact) {
+		return
+	}
+	b := &expandedBinding{Binding: p.Sys.Binding, sys: p.Sys, rec: p.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	for _, f := range p.Sys.Binding.Fields() {
+		field, ok := p.Pact.Field(f)
+		if !ok || !field.Type.IsSet() {
+			b.fields = append(b.fields, f)
+			continue
+		}
+		local := b.Binding.Locals(f)[0]
+		observed, complete := p.Rec.Fields[local]
+		b.sets[f] = &boundSet{
+			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
+			writable: p.Sys.Capabilities.Conditional || slices.Contains(p.Sys.Capabilities.Deltas, local),
+			synced:   syncedBefore(p.Context),
+		}
+	}
+	if len(b.sets) == 0 {
+		return
+	}
+	addSharedElements(p, b, id)
+	addIntentElements(p, b, id)
+	recoverRespellings(p, b)
+	b.addShadowElements(p.Context)
+	b.addObservedElements(p)
+	b.fields = append(b.fields, slices.Sorted(maps.Keys(b.elements))...)
+	b.matchItems(p.Sys.Capabilities.Normalizes)
+	slices.Sort(b.fields)
+	p.Rec, p.Sys = b.expandRecord(p.Sys.Capabilities)
+}
+
+func hasSets(p *pact.Pact) bool {
+	for i := range p.Fields {
+		if p.Fields[i].Type.IsSet() {
+			return true
+		}
+	}
+	return false
+}
+
+// syncedBefore reports whether the record was synced under this binding before. It is always false
+// in a system without update times and revisions.
+func syncedBefore(rc *Context) bool {
+	return rc.Shadow != nil && rc.Shadow.Binding == rc.Sys.Binding.Revision() && (rc.Shadow.Updated != 0 || rc.Shadow.Revision != "")
+}
+
+// addSharedElements adds the elements that have a register, including removed ones.
+func addSharedElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
+	parts := p.Registers(RegisterKey(p.Pact, id, "")).Parts()
+	for i := range parts {
+		e := b.ensureElement(parts[i].Op.Key.Field)
+		if e == nil {
+			continue
+		}
+		if val, ok := p.Readable(&parts[i]); ok && !val.IsNull() {
+			e.text, e.present, e.set.present = val.AsText(), true, true
+			e.localForm, _ = b.localFormOf(e.set, e.text)
+		}
+	}
+}
+
+// addIntentElements adds the elements of the open intent, and the spellings of those that a late update may still add.
+func addIntentElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
+	unconfirmed := p.Record(id).Unconfirmed
+	for _, late := range unconfirmed {
+		for f, w := range late.Fields.All() {
+			if e := b.elements[f]; e != nil {
+				e.adoptSpelling(w.Writes[string(f)])
+			}
+		}
+	}
+	in := p.Record(id).Write
+	if in == nil {
+		return
+	}
+	for f, w := range in.Fields.All() {
+		if e := b.ensureElement(f); e != nil {
+			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
+			e.written = in.State == IntentDone || in.Kind == connectors.WriteCreate
+			if forms, adopted := e.adoptSpelling(w.Writes[string(f)]); !adopted && e.set.refs { // its target may have another key by now
+				e.oldItems = forms
+			}
+		}
+	}
+}
+
+// adoptSpelling returns the items of a write of e, and takes their spelling if e has been removed since.
+func (e *setElement) adoptSpelling(written value.Value) (forms []string, adopted bool) {
+	text, forms := DecodeElementValue(written)
+	if adopted = !e.present && len(forms) > 0; adopted {
+		e.text, e.localForm = text, forms[0]
+	}
+	return forms, adopted
+}
+
+// CollapseSets combines the elements of a write into a delta if the system supports that, and
+// otherwise into the whole set. replaces reports that a whole set is written, so the write must be
+// conditional on the revision.
+func CollapseSets(rc *Context, w *connectors.Write) (replaces bool) {
+	b, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok {
+		return false
+	}
+	changed := map[string]*connectors.Delta{}
+	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		e := b.elements[crdt.Field(name)]
+		if e == nil {
+			continue
+		}
+		d := changed[e.set.local]
+		if d == nil {
+			d = &connectors.Delta{}
+			changed[e.set.local] = d
+		}
+		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
+			d.Add = append(d.Add, forms...)
+			for _, observed := range outdatedItems(b, crdt.Field(name)) {
+				if !b.isItemNeeded(e.set, observed) {
+					d.Remove = append(d.Remove, observed)
+				}
+			}
+		} else {
+			d.Remove = append(d.Remove, e.items...)
+		}
+		delete(w.Fields, name)
+	}
+	for _, local := range slices.Sorted(maps.Keys(changed)) {
+		d := changed[local]
+		if w.Kind == connectors.WriteUpdate && slices.Contains(b.sys.Capabilities.Deltas, local) {
+			if w.Deltas == nil {
+				w.Deltas = map[string]connectors.Delta{}
+			}
+			w.Deltas[local] = *d
+			continue
+		}
+		w.Fields[local], replaces = d.Apply(b.rec.Fields[local]), true
+	}
+	return replaces
+}
+
+// recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
+// shared elements. Otherwise an element that was removed elsewhere would look like a new one.
+func recoverRespellings(p *Planner, b *expandedBinding) {
+	if p.Shadow == nil || !p.IsRebuilding() {
+		return
+	}
+	saved := p.Checkpoint()
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		for _, observed := range b.sets[name].items {
+			local := model.ShortHash(string(name) + "/" + observed)
+			for _, r := range saved.Respelled {
+				if r.Local == local {
+					e := b.ensureElement(p.Config.Keyring.IDKey(p.Pact.Name).ElementField(p.Pact.Name, p.Pact.Record, name, r.Text))
+					e.text, e.oldItems = r.Text, append(e.oldItems, observed)
+				}
+			}
+		}
+	}
+}
+
+// describeSets returns the sets of a binding that [ExpandSets] has wrapped.
+func describeSets(binding model.Binding) (sets []Set) {
+	b, ok := binding.(*expandedBinding)
+	if !ok {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(b.sets)) {
+		sets = append(sets, Set{Name: name, TooLarge: len(model.TextsOf(b.rec.Fields[b.sets[name].local])) > MaxSetElements})
+	}
+	return sets
+}
+
+// describeElement returns the state of an element that [ExpandSets] has added to a binding.
+func describeElement(binding model.Binding, f crdt.Field) Element {
+	b, ok := binding.(*expandedBinding)
+	if !ok || b.elements[f] == nil {
+		return Element{}
+	}
+	set := b.elements[f].set
+	return Element{BothFilled: set.present && len(set.items) > 0, SetSynced: set.synced, Outdated: len(outdatedItems(b, f)) > 0}
+}

@@ -1,0 +1,188 @@
+package plan
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// Item returns the work item of the record: its read if it has a local key, and otherwise its create.
+func (p *Planner) Item() model.Item {
+	switch {
+	case p.Rec != nil && p.Rec.Key != "":
+		return model.KeyItem(p.Rec.Key)
+	case p.Shadow != nil && p.Shadow.Key != "":
+		return model.KeyItem(p.Shadow.Key)
+	}
+	return model.RecordItem(p.ID)
+}
+
+// Enqueue queues an item of the system as due now.
+func (p *Planner) Enqueue(it model.Item) { p.Do(Wait{Place: Place{p.System, it}, AtMillis: p.Now}) }
+
+// Requeue queues the record again, as due now.
+func (p *Planner) Requeue() { p.Enqueue(p.Item()) }
+
+// WaitUntil queues the record again for a time. reason says what it waits for.
+func (p *Planner) WaitUntil(atMillis int64, reason string) {
+	p.Do(Wait{Place: Place{p.System, p.Item()}, AtMillis: atMillis, Reason: reason})
+}
+
+// WaitBriefly is WaitUntil for the shortest delay.
+func (p *Planner) WaitBriefly(reason string) {
+	p.WaitUntil(p.Now+model.MinRetryDelay.Milliseconds(), reason)
+}
+
+// WaitLonger is like WaitBriefly, but each further call for the record waits longer.
+func (p *Planner) WaitLonger(reason string) { p.BackOff(p.Attempts, 0, reason) }
+
+// BackOff queues the record again after a number of failed attempts, but no sooner than after least.
+func (p *Planner) BackOff(attempts uint64, least time.Duration, reason string) {
+	p.Do(Wait{Place: Place{p.System, p.Item()}, AtMillis: p.Now + least.Milliseconds(), Backoff: true, Attempts: attempts, Reason: reason})
+}
+
+// OpenHold opens a hold in the system, and replaces any on the same field.
+func (p *Planner) OpenHold(h model.Hold) {
+	old, _ := p.Hold(h.Record, h.Field)
+	if h.System, h.SinceMillis = p.System, old.SinceMillis; h != old { // every read finds a hold again, and a record may have thousands
+		setHold(p, h)
+		p.Do(OpenHold{h})
+	}
+}
+
+func setHold(p *Planner, h model.Hold) {
+	r := p.edit(h.Record)
+	r.Holds = r.Holds.With(h, p.Now)
+	p.SpendRow()
+}
+
+// Refuse opens or renews the hold of a refused write, which the agent retries by itself.
+func (p *Planner) Refuse(h model.Hold, cause model.RefusalCause) {
+	h.System = p.System
+	p.Do(Refuse{h, cause})
+	p.edit(cause.Parent).Holds.Watched = true
+	h.Refusal = model.Refusal{Group: "new", Parent: cause.Parent} // the next stage has the rest
+	setHold(p, h)
+}
+
+// Release retries a refused write, and reports whether it did; see waits.Release.
+func (p *Planner) Release(h model.Hold) bool {
+	if !h.MayRelease(p.Now) {
+		return false
+	}
+	p.Do(Release{h})
+	h.Refusal.Due = true
+	setHold(p, h)
+	return !p.IsSkipped(&h)
+}
+
+// CloseHold closes a hold, if there is one.
+func (p *Planner) CloseHold(id crdt.RecordID, f crdt.Field) {
+	if _, held := p.Hold(id, f); held {
+		r := p.edit(id)
+		r.Holds = r.Holds.Without(f)
+		p.SpendRow()
+		p.Do(CloseHold{id, f})
+	}
+}
+
+// CloseHoldWithCode closes the hold of a whole record or entry if it has one of the codes.
+func (p *Planner) CloseHoldWithCode(id crdt.RecordID, codes ...string) {
+	if slices.Contains(codes, p.HoldCode(id)) {
+		p.CloseHold(id, "")
+	}
+}
+
+// Decide stores a decision on the hold of a field, or deletes the last one if d is undecided.
+func (p *Planner) Decide(id crdt.RecordID, d model.Decision) {
+	r := p.edit(id)
+	r.Holds = r.Holds.WithDecision(d)
+	p.Do(Decide{id, d})
+}
+
+// DropApproval deletes the approval of a change that has been applied.
+func (p *Planner) DropApproval(id crdt.RecordID, f crdt.Field) {
+	if p.Record(id).Holds.Approval(f).Kind == model.Approved {
+		p.Decide(id, model.Decision{Field: f, Kind: model.Used})
+	}
+}
+
+// useApproval reports whether an operator has approved the change that h would hold. The approval of an outgoing change is used up.
+// That of an incoming one stays until it is written, because the write may fail.
+func useApproval(p *Planner, h *model.Hold) bool {
+	approved := p.Record(h.Record).Holds.Approval(h.Field).Approves(h)
+	if approved && h.Outgoing {
+		p.DropApproval(h.Record, h.Field)
+	}
+	return approved
+}
+
+// HoldUnlessApproved opens h, a hold that only an operator can end, and reports whether it did.
+func (p *Planner) HoldUnlessApproved(h model.Hold) bool {
+	if useApproval(p, &h) {
+		return false
+	}
+	p.OpenHold(h)
+	return true
+}
+
+// HoldUnrecognized is HoldUnlessApproved for a record or entry that may be a late write, if suspect is set or it is held already.
+func (p *Planner) HoldUnrecognized(h model.Hold, suspect bool) bool {
+	h.Code, h.Outgoing = model.CodeUnrecognized, true
+	old, _ := p.Hold(h.Record, h.Field)
+	return (suspect || old.Code == h.Code) && p.HoldUnlessApproved(h)
+}
+
+// ApplyBrake counts the change that h describes against a brake. If the brake stops the change, ApplyBrake opens the hold and returns
+// true. The hold stays until an operator decides: a brake that reset itself would only spread the damage over the day.
+func (p *Planner) ApplyBrake(kind model.BrakeKind, h model.Hold) (stopped bool) {
+	h.Code = kind.Code()
+	stopped, counts := p.Record(h.Record).Holds.Braking(&h)
+	if allowed := p.Allowed.of(kind); !counts {
+		useApproval(p, &h)
+	} else if stopped = *allowed == 0; !stopped {
+		*allowed--
+	}
+	if stopped {
+		p.OpenHold(h)
+	}
+	if counts {
+		p.Do(CountChange{kind})
+	}
+	return stopped
+}
+
+// fieldHold is Hold for a field of the record.
+func fieldHold(p *Planner, f crdt.Field) (model.Hold, bool) { return p.Hold(p.Shadow.ID, f) }
+
+// isFieldSkipped reports whether f has a hold whose change an operator has discarded.
+func isFieldSkipped(p *Planner, f crdt.Field) bool {
+	h, held := fieldHold(p, f)
+	return held && p.IsSkipped(&h)
+}
+
+// openFieldHold is OpenHold for a field of the record.
+func openFieldHold(p *Planner, h model.Hold) {
+	h.Record = p.Shadow.ID
+	p.OpenHold(h)
+}
+
+// refuseWrite is Refuse for a field of the record.
+func refuseWrite(p *Planner, h model.Hold) {
+	h.Record = p.Shadow.ID
+	p.Refuse(h, model.RefusalCause{Parent: h.Record, Subject: string(h.Field)})
+}
+
+// closeFieldHold is CloseHold for a field of the record.
+func closeFieldHold(p *Planner, f crdt.Field) { p.CloseHold(p.Shadow.ID, f) }
+
+// SetSearch stores the progress of a refused create, or deletes it if search is nil.
+func (p *Planner) SetSearch(id crdt.RecordID, search *agentv1.CreateSearch) {
+	if search != nil || p.Record(id).Holds.Search != nil {
+		p.edit(id).Holds.Search = search
+		p.Do(SetSearch{id, search})
+	}
+}

@@ -1,0 +1,113 @@
+package refs
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// LoadTargets adds to p.Targets what the references resolve to that the rules may come across: those in the read rec, which may be
+// nil, in its history, and in the facts about the record p.ID.
+func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
+	referrer := plan.SharedPlace(p.System, p.ID)
+	for _, r := range plan.MappedRefs(&t.Env, p.Pact, p.System) {
+		system := plan.TargetSystem(&t.Env, p.Pact, p.System, r.Ref)
+		todo := table.Map(sharedValues(p, r), func(id crdt.RecordID) plan.Place { return plan.SharedPlace(system, id) })
+		for _, local := range localValues(p, r.Field, rec) {
+			todo = append(todo, localTargets(t, p.System, r, local)...)
+		}
+		for i := 0; i < len(todo); i++ {
+			if _, loaded := p.Targets[todo[i]]; loaded {
+				continue
+			}
+			target, err := Resolve(t, todo[i], referrer)
+			if err != nil {
+				return err
+			}
+			if p.Targets == nil {
+				p.Targets = map[plan.Place]plan.Target{}
+			}
+			// A rule may convert a value back, to see whether the system would store it in the same way.
+			p.Targets[todo[i]], todo = target, append(todo, plan.SharedPlace(system, target.ID))
+			if target.Key != "" {
+				todo = append(todo, plan.LocalPlace(system, target.Key))
+			}
+		}
+	}
+	return nil
+}
+
+// writesOf returns all writes of the record that a rule may look at.
+func writesOf(p *plan.Planner) []*plan.Intent {
+	r := p.Record(p.ID)
+	return slices.DeleteFunc(append([]*plan.Intent{r.Write, p.Suspended, p.LastWrite}, r.Unconfirmed...), func(in *plan.Intent) bool { return in == nil })
+}
+
+// localValues returns the local values that a field has or had. For a set, each has one item.
+func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (all []model.Tuple) {
+	rec = cmp.Or(rec, new(connectors.Record))
+	locals := p.Config.Systems[p.System].Binding.Locals(field.Name)
+	if field.Type.IsSet() {
+		for _, item := range model.TextsOf(rec.Fields[locals[0]]) {
+			all = append(all, model.Tuple{locals[0]: value.List(value.Text(item))})
+		}
+		return all
+	}
+	current, _ := model.TupleOf(rec.Fields, locals)
+	all = append(all, current)
+	if sh := cmp.Or(p.Shadow, p.Record(p.ID).Shadow); sh != nil {
+		all = append(all, sh.Fields.Get(field.Name).Observed.Tuple())
+	}
+	for _, c := range rec.History {
+		if slices.Contains(locals, c.Field) {
+			all = append(all, model.Overlay(current, model.Tuple{c.Field: c.Old}), model.Overlay(current, model.Tuple{c.Field: c.New}))
+		}
+	}
+	for _, in := range writesOf(p) {
+		w := in.Fields.Get(field.Name)
+		all = append(all, w.Before, model.Overlay(current, w.Writes))
+	}
+	return all
+}
+
+// sharedValues returns the records that the reference r points to in the versions of its field that are still known.
+func sharedValues(p *plan.Planner, r plan.MappedRef) (ids []crdt.RecordID) {
+	add := func(v value.Value) { ids = append(ids, table.Map(r.ValuesIn(v), plan.RecordIDOf)...) }
+	addElement := func(f crdt.Field, local value.Value) {
+		if set, isElement := f.ElementOf(); isElement && set == r.Field.Name {
+			text, _ := plan.DecodeElementValue(local)
+			add(value.Text(text))
+		}
+	}
+	registers := p.Registers(plan.RegisterKey(p.Pact, p.ID, ""))
+	for _, f := range registers.Fields(func(f crdt.Field) bool { return p.Pact.FieldOf(registers.Key.Sibling(f)) == r.Field.Name }) {
+		for _, version := range []crdt.Register{registers.Desired(f), registers.Delivered(f)} {
+			v, _ := p.Readable(&version)
+			add(v)
+		}
+	}
+	for _, c := range p.Lost {
+		if p.Pact.FieldOf(c.Loser.Key) == r.Field.Name {
+			add(c.Value)
+		}
+	}
+	if sh := cmp.Or(p.Shadow, p.Record(p.ID).Shadow); sh != nil {
+		for f, field := range sh.Fields.All() {
+			addElement(f, field.Observed.Get(string(f)))
+		}
+	}
+	for _, in := range writesOf(p) {
+		for f, w := range in.Fields.All() {
+			addElement(f, w.Writes[string(f)])
+		}
+	}
+	return ids
+}

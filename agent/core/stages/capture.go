@@ -1,0 +1,91 @@
+package stages
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/notemark"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+func captureEdits(p *plan.Planner) {
+	open := p.OpenWrite()
+	lifecycle.CaptureUndelete(p, open)
+	plan.Rebind(p, open)
+	if p.Sys.ShareNumber {
+		p.SetRegister(numberOf(p))
+	}
+	p.Unsettled = plan.Capture(p, open, p.Replaced)
+	plan.DiscardSkippedEdits(p, open)
+	entries.Capture(p, open)
+	p.SetUnshared(p.Key(""), false) // after the edits, so that no new copy gets a value that was replaced while the record was not shared
+	plan.ExpireUnconfirmed(p)
+
+	sh := p.EditShadow()
+	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Env, p.Context), plan.LastMark(p.Rec.History)
+	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
+	sh.Generation, sh.Partial = p.Self.Generation, plan.LacksSyncedField(p.Context)
+}
+
+// numberOf returns the register in which the system publishes a record's number and URL, and its value.
+func numberOf(p *plan.Planner) (crdt.Key, value.Value) {
+	return p.Key(crdt.NumberField(p.Config.Site, p.System)), value.List(value.Text(cmp.Or(p.Rec.Number, string(p.Rec.Key))), value.Text(p.Rec.URL))
+}
+
+// captureWithdrawals handles the withdrawals of a record that is restricted or no longer shared, because the partners still have its content.
+func captureWithdrawals(p *plan.Planner) {
+	if p.Shadow.State().IsPaused() && !p.Rec.Deleted && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context) {
+		updateKept(p)
+		entries.WithdrawPaused(p)
+	}
+}
+
+// awaitNewTarget reports whether a row, or its changes if it is linked, must not be sent yet, because the target of a new foreign key is held
+// or has not been read. id is the ID of its holds.
+func awaitNewTarget(p *plan.Planner, id crdt.RecordID) bool {
+	d := p.NewTarget
+	if d != nil {
+		p.AwaitDependency(outgoingHold(p, id, model.CodeRefWaiting, "not sent yet: field "+string(d.Field)+" refers to "), d)
+	} else if len(p.Sys.KeyTargets) > 0 && !p.DryRun {
+		p.CloseHoldWithCode(id, model.CodeRefWaiting)
+	}
+	return d != nil
+}
+
+// outgoingHold returns a hold that keeps the local record from being sent. id is the ID of its holds.
+func outgoingHold(p *plan.Planner, id crdt.RecordID, code, message string) model.Hold {
+	return model.Hold{Record: id, Key: p.Rec.Key, Number: p.Rec.Number, Code: code, Message: message, Outgoing: true}
+}
+
+// MaxCommandAge is the age beyond which a command is ignored, because its author has stopped waiting for it.
+const MaxCommandAge = 24 * time.Hour
+
+// IsRecentCommand reports whether a note with the time at, on a clock that is ahead as given, may be a command. st is its system's state.
+func IsRecentCommand(nowMillis int64, st *agentv1.SystemState, at time.Time, ahead time.Duration) bool {
+	if ahead.Abs() >= plan.MinClockCorrection && !at.IsZero() {
+		at = at.Add(-ahead)
+	}
+	return st.CommandsMillis != 0 && model.Millis(at) > max(st.CommandsMillis, nowMillis-MaxCommandAge.Milliseconds())
+}
+
+// collectCommands stores the commands that staff have written in the record's notes.
+func collectCommands(p *plan.Planner) {
+	if !p.Sys.Commands || p.Rec.Deleted {
+		return
+	}
+	for i, c := range slices.Concat(plan.Notes(p.Rec), p.Rec.Comments()) {
+		if !IsRecentCommand(p.Now, p.State, c.At, p.ClockAhead) {
+			continue
+		}
+		if _, ok := notemark.ParseCommand(&c); ok {
+			p.Do(plan.AddCommand{Note: &c, Position: i})
+		}
+	}
+}

@@ -1,0 +1,194 @@
+package stages
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
+// whose local edit is held unpublished, so that a rebuilt store captures that edit again.
+func currentCheckpoint(p *plan.Planner) *model.Checkpoint {
+	mapped := p.Sys.Binding.Fields()
+	c := model.NewCheckpoint(plan.LastMark(p.Rec.History), len(mapped))
+	for _, f := range mapped {
+		sh := p.Shadow.Fields.Get(f)
+		if _, element := f.ElementOf(); sh.Observed == "" || element && c.Len() >= model.MaxCheckpointFields {
+			continue
+		}
+		h, held := p.Hold(p.Shadow.ID, f)
+		if !held || !h.Outgoing || h.IsConflict() {
+			c.Add(f, &sh)
+		}
+	}
+	return c
+}
+
+// emitFirstCheckpoint emits a record's link, with the checkpoint of its shadow if the system needs one.
+func emitFirstCheckpoint(p *plan.Planner) {
+	p.LinkDue, p.Checkpointed = plan.LinkNotDue, true
+	if p.KeepsPosition(p.System) {
+		p.Do(plan.PublishPlainLink)
+		return
+	}
+	first := currentCheckpoint(p)
+	first.Respelled = listRespellings(p)
+	p.Do(plan.PublishLink{Value: first.LinkValue(model.LinkOf(p.Shadow))})
+}
+
+func stateOf(p *plan.Planner, f crdt.Field) plan.FieldState {
+	sh := p.Shadow.Fields.Get(f)
+	return plan.FieldState{Field: f, Observed: sh.Observed, Version: sh.Version.ID}
+}
+
+// appendStates appends the state of each mapped field.
+func appendStates(states []plan.FieldState, p *plan.Planner) []plan.FieldState {
+	for _, f := range p.Sys.Binding.Fields() {
+		states = append(states, stateOf(p, f))
+	}
+	return states
+}
+
+// saveCheckpoint publishes a new checkpoint if a rebuilt store would need it.
+func saveCheckpoint(p *plan.Planner) {
+	before, force := p.Before, p.NeedsCheckpoint
+	unchanged := !force && !slices.ContainsFunc(before, func(was plan.FieldState) bool { return stateOf(p, was.Field) != was })
+	if unchanged && p.Checkpointed {
+		return
+	}
+	if p.KeepsPosition(p.System) {
+		updateLink(p, before, force)
+		return
+	}
+	published := p.Published()
+	if published.Link.IsZero() && p.Sys.Capabilities.Table { // the link was implied under an earlier setup
+		emitFirstCheckpoint(p)
+		return
+	}
+	saved := published.Checkpoint
+	if saved == nil || unchanged && !saved.IsMissing() {
+		return
+	}
+	current := currentCheckpoint(p)
+	needed := force
+	for _, was := range before {
+		f, now := was.Field, stateOf(p, was.Field)
+		changed := now != was
+		if needed || !changed && !saved.IsMissing() {
+			continue
+		}
+		old, _ := saved.Field(f)
+		if was.Observed == "" && old.HasValues(now.Observed) {
+			changed = false // the shadow was only rebuilt
+		}
+		if fresh, ok := current.Field(f); !ok || fresh == old || !changed && !saved.IsMissing() {
+			continue
+		}
+		explained := historyExplains(p, f, changed)
+		needed = !explained
+	}
+	if !needed {
+		return
+	}
+	current.Respelled = listRespellings(p)
+	current.Copies = keylessCopies(p)
+	link := &published.Link
+	// The stamp stays in the same millisecond, because other code reads it as the time of linking.
+	p.Overwrite(link, &plan.Op{
+		Key: link.Op.Key, Value: current.LinkValue(model.LinkOf(p.Shadow)), Private: true,
+		When: plan.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCheckpoint},
+	})
+}
+
+// updateLink is saveCheckpoint for a table that keeps a position. Only a change of the key or of the exemption concerns its link.
+func updateLink(p *plan.Planner, before []plan.FieldState, force bool) {
+	for _, was := range before {
+		if force || p.Checkpointed || !slices.Contains(p.Pact.Key, was.Field) {
+			continue
+		}
+		current := p.DesiredID(p.Key(was.Field))
+		force = current != was.Version
+	}
+	if !force {
+		return
+	}
+	p.Do(plan.PublishPlainLink)
+}
+
+// listRespellings returns the value of [model.Checkpoint.Respelled].
+func listRespellings(p *plan.Planner) []model.Respelling {
+	var all []model.Respelling
+	size := 0
+	for _, f := range p.Sys.Binding.Fields() {
+		set, element := f.ElementOf()
+		if !element {
+			continue
+		}
+		text, spellings := plan.DecodeElementValue(p.Shadow.Fields.Get(f).Observed.Get(string(f)))
+		for _, local := range spellings {
+			if r := (model.Respelling{Local: model.ShortHash(string(set) + "/" + local), Text: text}); local != text {
+				if size += len(r.Local) + len(r.Text); size > model.MaxRespelledBytes {
+					return all
+				}
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// keylessCopies returns the value of [model.Checkpoint.Copies].
+func keylessCopies(p *plan.Planner) []string {
+	if len(p.Rec.Comments()) == 0 {
+		return nil
+	}
+	items := p.Entries.Links.In(connectors.Comments)
+	var copies []string
+	for _, c := range p.Rec.Comments() {
+		if link, linked := items[c.Key]; linked && entries.IsKeylessOwnComment(connectors.Comments, &c) {
+			copies = append(copies, model.CopyHash(c.Key, link.Child))
+		}
+	}
+	return copies[max(0, len(copies)-model.MaxCheckpointCopies):]
+}
+
+// needsCheckpoint reports whether a rebuilt store could not recognize the result of a write to a
+// child collection: an update, a deletion, or a new comment without a correlation key.
+func needsCheckpoint(p *plan.Planner, in *plan.Intent) bool {
+	if in == nil {
+		return false
+	}
+	if in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry {
+		return true
+	}
+	return in.Kind == connectors.WriteAddEntry && in.Collection == connectors.Comments &&
+		slices.ContainsFunc(p.Rec.Comments(), func(c connectors.Entry) bool { return entries.IsKeylessOwnComment(in.Collection, &c) })
+}
+
+// historyExplains reports whether a rebuilt store can recover the shadow of f from the
+// system's history alone: the value is the agent's own write, and reads back as it was written.
+func historyExplains(p *plan.Planner, f crdt.Field, changed bool) bool {
+	locals, sh := p.Sys.Binding.Locals(f), p.Shadow.Fields.Get(f)
+	if !plan.Covers(&p.Sys.Capabilities, locals) {
+		return false
+	}
+	if !plan.KindOf(p.Pact, f).Versioned() {
+		return true // counters are recovered from their sum
+	}
+	if !plan.IsOwnWrite(p, locals) {
+		return false
+	}
+	if !changed {
+		return true // it was checked when it changed
+	}
+	want := p.Desired(p.Key(f))
+	if want.Op.ID() != sh.Version.ID {
+		return true
+	}
+	return plan.MapsTo(p, f, sh.Observed.Tuple())
+}

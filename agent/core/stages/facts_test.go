@@ -1,0 +1,374 @@
+package stages_test
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/stages"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+const nowMillis = 1_767_225_600_000
+
+var (
+	acme   = crdt.Author{Site: "acme", Agent: "main", Incarnation: 1} // the agent that plans
+	globex = crdt.Author{Site: "globex", Agent: "main", Incarnation: 1}
+	sites  = []crdt.Site{acme.Site, globex.Site}
+)
+
+// sameNames maps each field to a local field of the same name. It cannot convert the text "bad", does not match the title "other",
+// and restricts the title "secret".
+type sameNames struct {
+	debounce time.Duration
+	oneWay   bool // it sends nothing
+}
+
+func (sameNames) Pact() crdt.Pact      { return "ops" }
+func (sameNames) Revision() uint32     { return 1 }
+func (sameNames) Fields() []crdt.Field { return []crdt.Field{"consent", "stock", "title"} }
+
+func (sameNames) Locals(f crdt.Field) []string                             { return []string{string(f)} }
+func (b sameNames) Sends(crdt.Field) bool                                  { return !b.oneWay }
+func (sameNames) Receives(crdt.Field) bool                                 { return true }
+func (b sameNames) Debounce(crdt.Field) time.Duration                      { return b.debounce }
+func (sameNames) UsesTransitions(crdt.Field) bool                          { return false }
+func (sameNames) UsesNumberOrURL(crdt.Field) bool                          { return false }
+func (sameNames) OnCreate() map[string]value.Value                         { return nil }
+func (sameNames) WithNumberAndURL(r *connectors.Record) *connectors.Record { return r }
+func (sameNames) IsRestricted(r *connectors.Record) bool {
+	return r.Fields["title"].AsText() == "secret"
+}
+
+func (sameNames) Collections() []model.CollectionRule {
+	return []model.CollectionRule{publicEntries(connectors.Attachments), publicEntries(connectors.Comments)}
+}
+
+func (sameNames) InScope(local map[string]value.Value) (bool, *model.Problem) {
+	return local["title"].AsText() != "other", nil
+}
+
+func (sameNames) NextTransition(crdt.Field, map[string]value.Value, *connectors.Record, []value.Value) (map[string]value.Value, *model.Problem) {
+	return nil, nil
+}
+
+func (sameNames) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+	if local[string(f)].AsText() == "bad" {
+		return value.Null(), &model.Problem{Code: "value.unmapped"}
+	}
+	return local[string(f)], nil
+}
+
+func (b sameNames) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *model.Problem) {
+	writes := model.Tuple{string(f): v}
+	if _, problem := b.Get(f, writes); problem != nil {
+		return nil, problem
+	}
+	return writes, nil
+}
+
+// declining is an intake that wants no record.
+type declining struct{ model.Intake }
+
+func (declining) Fields() []crdt.Field { return nil }
+
+// publicEntries syncs the entries of a collection that are not internal, up to a size of 1,000 bytes.
+type publicEntries connectors.Collection
+
+func (r publicEntries) Field() crdt.Field { return crdt.Field(r) }
+
+func (r publicEntries) Collection() connectors.Collection { return connectors.Collection(r) }
+
+func (publicEntries) Sends(e connectors.Entry) (bool, *model.Problem) { return !e.Internal, nil }
+
+func (publicEntries) Excludes(e connectors.Entry) bool                            { return e.Internal }
+func (publicEntries) Receives() bool                                              { return true }
+func (publicEntries) Hides() bool                                                 { return false }
+func (publicEntries) BytesMax() int64                                             { return 1000 }
+func (publicEntries) ChoosesBytesMax() bool                                       { return false }
+func (publicEntries) Text(body string, _ connectors.TextFormat) string            { return body }
+func (publicEntries) Body(_ string, _ crdt.Site, _ time.Time, body string) string { return body }
+
+// facts builds the input of the stages. No store is involved.
+type facts struct {
+	*plan.Planner
+	received map[crdt.Key]crdt.Register
+}
+
+// given lists changes of syncedRecord.
+type given []func(*facts)
+
+// syncedRecord returns a record whose read, shadow and registers agree. Its versions are from globex.
+func syncedRecord(changes given) *plan.Planner {
+	ops := &pact.Pact{Name: "ops", Version: 1, Record: "ticket", Members: sites, Deletes: sites, Fields: []pact.Field{
+		{Name: "attachments", Type: pact.TypeAttachments},
+		{Name: "comments", Type: pact.TypeComments},
+		{Name: "consent", Type: pact.TypeConsent},
+		{Name: "stock", Type: pact.TypeCounter},
+		{Name: "title", Type: pact.TypeText, Required: true},
+	}}
+	s := &facts{received: map[crdt.Key]crdt.Register{}, Planner: &plan.Planner{
+		Env: &plan.Env{
+			Config: &model.Config{Site: acme.Site, Agent: acme.Agent, Pacts: map[crdt.Pact]*pact.Pact{"ops": ops}},
+			Now:    nowMillis, Self: plan.Identity{Incarnation: acme.Incarnation, Generation: 1},
+		},
+		Context: &plan.Context{
+			System: "desk", Pact: ops,
+			Sys: model.System{Binding: sameNames{}, Capabilities: connectors.Capabilities{
+				Conditional: true, Correlation: true, Deletes: true, Collections: map[connectors.Collection]connectors.CollectionCapabilities{
+					connectors.Comments: {Add: true}, connectors.Attachments: {Add: true},
+				},
+			}},
+			Rec: &connectors.Record{Key: "1", Revision: "r1", Fields: model.Tuple{}, Children: map[connectors.Collection][]connectors.Entry{
+				connectors.Comments: {}, connectors.Attachments: {},
+			}},
+		},
+		Facts: plan.Facts{
+			State: &agentv1.SystemState{}, NextSeq: 1, Records: map[crdt.RecordID]*plan.Record{},
+			Allowed: plan.Allowances{CreateOut: 9, CreateIn: 9, ChangeOut: 9, ChangeIn: 9, DeleteOut: 9, DeleteIn: 9},
+			Shared:  plan.SharedFacts{Placement: plan.Placement{Placement: model.Placement{Interest: model.Tolerated}}},
+			Entries: plan.EntryFacts{
+				Children: map[crdt.RecordID][]crdt.RecordID{}, Sums: map[plan.FileKey]plan.FileSum{}, Fetched: map[crdt.RecordID]bool{}, Transfers: map[model.Item]uint64{},
+			},
+		},
+	}}
+	s.Config.Systems = map[string]model.System{"desk": s.Sys}
+	s.ID = s.LocalID()
+	s.Shadow = &shadow.Record{ID: s.ID, Key: "1", Generation: 1, Binding: 1, Revision: "r1", Rules: model.RuleDigests(s.Sys.Binding)}
+	s.receive(s.Key(crdt.FieldLifecycle), crdt.Lifecycle{}.Value())
+	for f, v := range map[crdt.Field]value.Value{"consent": value.Text(pact.Subscribed), "stock": value.Int(5), "title": value.Text("printer")} {
+		s.Rec.Fields[string(f)] = v
+		sh := shadow.Field{Observed: shadow.ValuesOf(model.Tuple{string(f): v})}
+		if f != "stock" {
+			r := s.receive(s.Key(f), v)
+			sh.Version = shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
+		}
+		s.Shadow.Fields.Set(f, sh)
+	}
+	sold(5)(s)
+	s.record(s.ID).Shadow = s.Shadow
+	for _, change := range changes {
+		change(s)
+	}
+	s.finish()
+	return s.Planner
+}
+
+// record returns the facts about an ID.
+func (s *facts) record(id crdt.RecordID) *plan.Record {
+	if s.Records[id] == nil {
+		s.Records[id] = &plan.Record{Registers: []plan.Registers{
+			{Key: plan.RegisterKey(s.Pact, id, "")}, {Key: s.entryKey("comments", id, "")}, {Key: s.entryKey("attachments", id, "")},
+		}}
+	}
+	return s.Records[id]
+}
+
+func (s *facts) entryKey(collection crdt.Field, child crdt.RecordID, f crdt.Field) crdt.Key {
+	return crdt.Key{Pact: s.Pact.Name, Type: s.Pact.EntriesType(collection), Record: child, Field: f}
+}
+
+// receive adds a version from globex that follows the last one.
+func (s *facts) receive(key crdt.Key, v value.Value) crdt.Register {
+	last := s.received[key].Op
+	op := crdt.Op{Key: key, Author: globex, Seq: last.Seq + 1, Stamp: last.Stamp + 100, PactVersion: 1, Value: crdt.Plain(v)}
+	s.received[key] = crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: crdt.Offset(op.Seq)})
+	return s.received[key]
+}
+
+func (s *facts) finish() {
+	s.Config.Systems["desk"] = s.Sys
+	for collection, all := range s.Rec.Children {
+		for i := range all {
+			s.record(entries.LocalEntryID(s.Planner, s.Rec.Key, collection, &all[i], false))
+			s.record(entries.LocalEntryID(s.Planner, s.Rec.Key, collection, &all[i], true))
+		}
+	}
+	for _, r := range s.Records {
+		for i := range r.Registers {
+			var own []crdt.Register
+			for key, version := range s.received {
+				if key.Sibling("") == r.Registers[i].Key {
+					own = append(own, version)
+				}
+			}
+			erased := r.Registers[i].Received.Erased
+			r.Registers[i].Received = inbox.SnapshotOf(own...)
+			r.Registers[i].Received.Erased = erased
+		}
+	}
+}
+
+// editShadow changes the shadow of a field.
+func (s *facts) editShadow(f crdt.Field, change func(*shadow.Field)) {
+	sh := s.Shadow.Fields.Get(f)
+	change(&sh)
+	s.Shadow.Fields.Set(f, sh)
+}
+
+func received(f crdt.Field, v value.Value) func(*facts) {
+	return func(s *facts) { s.receive(plan.RegisterKey(s.Pact, s.ID, f), v) }
+}
+
+// sold sets globex's share of the counter.
+func sold(share int64) func(*facts) {
+	return received(crdt.ShareField("stock", globex), value.Int(share))
+}
+
+func edited(f string, v value.Value) func(*facts) { return func(s *facts) { s.Rec.Fields[f] = v } }
+
+func bound(b model.Binding) func(*facts) { return func(s *facts) { s.Sys.Binding = b } }
+
+func held(h model.Hold) func(*facts) {
+	return func(s *facts) { s.record(s.ID).Holds = s.record(s.ID).Holds.With(withRecord(h, s.ID), nowMillis) }
+}
+
+func withRecord(h model.Hold, id crdt.RecordID) model.Hold {
+	h.System, h.Record = "desk", id
+	return h
+}
+
+func approved(f crdt.Field, code string) func(*facts) {
+	return func(s *facts) {
+		s.record(s.ID).Holds = s.record(s.ID).Holds.WithDecision(model.Decision{Field: f, Kind: model.Approved, Code: code})
+	}
+}
+
+// unlinked leaves the local and the shared record without a link.
+func unlinked(s *facts) { s.Shadow, s.record(s.ID).Shadow = nil, nil }
+
+// unshared leaves only the local record.
+func unshared(s *facts) {
+	unlinked(s)
+	clear(s.received)
+}
+
+// sync runs the stages for a read, as package pipeline does.
+func sync(p *plan.Planner) {
+	if p.Shadow == nil {
+		stages.Identify(p)
+		return // the others need the facts of the new link
+	}
+	p.SetShadow(p.Shadow)
+	if stages.Confirm(p); p.Mode != plan.Ignored {
+		stages.Capture(p)
+	}
+	if p.Mode == plan.Synced {
+		stages.Resolve(p)
+		stages.Write(p)
+	}
+}
+
+func show(f crdt.Field, v value.Value) string {
+	if life, err := crdt.LifecycleOf(v); f == crdt.FieldLifecycle && err == nil {
+		return map[bool]string{false: "live", true: "deleted"}[life.Deleted]
+	}
+	if baseline, err := crdt.DecodeBaseline(v); err == nil {
+		return fmt.Sprint(baseline.Total)
+	}
+	for _, part := range []string{"body", "name"} {
+		if text, ok := v.Get(part); ok {
+			return text.AsText()
+		}
+	}
+	switch v.Kind() { //nolint:exhaustive // the tables have no others
+	case value.KindText:
+		return v.AsText()
+	case value.KindBool:
+		return fmt.Sprint(v.AsBool())
+	}
+	return fmt.Sprint(v.AsInt())
+}
+
+// describe lists what users and operators see of some actions.
+func describe(actions []plan.Action) string {
+	var lines []string
+	add := func(words ...any) { lines = append(lines, strings.Join(strings.Fields(fmt.Sprintln(words...)), " ")) }
+	emit := func(op *plan.Op) {
+		switch f := op.Key.Field; {
+		case f == crdt.FieldLifecycle:
+			add("emit", op.Key.Type, show(f, op.Value))
+
+		case !op.Private:
+			add("emit " + string(model.VisibleField(f)) + "=" + show(f, op.Value))
+		}
+	}
+	for _, a := range actions {
+		switch a := a.(type) {
+		case plan.Emit:
+			emit(a.Op)
+		case plan.EmitAfter:
+			emit(a.Op)
+		case plan.OpenHold:
+			add("hold", a.Field, a.Code)
+		case plan.Refuse:
+			add("refused", a.Field, a.Code)
+		case plan.DoubtWrite:
+			add("in doubt")
+		case plan.CloseHold:
+			add("close", a.Field)
+		case plan.KeepOverwritten:
+			add("keep", show("", a.Value))
+		case plan.AwaitHub:
+			add("await hub")
+		case plan.Wait:
+			add("wait")
+		case plan.Link, plan.LinkCreated:
+			add("link")
+		case plan.MarkUnshared:
+			add("stop sharing")
+		case plan.LookUp:
+			add("look up")
+		case plan.Transfer:
+			add("download")
+		case plan.StartWrite:
+			add(describeWrite(&a.Write)...)
+		}
+	}
+	return strings.Join(lines, "; ")
+}
+
+func describeWrite(w *connectors.Write) []any {
+	words := []any{w.Kind, w.Entry.Body}
+	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		words = append(words, name+"="+show("", w.Fields[name]))
+	}
+	return words
+}
+
+// scenarios specifies rules: for each named change of syncedRecord, the result of describe.
+type scenarios []struct {
+	name    string
+	changes given
+	want    string
+}
+
+// run also checks that the rules leave the stored shadow and the read as they are.
+func (rows scenarios) run(t *testing.T, rules func(*plan.Planner)) {
+	t.Helper()
+	for _, row := range rows {
+		p, untouched := syncedRecord(row.changes), syncedRecord(row.changes)
+		stored, read := p.Shadow, p.Rec
+		rules(p)
+		actions, _, err := p.Finish()
+		if got := describe(actions); got != row.want || err != nil {
+			t.Errorf("%s: got %q and %v, want %q", row.name, got, err, row.want)
+		}
+		if !reflect.DeepEqual(stored, untouched.Shadow) || !reflect.DeepEqual(read, untouched.Rec) {
+			t.Errorf("%s: the rules have changed their input", row.name)
+		}
+	}
+}

@@ -1,0 +1,188 @@
+package stages
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// link links the record to p.ID, and publishes that. See [plan.Planner.Link] for generation.
+func link(p *plan.Planner, generation uint64) (linked bool) {
+	p.Link(p.Rec.Key, generation)
+	p.Do(plan.PublishPlainLink)
+	return true
+}
+
+// relink links the record to one that the pact already has. Every field then goes through initial sync. If that has another local record,
+// this one is marked as unlinked instead.
+func relink(p *plan.Planner, exempt bool) (linked bool) {
+	if hasLocalRecord(p) { // an operator has linked it; the register no longer shows the unlink of this one
+		p.Journal(p.ID, journal.Line{Kind: journal.Unlinked, Note: "unlinked from " + string(p.Rec.Key)})
+		p.Do(plan.Exclude)
+		return false
+	}
+	generation := p.Self.Generation
+	if r := p.LinkRegister(p.ID); p.Rec.CreatedBy.Self && r.IsZero() {
+		generation = 0 // the store was lost before it published the link: see plan.InitialScalar
+	}
+	link(p, generation)
+	p.EditShadow().Exempt = exempt
+	return true
+}
+
+// hasLocalRecord reports whether p.ID is linked to a local record that is not known to be deleted or missing.
+func hasLocalRecord(p *plan.Planner) bool {
+	sh, code := p.Record(p.ID).Shadow, p.HoldCode(p.ID)
+	return sh != nil && !sh.State().IsDetached() && code != model.CodeNotFound && code != model.CodeMaybeMoved
+}
+
+// linkByKey links the record to p.ID, which has the same natural key. If that is linked to another existing record, it opens a hold instead.
+func linkByKey(p *plan.Planner) (linked bool) {
+	switch r := p.Record(p.ID); {
+	case r.Write != nil && (r.Write.AwaitsDriver() || r.Write.Kind == connectors.WriteCreate):
+		p.Do(plan.IndexUnlinked{})
+		p.WaitBriefly("a write may be creating a second record with its natural key")
+		return false
+	case r.Shadow == nil && p.Pact.PrimaryKey:
+		return linkRow(p)
+	case hasLocalRecord(p):
+		p.Do(plan.IndexUnlinked{})
+		p.Enqueue(model.KeyItem(r.Shadow.Key))
+		holdDuplicateKey(p, r.Shadow, describeDuplicate(p, r.Shadow))
+		return false
+	default:
+		return replace(p, r.Shadow)
+	}
+}
+
+// replace links the record to p.ID, which has no existing local record. old is the shadow of the previous one, or nil.
+func replace(p *plan.Planner, old *shadow.Record) (linked bool) {
+	life := p.Life(p.ID)
+	l, invalid := crdt.DecodeLifecycle(life.Op.Value)
+	falseDelete := old != nil && p.IsOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
+	revived := invalid == nil && l.Deleted && (falseDelete || plan.CreatedAfter(p.Env, p.Context, &life))
+	switch {
+	case old == nil && !revived:
+		return relink(p, false)
+	case old == nil:
+		p.Link(p.Rec.Key, p.Self.Generation)
+	default:
+		if p.Shadow = old; entries.MoveCollections(p) { // continue with the next batch
+			p.Do(plan.IndexUnlinked{})
+			return false
+		}
+		moved := old.Created != 0 && !plan.IsReplacedRecord(p.Context) && !plan.IsOlderThanShadow(p.Context)
+		p.Inherited, p.Recreated = true, !moved
+		p.Do(plan.InheritLink)
+	}
+	p.Revived, p.LinkDue = revived, plan.PlainLinkDue
+	return true
+}
+
+// linkRow links a row to p.ID, which owns its primary key and has no local row. A row that differs is held instead, until an operator or the
+// policy for existing rows chooses a side.
+func linkRow(p *plan.Planner) (linked bool) {
+	h := outgoingHold(p, p.LocalID(), model.CodeKeyCollision, "")
+	h.Version = p.DesiredID(plan.RegisterKey(p.Pact, p.ID, crdt.FieldLifecycle))
+	var differing []crdt.Field
+	var choice model.Choice
+	plan.ExpandSets(p, p.ID)
+	p.Unlinked(func() {
+		if differing = plan.Differing(p, h.Version.Author.Site); len(differing) > 0 {
+			choice = chooseSide(p, &h, differing)
+		}
+	})
+	switch d := p.Local.Disputed; {
+	case len(differing) > 0 && choice == "":
+		holdCollision(p, h, differing)
+		return false
+	case deferRow(p):
+		return false
+	case d != nil: // their equal foreign keys may mean different rows
+		p.AwaitDependency(outgoingHold(p, h.Record, model.CodeRefWaiting, "not linked yet: field "+string(d.Field)+" refers to "), d)
+		p.Do(plan.IndexUnlinked{})
+		return false
+	}
+	p.DropApproval(h.Record, "")
+	p.Link(p.Rec.Key, p.Self.Generation)
+	plan.ExpandSets(p, p.ID)
+	plan.TakeSide(p, differing, choice == model.ChooseMine)
+	p.Do(plan.PublishPlainLink)
+	return true
+}
+
+// chooseSide returns whose values a differing row gets, or "" if an operator must decide. h is its hold.
+func chooseSide(p *plan.Planner, h *model.Hold, differing []crdt.Field) model.Choice {
+	switch d, policy := p.Record(h.Record).Holds.Approval(""), p.Local.Policy; {
+	case d.Approves(h):
+		return d.Choice
+	case !p.Existing, policy == "", policy == model.InitialSyncHold: // rows that were inserted at two sites are no copies of each other
+		return ""
+	case policy == model.InitialSyncLocal, policy == model.InitialSyncNewest && plan.IsLocalNewer(p, differing):
+		return model.ChooseMine
+	}
+	return model.ChooseTheirs
+}
+
+func holdCollision(p *plan.Planner, h model.Hold, differing []crdt.Field) {
+	var names []string
+	for _, f := range differing[:min(len(differing), maxNamedFields)] {
+		names = append(names, string(f))
+	}
+	if more := len(differing) - len(names); more > 0 {
+		names = append(names, fmt.Sprintf("%d more", more))
+	}
+	other := "site " + string(h.Version.Author.Site)
+	if h.Version.Author.Site == p.Config.Site {
+		other = "another of your systems"
+	}
+	h.Message = fmt.Sprintf("%s has another %s with this primary key, which differs in: %s; nothing was overwritten. If they are the same row, run "+
+		"entente holds choose mine (keeps the values of %s) or theirs, with --record KEY or --all; otherwise give one of them another key",
+		other, p.Pact.Record, strings.Join(names, ", "), p.System)
+	p.Do(plan.IndexUnlinked{})
+	if refused, _ := p.Hold(p.ID, ""); refused.IsRefusedCreate() { // this row was the reason
+		p.CloseHold(p.ID, "")
+	}
+	p.Do(plan.EndBackoff{Item: model.RecordItem(p.ID)})
+	lifecycle.AwaitUnlinkedRow(p)
+	p.OpenHold(h)
+}
+
+// deferRow reports whether an unlinked row waits for the target of a foreign key.
+func deferRow(p *plan.Planner) bool {
+	if !awaitNewTarget(p, p.LocalID()) {
+		return false
+	}
+	if p.NewTarget.ListingMillis != 0 && p.Pact.PrimaryKey {
+		rememberExisting(p)
+	}
+	p.Do(plan.IndexUnlinked{})
+	return true
+}
+
+// describeDuplicate explains why p.Rec cannot take the shared record of sh. The local record of sh
+// may not show the same natural key, if the change to it is held.
+func describeDuplicate(p *plan.Planner, sh *shadow.Record) string {
+	const consequence = "; this record is not shared until one of the keys is changed"
+	other := "local record " + cmp.Or(sh.Number, string(sh.Key))
+	for _, f := range p.Pact.Key {
+		h, held := p.Hold(sh.ID, f)
+		if held {
+			return other + " has the same natural key in the pact, but shows another here, because its field " + string(f) +
+				" is held as " + h.Code + consequence
+		}
+	}
+	return other + " has the same natural key" + consequence
+}
+
+// maxNamedFields limits the fields that the message of a collision names.
+const maxNamedFields = 10

@@ -1,0 +1,162 @@
+package stages
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// KeptPrefix begins the name of the part of a report that concerns a redacted field.
+const KeptPrefix = "~kept/"
+
+// IsWithdrawable reports whether a redaction in the field f counts as a withdrawal. That is so for the
+// rich text of a record whose entries can be withdrawn.
+func IsWithdrawable(p *pact.Pact, f crdt.Field) bool {
+	field, ok := p.Field(f)
+	return ok && field.Type == pact.TypeRichText && slices.ContainsFunc(p.Fields, func(other pact.Field) bool { return other.Withdraw })
+}
+
+// ReportedKept returns the version that a report has for f, or zero.
+func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
+	part, _ := report.Get(KeptPrefix + string(f))
+	if part.AsText() == "" {
+		return crdt.OpID{}
+	}
+	version, invalid := crdt.ParseOpID(part.AsText())
+	if invalid != nil {
+		return crdt.OpID{}
+	}
+	return version
+}
+
+// updateKept reports and holds the fields in which a linked record still shows text that another system
+// has redacted. For a paused record, it also holds a local redaction, which is not sent.
+func updateKept(p *plan.Planner) {
+	texts := slices.DeleteFunc(slices.Clone(p.Sys.Binding.Fields()), func(f crdt.Field) bool { return !IsWithdrawable(p.Pact, f) })
+	if len(texts) == 0 || p.Rec.Deleted {
+		return
+	}
+	register := crdt.HeldField(p.Config.Site, p.System)
+	r := p.Desired(p.Key(register))
+	old, _ := p.Open(&r.Op) // an unreadable report is replaced
+	report := partsOf(old)
+	h := model.Hold{Record: p.Shadow.ID, Field: register, Key: p.Shadow.Key}
+	for _, f := range texts {
+		version := keptVersion(p, f, ReportedKept(old, f))
+		delete(report, KeptPrefix+string(f))
+		if !version.IsZero() {
+			report[KeptPrefix+string(f)] = value.Text(version.String())
+			h.Code, h.Subject, h.Version = model.CodeEntryNotRemoved, f, version
+			h.Message = fmt.Sprintf("%s redacted text in the field %s, but the agent cannot remove it from this record or its history; "+
+				"have an administrator remove it, and acknowledge this hold if it stays open", version.Author.Site, f)
+		} else if h.Code == "" && hasUnsentRedaction(p, f) {
+			h.Code, h.Subject = model.CodeEntryKeptElsewhere, f
+			h.Message = fmt.Sprintf("text in the field %s was redacted here, but the record is no longer shared, so its copies keep that text; "+
+				"ask the other sites to remove it, or erase the record", f)
+		}
+	}
+	if !maps.EqualFunc(report, partsOf(old), value.Value.Equal) {
+		p.SetRegister(p.Key(register), value.Map(report))
+	}
+	if h.Code == "" {
+		p.CloseHold(p.Shadow.ID, register)
+		return
+	}
+	p.OpenHold(h)
+}
+
+// keptVersion returns the version of f whose redaction the system has not carried out in full, or zero.
+// reported is the previous result.
+func keptVersion(p *plan.Planner, f crdt.Field, reported crdt.OpID) crdt.OpID {
+	observed, ok := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+	if !ok {
+		return reported
+	}
+	if version := blockedRedaction(p, f, observed); !version.IsZero() {
+		return version
+	}
+	if p.LastWrite.Updates(f) {
+		if w := p.LastWrite.Fields.Get(f); !model.EqualTuple(observed, w.Before) && writeConceals(p, f, w) {
+			reported = w.Version.ID
+		}
+	}
+	if reported.IsZero() || p.Sys.Capabilities.KeepsOldTexts || historyShowsMore(p, f, observed) {
+		return reported
+	}
+	return crdt.OpID{}
+}
+
+// blockedRedaction returns the pact's version of f if that conceals local text and is not being written.
+func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.OpID {
+	h, _ := p.Hold(p.Shadow.ID, f)
+	if !h.IsUnapplied() && !p.Shadow.State().IsPaused() && p.Sys.Binding.Receives(f) {
+		return crdt.OpID{}
+	}
+	want := p.Desired(p.Key(f))
+	if want.Op.ID() == p.Shadow.Fields.Get(f).Version.ID {
+		return crdt.OpID{}
+	}
+	wanted, readable := p.Readable(&want)
+	local, problem := p.Sys.Binding.Get(f, observed)
+	if !readable || problem != nil || plan.CompareTexts(local.AsText(), wanted.AsText()).Loss != plan.TextConcealed {
+		return crdt.OpID{}
+	}
+	return want.Op.ID()
+}
+
+// historyShowsMore reports whether an earlier value of f in the record's history has text that observed lacks.
+func historyShowsMore(p *plan.Planner, f crdt.Field, observed model.Tuple) bool {
+	locals := p.Sys.Binding.Locals(f)
+	return plan.Covers(&p.Sys.Capabilities, locals) && slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
+		return slices.Contains(locals, c.Field) && lossOf(p, f, model.Overlay(observed, model.Tuple{c.Field: c.Old}), observed) >= plan.TextCut
+	})
+}
+
+// hasUnsentRedaction reports whether a user redacted a shared text after its record was paused.
+func hasUnsentRedaction(p *plan.Planner, f crdt.Field) bool {
+	sh := p.Shadow.Fields.Get(f)
+	if !p.Shadow.State().IsPaused() || p.Shadow.State().IsDeletedElsewhere() || !p.Sys.Binding.Sends(f) || sh.Observed == "" {
+		return false
+	}
+	observed, ok := model.TupleOf(p.Rec.Fields, p.Sys.Binding.Locals(f))
+	return ok && !sh.Observed.Equal(observed) && lossOf(p, f, sh.Observed.Tuple(), observed) == plan.TextConcealed
+}
+
+// conceals reports whether the update in writes a text that was redacted.
+func conceals(p *plan.Planner, in *plan.Intent) bool {
+	for f, w := range in.Fields.All() {
+		if IsWithdrawable(p.Pact, f) && writeConceals(p, f, w) {
+			return true
+		}
+	}
+	return false
+}
+
+func writeConceals(p *plan.Planner, f crdt.Field, w plan.FieldWrite) bool {
+	return lossOf(p, f, w.Before, model.Overlay(w.Before, w.Writes)) == plan.TextConcealed
+}
+
+// lossOf classifies a change of the local values of f.
+func lossOf(p *plan.Planner, f crdt.Field, before, after model.Tuple) plan.TextLoss {
+	old, unmapped := p.Sys.Binding.Get(f, before)
+	current, problem := p.Sys.Binding.Get(f, after)
+	if unmapped != nil || problem != nil {
+		return plan.TextCorrected
+	}
+	return plan.CompareTexts(old.AsText(), current.AsText()).Loss
+}
+
+func partsOf(report value.Value) map[string]value.Value {
+	parts := map[string]value.Value{}
+	for _, key := range report.Keys() {
+		parts[key], _ = report.Get(key)
+	}
+	return parts
+}

@@ -1,0 +1,145 @@
+package stages
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the system does not return.
+const MaxUnlinkedReads = 10
+
+// ReadFailed retries or holds a record whose read has failed, and that has no tombstone.
+func ReadFailed(p *plan.Planner, e *event.ReadFailed) {
+	linked, fault := p.Shadow != nil, &e.Fault
+	notFound := fault.Class == connectors.ClassNotFound
+	if !linked && notFound {
+		p.Do(plan.ForgetUnlinked)
+		if p.CloseHoldWithCode(p.LocalID(), model.CodeRecordInvalid, model.CodeMatchFailed, model.CodeRecordBug); p.Local.Duplicate != nil {
+			p.CloseHold(p.LocalID(), "")
+			return
+		}
+	}
+	again := plan.Wait{Place: plan.LocalPlace(p.System, e.Key), Cause: p.Call.Cause, Reason: fault.Message}
+	switch {
+	case e.Oversize:
+		holdUnread(p, model.CodeRecordOversize, "the record's changes are too large to store at once, so it is not synced; shorten its longest texts")
+	case fault.IsInvalidRecord():
+		if holdUnread(p, model.CodeRecordInvalid, fault.Message); linked { // otherwise a queued read would delay creates and deletions; a poll lists the correction
+			readAgain(p, p.Config.MaxRetryDelay())
+		}
+	case !linked && notFound && p.Call.Cause == model.CauseHint: // probably another binding's record; if not, a poll lists it
+	case fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive:
+		// The quota is reserved for live edits. This does not count as an attempt, so that a live edit of the same record can bring the
+		// read forward.
+		again.AtMillis = p.Now + max(fault.RetryAfter, model.MinRetryDelay).Milliseconds()
+		p.Do(again)
+	case !notFound && fault.Class != connectors.ClassDenied:
+		again.AtMillis, again.Backoff, again.Attempts, again.Cause = p.Now+fault.RetryAfter.Milliseconds(), true, p.Call.Attempts, p.Call.Cause.Next()
+
+		p.Do(again)
+	default:
+		handleMissing(p, fault)
+	}
+}
+
+// holdUnread holds a record until a later read of it succeeds.
+func holdUnread(p *plan.Planner, code, message string) {
+	id := p.ID
+	if p.Shadow == nil {
+		id = p.LocalID()
+	}
+	if p.HoldCode(id) != model.BrakeRestored.Code() { // keep that hold and its decision
+		p.OpenHold(outgoingHold(p, id, code, message))
+	}
+}
+
+// handleMissing handles a record that the system does not return, because it is not found or access is denied.
+func handleMissing(p *plan.Planner, fault *model.Fault) {
+	sh, notFound := p.Shadow, fault.Class == connectors.ClassNotFound
+	if sh != nil && sh.State().IsDetached() && notFound { // a restore had brought it back
+		p.CloseHoldWithCode(p.ID, model.BrakeRestored.Code())
+	}
+	switch synced := sh != nil && sh.State() == shadow.Synced; {
+	case !synced && p.Call.Attempts >= MaxUnlinkedReads:
+		p.Do(plan.UnindexUnlinked)
+	case !synced: // it may come back
+		readAgain(p, 0)
+	case lifecycle.ConfirmMissing(p, fault):
+	case p.HoldCode(p.ID) == model.BrakeRestored.Code(): // keep that hold and its decision
+		readAgain(p, p.Config.MaxRetryDelay())
+	case !holdAbsent(p, fault):
+	case p.Deletion.Replacement != "":
+		p.Enqueue(model.KeyItem(p.Deletion.Replacement))
+	default:
+		readAgain(p, 0)
+	}
+}
+
+// readAgain queues a record that the system has not returned, with backoff but no sooner than after least.
+func readAgain(p *plan.Planner, least time.Duration) {
+	if p.Call.Requeued { // the record may have come back while it was read
+		least = 0
+	}
+	p.Do(missing(p, p.Item(), p.Call.Attempts, least))
+}
+
+func missing(p *plan.Planner, it model.Item, attempts uint64, least time.Duration) plan.Wait {
+	return plan.Wait{
+		Place: plan.Place{System: p.System, Item: it}, AtMillis: p.Now + least.Milliseconds(), Backoff: true, Missing: true, Attempts: attempts,
+		Reason: "the system does not return the record",
+	}
+}
+
+// holdAbsent holds a linked record after a call has failed with ClassNotFound or ClassDenied, and reports that to the other sites. It returns
+// false if there is no point in reading the record again, because its entries go to the record that it was merged into.
+func holdAbsent(p *plan.Planner, fault *model.Fault) (poll bool) {
+	h := absenceHold(p, fault)
+	a := model.Absence{Merged: fault.MergedInto != "", Moved: fault.Moved, Denied: fault.Class == connectors.ClassDenied}
+	switch {
+	case a.Moved:
+		h.Quiet = true
+	case a.Denied:
+		h.Code = model.CodeDenied
+	case a.Merged:
+		h.Code = model.CodeMergedHere
+		h.Message = fmt.Sprintf("the record was merged into %s, which receives its new comments and files; its fields are no longer synced", fault.MergedInto)
+		if a.Survivor = followMerge(p, fault.MergedInto); a.Survivor.IsZero() {
+			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
+		}
+	}
+	p.OpenHold(h)
+	p.Do(plan.ReportAbsent{Absence: a})
+	return a.Survivor.IsZero()
+}
+
+func absenceHold(p *plan.Planner, fault *model.Fault) model.Hold {
+	message := cmp.Or(fault.Message, "the system no longer returns the record; it was deleted, moved or hidden from the agent's account")
+	return outgoingHold(p, p.ID, model.CodeNotFound, message)
+}
+
+// followMerge sends the record's new entries to the one that a user has merged it into, and returns that. It returns zero unless that is synced.
+func followMerge(p *plan.Planner, into connectors.Key) (survivor crdt.RecordID) {
+	p.Do(plan.ForgetMerge)
+	id := p.Call.MergedInto
+	if id.IsZero() || id == p.ID {
+		return survivor
+	}
+	if sh, code := p.Record(id).Shadow, p.HoldCode(id); sh == nil || sh.State() != shadow.Synced || code == model.CodeNotFound || code == model.CodeDenied {
+		return survivor
+	}
+	if in := p.OpenWrite(); in != nil && !in.AwaitsDriver() { // no read can confirm it; an entry that it has added is found in the survivor
+		p.CloseWrite(in)
+	}
+	p.Do(plan.SetSurvivor{Record: id})
+	p.Enqueue(model.KeyItem(into))
+	return id
+}

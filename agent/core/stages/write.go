@@ -1,0 +1,104 @@
+package stages
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// writeFields adopts the versions that the record already has, and starts or schedules one update for the other fields. It reports
+// whether there were any.
+func writeFields(p *plan.Planner) (outdated bool) {
+	planned := plan.Update(p, awaitForeignKeys(p))
+	if planned.Len() == 0 {
+		return false
+	}
+	in := &plan.Intent{
+		Kind: connectors.WriteUpdate, Record: p.ID, Key: p.Rec.Key, Revision: p.Rec.Revision, Mark: plan.LastMark(p.Rec.History), Fields: planned,
+	}
+	if plan.SeparateDeltas(p.Context, in) {
+		p.Start(plan.StartWrite{Intent: in, Deltas: true})
+		return true
+	}
+	w := updateOf(p, in)
+	w.Redact = conceals(p, in)
+	wholeSet, wholeNumber := plan.CollapseSets(p.Context, &w), plan.ConvertToDeltas(p.Context, &w)
+	if (wholeSet || wholeNumber) && w.IfRevision == "" {
+		p.WaitLonger("without a revision, replacing a set or counter could lose an edit")
+		return true
+	}
+	p.Start(plan.StartWrite{Intent: in, Write: w, Unguarded: plan.UnguardedFields(p.Context, &w)})
+	return true
+}
+
+// updateOf returns the write of an intent's fields.
+func updateOf(p *plan.Planner, in *plan.Intent) connectors.Write {
+	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Fields: model.Tuple{}}
+	for _, field := range in.Fields.All() {
+		maps.Copy(w.Fields, field.Writes)
+	}
+	if p.Sys.Capabilities.Conditional {
+		w.IfRevision = in.Revision
+	}
+	return w
+}
+
+// awaitForeignKeys holds the foreign keys whose new targets are not linked here, and returns them.
+func awaitForeignKeys(p *plan.Planner) []crdt.Field {
+	if len(p.ForeignKeys) == 0 {
+		return nil
+	}
+	deferred := slices.Sorted(maps.Keys(p.ForeignKeys))
+	for _, f := range deferred {
+		if old, _ := p.Hold(p.ID, f); !old.Outgoing {
+			p.AwaitDependency(model.Hold{
+				Record: p.ID, Field: f, Key: p.Shadow.Key, Code: model.CodeRefUnresolved, Version: p.DesiredID(p.Key(f)),
+				Message: "not written yet: the new value refers to ",
+			}, p.ForeignKeys[f])
+		}
+	}
+	return deferred
+}
+
+// CanWriteFromShadow reports whether a system rejects every update that was planned from an outdated
+// shadow.
+func CanWriteFromShadow(c *connectors.Capabilities) bool { return c.Conditional && c.UniqueRevisions }
+
+// WriteFromShadow is [Write] for a linked record that was not read, and reports whether it has started an update. If not, the caller must
+// queue a read. The record must have no other work pending.
+//
+// The update is planned as if a read had returned the shadow, and is conditional on the shadow's revision, so it fails if the record has an
+// edit that is not captured. Whatever its result, a read follows and passes all stages.
+func WriteFromShadow(p *plan.Planner) (started bool) {
+	if !isSettled(p) {
+		return false
+	}
+	sh, planned := p.Shadow, plan.UpdateFromShadow(p)
+	if planned.Len() == 0 {
+		return false
+	}
+	in := &plan.Intent{Kind: connectors.WriteUpdate, Record: p.ID, Key: sh.Key, Revision: sh.Revision, Mark: sh.HistoryID, Fields: planned}
+	p.StartWrite(in, updateOf(p, in))
+	return true
+}
+
+// isSettled reports whether the last read of a record left nothing open, so that another read of the same revision would only apply
+// newer registers.
+func isSettled(p *plan.Planner) bool {
+	sh, r, life := p.Shadow, p.Record(p.ID), p.Life(p.ID)
+	switch {
+	case !CanWriteFromShadow(&p.Sys.Capabilities), sh.Revision == "", sh.State() != shadow.Synced, sh.SplitWrites, sh.Partial,
+		sh.Generation != p.Self.Generation, sh.Binding != p.Sys.Binding.Revision():
+		return false
+	case life.IsZero(), plan.IsDeleted(&life), r.Write != nil, len(r.Unconfirmed) > 0, len(r.Holds.Open) > 0:
+		return false
+	}
+	// Another policy may restore the local value of any field.
+	return len(p.Conflicts) == 0 || cmp.Or(p.Sys.OnInitialSync, model.InitialSyncNewest) == model.InitialSyncNewest
+}

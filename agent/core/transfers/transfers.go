@@ -1,0 +1,313 @@
+// Package transfers schedules the reads that a record's own read does not cover: the contents of its files, and its entries
+// in a system that does not list their changes.
+//
+// Within agent, it may import store/..., effect, entries, event, links, model, pipeline, plan, txn and waits.
+package transfers
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/entries"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/pact"
+)
+
+// maxTransfersInFlight limits the concurrent transfers per system.
+const maxTransfersInFlight = 2
+
+// ScheduleTransfers starts the due transfers of a system.
+func ScheduleTransfers(t *txn.Txn, system string) error {
+	rule, queueName := entries.RuleOf(t.Config.Systems[system].Binding, connectors.Attachments), table.TransferQueue(system)
+	if st, err := waits.LoadSystemState(t.Tx, queueName); err != nil || st.Items == 0 || t.PactOf(system) == nil {
+		return err
+	}
+	if feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name); err != nil || !feed.HeadKnown() {
+		return err
+	}
+	for range waits.MaxStartsPerStep {
+		st, err := waits.LoadSystemState(t.Tx, queueName)
+		if err != nil || st.InFlight >= maxTransfersInFlight {
+			return err
+		}
+		it, due, ok, err := waits.NextItem(t, waits.Live, queueName)
+		if err != nil || !ok {
+			return err
+		}
+		if waits.IsNotYetDue(t, due) {
+			t.AddEffect(effect.Wake{AtMillis: due})
+			return nil
+		}
+		if err := startTransfer(t, system, rule, it); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return nil
+}
+
+func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) error {
+	queueName := table.TransferQueue(system)
+	state, _, err := waits.LoadWork(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	transfer, err := transferEffect(t, system, rule, it)
+	if err != nil {
+		return err
+	}
+	if transfer == nil {
+		if err := closeTransferHold(t, system, it); err != nil {
+			return err
+		}
+		return waits.RemoveWork(t, queueName, it, state)
+	}
+	t.AddEffect(transfer)
+	return waits.StartRead(t, queueName, it, &state)
+}
+
+// closeTransferHold closes the hold of a failed transfer, which has succeeded now or is no longer needed.
+func closeTransferHold(t *txn.Txn, system string, it model.Item) error {
+	if it.Kind != model.ItemReadFile {
+		return waits.CloseHoldWithCode(t, system, crdt.RecordID([]byte(it.Name[16:])), model.CodeFileUnavailable)
+	}
+	name := table.Key(it.Name)
+	held, err := waits.HoldsOfRecord(t.Tx, system, t.EntryID(system, connectors.Key(name.Text(0)), connectors.Attachments, name.Text(1)))
+	if err != nil || len(held) == 0 || held[0].Code != model.CodeFileUnavailable {
+		return err
+	}
+	return waits.CloseHold(t, system, held[0].Record, held[0].Field)
+}
+
+// transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
+func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it model.Item) (effect.Effect, error) {
+	if rule == nil {
+		return nil, nil
+	}
+	if it.Kind == model.ItemReadFile {
+		name := table.Key(it.Name)
+		key := connectors.Key(name.Text(0))
+		id, linked, err := t.RecordByKey(system, key)
+		if err != nil || !linked {
+			return nil, err
+		}
+		return effect.ReadAttachment{Pact: t.PactOf(system).Name, Record: id, System: system, Key: key, Attachment: name.Text(1), BytesMax: rule.BytesMax()}, nil
+	}
+	parent, child := crdt.RecordID([]byte(it.Name[:16])), crdt.RecordID([]byte(it.Name[16:]))
+	view := t.PactOf(system)
+	file, ok, err := loadFile(t, system, rule, parent, child)
+	if err != nil || !ok {
+		return nil, err
+	}
+	return effect.FetchAttachment{
+		System: system, Entry: crdt.Key{Pact: view.Name, Type: view.EntriesType(rule.Field()), Record: child, Field: pact.FieldEntry},
+		Parent: parent,
+		Sum:    file.Sum, Bytes: file.Bytes,
+	}, nil
+}
+
+// HandleAttachmentRead stores the sum of a local attachment, and enqueues its record so that the
+// entry is emitted. After a failure it opens a hold with the cause.
+func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	it, queueName := model.ReadFileItem(e.Key, e.Attachment), table.TransferQueue(e.System)
+	state, err := waits.FinishRead(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	rule := entries.RuleOf(t.Config.Systems[e.System].Binding, connectors.Attachments)
+	if e.Fault == nil || e.Fault.Class == connectors.ClassNotFound || rule == nil {
+		if err := closeTransferHold(t, e.System, it); err != nil {
+			return err
+		}
+	}
+	if e.Fault == nil {
+		row := pipeline.FileSumRow(e.System, plan.FileKey{Record: e.Key, Attachment: e.Attachment})
+		file, err := row.Load(t.Tx)
+		if err != nil {
+			return err
+		}
+		file.Sha256, file.Bytes = e.Sum[:], e.Bytes
+		if err := row.Put(t.Tx, file); err != nil {
+			return err
+		}
+		return waits.EnqueueNow(t, e.System, model.KeyItem(e.Key))
+	}
+	if rule == nil || e.Fault.Class == connectors.ClassNotFound { // the file was deleted meanwhile
+		return waits.EnqueueNow(t, e.System, model.KeyItem(e.Key))
+	}
+	h := model.Hold{
+		System: e.System, Record: t.EntryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
+		Code: model.CodeFileUnavailable, Message: "the file cannot be downloaded from this system: " + e.Fault.Message, Outgoing: true, Quiet: true,
+	}
+	if e.Fault.Class == connectors.ClassInvalid && e.Fault.Status == 0 {
+		h.Code, h.Message, h.Quiet = model.CodeFileSize, e.Fault.Message, rule.ChoosesBytesMax()
+		return waits.OpenHold(t, h)
+	}
+	if err := waits.OpenHold(t, h); err != nil {
+		return err
+	}
+	return waits.RetryLater(t, queueName, it, state.Attempts, e.Fault.RetryAfter, e.Fault.Message)
+}
+
+// HandleAttachmentFetched marks a content as fetched, or opens a quiet hold and schedules a retry.
+func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	child := e.Entry.Record
+	it, queueName := model.FetchFileItem(e.Parent, child), table.TransferQueue(e.System)
+	state, err := waits.FinishRead(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	sh, err := t.LoadShadow(e.System, e.Parent)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		return closeTransferHold(t, e.System, it)
+	}
+	if e.Fault == nil {
+		if err := pipeline.FetchedRow(e.System, child).Put(t.Tx, nil); err != nil {
+			return err
+		}
+		if err := closeTransferHold(t, e.System, it); err != nil {
+			return err
+		}
+		return waits.EnqueueNow(t, e.System, model.KeyItem(sh.Key))
+	}
+	if state.Attempts == 0 { // a comment may be waiting for this file
+		if err := waits.EnqueueNow(t, e.System, model.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	r, err := t.DesiredRegister(e.Entry)
+	if err != nil {
+		return err
+	}
+	if err := waits.OpenHold(t, model.Hold{
+		System: e.System, Record: child, Key: sh.Key, Code: model.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
+	}); err != nil {
+		return err
+	}
+	return waits.RetryLater(t, queueName, it, state.Attempts, e.Fault.RetryAfter, e.Fault.Message)
+}
+
+// AttachmentLocation identifies a local attachment.
+type AttachmentLocation struct {
+	Record     crdt.RecordID // the record that has it now
+	System     string
+	Key        connectors.Key
+	Attachment string
+	BytesMax   int64
+	// Sum and Bytes are the SHA-256 and the size that the entry declares.
+	Sum   [32]byte
+	Bytes int64
+}
+
+// LocateAttachment returns the local attachment to serve when site requests the content of an
+// entry. ok is false if there is no such attachment, if site may not read it, or if it or its record
+// is no longer shared. Only this site's entries are served, because a partner chooses the hash of its own.
+func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
+	t := txn.New(tx, cfg, 0)
+	p := cfg.View(entry.Pact, entry.Type)
+	if p == nil || !p.IsMember(site) || !p.HasAttachments(entry.Type) || entry.Field != pact.FieldEntry {
+		return at, false, nil
+	}
+	if field, _ := p.FieldForKey(entry); !field.MayRead(site) {
+		return at, false, nil
+	}
+	r, err := t.DesiredRegister(entry)
+	if err != nil || r.IsZero() {
+		return at, false, err
+	}
+	val, isReadable := txn.ReadableValue(t, p, &r)
+	parent, _ := val.Get("parent")
+	if !isReadable || len(parent.AsBytes()) != len(crdt.RecordID{}) {
+		return at, false, nil
+	}
+	id := crdt.RecordID(parent.AsBytes())
+	for _, system := range t.SystemsFor(entry.Pact, entry.Type) {
+		rule := entries.RuleOf(t.Config.Systems[system].Binding, connectors.Attachments)
+		if rule == nil || p.EntriesType(rule.Field()) != entry.Type {
+			continue
+		}
+		file, live, err := loadFile(t, system, rule, id, entry.Record)
+		if err != nil || !live || file.Site != cfg.Site {
+			return at, false, err
+		}
+		if at, ok, err = locateShared(t, system, rule, id, entry.Record, file); err != nil || ok {
+			return at, ok, err
+		}
+	}
+	return at, false, nil
+}
+
+// locateShared returns the attachment of an entry in one system, if that still shares it.
+func locateShared(t *txn.Txn, system string, rule model.CollectionRule, parent, child crdt.RecordID, file entries.File) (at AttachmentLocation, ok bool, err error) {
+	link, _, err := shadow.EntryLinkOf(t.Tx, system, parent, child)
+	if err != nil || link.Key == "" || link.Gone || link.MissingMillis != 0 {
+		return at, false, err
+	}
+	// A held change may be a withdrawal, or a filter that fails.
+	if _, held, err := waits.LoadHold(t, system, child, rule.Field()); err != nil || held {
+		return at, false, err
+	}
+	id, err := links.SurvivorOf(t, system, parent)
+	if err != nil {
+		return at, false, err
+	}
+	sh, linked, err := inbox.Shadow(t.Tx, system, id)
+	if err != nil || !linked || sh.State() != shadow.Synced {
+		return at, false, err
+	}
+	h, _, err := waits.LoadHold(t, system, id, "")
+	if err != nil {
+		return at, false, err
+	}
+	switch h.Code { // the record is deleted or hidden, although its shadow does not show that yet
+	case model.CodeNotFound, model.CodeDenied, model.CodeDeletedHere, model.CodeMaybeMoved, model.BrakeDeleteOut.Code():
+		return at, false, nil
+	}
+	return AttachmentLocation{
+		Record: id, System: system, Key: sh.Key, Attachment: link.Key, BytesMax: rule.BytesMax(),
+		Sum: file.Sum, Bytes: file.Bytes,
+	}, true, nil
+}
+
+// HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
+// collection of the local record h.Key, which is linked to parent.
+func HeldEntry(tx store.Tx, cfg *model.Config, h *model.Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
+	t := txn.New(tx, cfg, 0)
+	if _, err := t.LoadIdentity(); err != nil {
+		return -1, err
+	}
+	link, linked, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
+	if err != nil {
+		return -1, err
+	}
+	return slices.IndexFunc(entries, func(c connectors.Entry) bool {
+		return linked && link.Key == c.Key || t.EntryID(h.System, h.Key, collection, c.Key) == h.Record
+	}), nil
+}
+
+// loadFile returns the result of [entries.FileOf].
+func loadFile(t *txn.Txn, system string, rule model.CollectionRule, parent, child crdt.RecordID) (file entries.File, live bool, err error) {
+	err = pipeline.RunForEntry(t, system, parent, child, func(p *plan.Planner) { file, live = entries.FileOf(p, rule, child) })
+	return file, live, err
+}

@@ -1,0 +1,47 @@
+package tidy
+
+import (
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+)
+
+// RulePackages returns the packages that decide how a record is synced. They must not reach the agent's store.
+func RulePackages() []string {
+	return []string{"agent/core/plan", "agent/core/entries", "agent/core/lifecycle", "agent/core/stages"}
+}
+
+// ruleImports returns the other packages of the agent that those may import. The functions in agent/store/... need a transaction,
+// which a rule can neither name nor be given; see TestPlannerHasOnlyValues in agent/core/plan.
+func ruleImports() []string {
+	return []string{
+		"agent/keys/keyring", "agent/core/model", "agent/core/notemark", "agent/core/effect", "agent/core/event",
+		"agent/store/inbox", "agent/store/journal", "agent/store/outbox", "agent/store/shadow", "agent/store/verified", "agent/store/wait",
+	}
+}
+
+// CheckRules reports the imports through which one of the RulePackages could reach the store, and every other package than
+// agent/core/pipeline that builds the input of a stage.
+func CheckRules(t *Tree) []Finding {
+	var out []Finding
+	allowed := append(RulePackages(), ruleImports()...)
+	for _, f := range t.Files {
+		if f.Test || f.Dir == "agent/core/pipeline" {
+			continue
+		}
+		for imported := range f.imports() {
+			dir := strings.TrimPrefix(imported, Module+"/")
+			if slices.Contains(RulePackages(), f.Dir) && within(dir, "agent") && !slices.Contains(allowed, dir) {
+				out = append(out, Finding{Pos: f.Path, Rule: "rules", Message: "a rule may not import " + dir + "; add a fact or an action"})
+			}
+		}
+		ast.Inspect(f.AST, func(n ast.Node) bool {
+			if literal, ok := n.(*ast.CompositeLit); ok && literal.Type != nil && types.ExprString(literal.Type) == "plan.Planner" {
+				out = append(out, Finding{Pos: f.position(n), Rule: "rules", Message: "only agent/core/pipeline may run a rule"})
+			}
+			return true
+		})
+	}
+	return out
+}
