@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/agent/keys/keyring"
@@ -56,7 +57,7 @@ func (s *site) forge(name crdt.Pact, id crdt.RecordID, title string) (forged con
 	s.stop()
 	db, err := store.Open(filepath.Join(s.Dir, "data", "store"))
 	s.w.must(err)
-	terms, t := &pact.Pact{Name: name, Record: "ticket"}, &txn.Txn{Config: &model.Config{}}
+	terms, t := &pact.Pact{Name: name, Record: "ticket"}, &txn.Txn{Env: plan.Env{Config: &model.Config{}}}
 	s.w.must(db.View(func(tx store.Tx) error {
 		origin, err := table.PactOrigins.At(string(name)).Load(tx)
 		if err != nil {
