@@ -47,25 +47,6 @@ func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h model.Hold) (stopped bool, e
 	return stopped, err
 }
 
-// countChange counts one change. It returns true, without counting, if the change must be
-// stopped.
-func countChange(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (exceeded bool, err error) {
-	if st.Engaged || kind == model.BrakeRestored {
-		return true, nil
-	}
-	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
-		st.WindowStartMillis, st.Count, st.Limit = t.Now, 0, 0
-	}
-	limit, err := hourlyLimit(t, system, kind, st.Count, st.Limit)
-	if err != nil || st.Count >= limit {
-		return true, err
-	}
-	if st.Count++; st.Count > minDeleteLimit { // records that are shared meanwhile do not raise it
-		st.Limit = limit
-	}
-	return false, brakeRow(system, kind).Put(t.Tx, st)
-}
-
 // hourlyLimit returns the hourly limit of a brake that has counted some changes. fixed is the limit that it had before, or 0.
 func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, count, fixed uint64) (uint64, error) {
 	sys := t.Config.Systems[system]
@@ -93,27 +74,42 @@ func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis i
 // BrakeRemaining returns how many more changes a brake allows in the current window.
 func BrakeRemaining(t *txn.Txn, system string, kind model.BrakeKind) (uint64, error) {
 	st, err := brakeRow(system, kind).Load(t.Tx)
-	if err != nil || st.Engaged {
+	if err != nil || st.Engaged || kind == model.BrakeRestored {
 		return 0, err
 	}
 	count, fixed := st.Count, st.Limit
-	if t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis {
+	if isNewHour(t, st) {
 		count, fixed = 0, 0
 	}
 	limit, err := hourlyLimit(t, system, kind, count, fixed)
 	return limit - min(limit, count), err
 }
 
+func isNewHour(t *txn.Txn, st *agentv1.Brake) bool {
+	return t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis
+}
+
 // CountForBrake counts a change. If [BrakeRemaining] is zero, it engages the brake instead, and returns true.
 func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) (stopped bool, err error) {
+	remaining, err := BrakeRemaining(t, system, kind)
+	if err != nil {
+		return false, err
+	}
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil {
 		return false, err
 	}
-	if exceeded, err := countChange(t, system, kind, st); err != nil || !exceeded {
-		return false, err
+	if !st.Engaged && kind != model.BrakeRestored && isNewHour(t, st) {
+		st.WindowStartMillis, st.Count, st.Limit = t.Now, 0, 0
 	}
-	return true, engage(t, system, kind, st)
+	if remaining == 0 {
+		return true, engage(t, system, kind, st)
+	}
+	limit := st.Count + remaining
+	if st.Count++; st.Count > minDeleteLimit { // records that are shared meanwhile do not raise it
+		st.Limit = limit
+	}
+	return false, brakeRow(system, kind).Put(t.Tx, st)
 }
 
 // engage engages a brake, which then stops all changes of its kind.
