@@ -22,7 +22,7 @@ func shortenings() []shortening {
 		// Retention. The built-in pact keeps its history for 30 days, which become a minute.
 		{"hub/state/history.go", "DayMillis int64", "24 * 60 * 60 * 1000", "2000"},
 		{"agent/run/spec/spec.go", "DefaultJournalRetention", "30 * 24 * time.Hour", "time.Minute"},
-		{"agent/core/intents/unconfirmed.go", "UnconfirmedRetention", "24 * time.Hour", "time.Minute"},
+		{"agent/core/plan/writes.go", "UnconfirmedRetention", "24 * time.Hour", "time.Minute"},
 		{"agent/core/waits/queue_tombstone.go", "unlinkedTombstoneTTL", "24 * time.Hour", "time.Minute"},
 		{"agent/driver/transfer/spool.go", "MaxIdle", "time.Hour", "time.Minute"},
 		{"agent/driver/transfer/spool.go", "MaxReplacedAge", "30 * 24 * time.Hour", "time.Minute"},
