@@ -47,7 +47,7 @@ func (w *world) runWithPurges() {
 
 // wantErased checks that no replica has a register of the record or of its entries, and that every agent
 // has the others' reports, with the given states if there are any.
-func (w *world) wantErased(key crdt.Key, copies ...erasure.State) {
+func (w *world) wantErased(key crdt.Key, copies ...model.CopyState) {
 	w.t.Helper()
 	check := func(where crdt.Site, r *crdt.Register) {
 		v, _ := openOp(r.Op)
@@ -121,7 +121,7 @@ func TestErasureLeavesOnlyTasks(t *testing.T) {
 	}
 	key := acme.erase(a, false)
 	w.runWithPurges()
-	w.wantErased(key, erasure.Task, erasure.Task)
+	w.wantErased(key, model.CopyTask, model.CopyTask)
 	for _, s := range w.sites {
 		s.wantHoldCodes(model.CodeErased)
 		for _, text := range secrets {
@@ -134,14 +134,14 @@ func TestErasureLeavesOnlyTasks(t *testing.T) {
 	acme.skipHold("")
 	w.must(globex.sys.Delete(b))
 	w.runWithPurges()
-	w.wantErased(key, erasure.Kept, erasure.Deleted)
+	w.wantErased(key, model.CopyKept, model.CopyDeleted)
 	for _, s := range w.sites {
 		s.loseStore()
 	}
 	acme.edit(a, "title", "anonymized")
 	w.must(globex.sys.Undelete(b))
 	w.runWithPurges()
-	w.wantErased(key, erasure.Kept, erasure.Task)
+	w.wantErased(key, model.CopyKept, model.CopyTask)
 	w.wantRecordsAtHub(0)
 }
 
@@ -159,14 +159,14 @@ func TestErasureDeletesNoMoreThanADelete(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			w.letAcmeDelete()
-			key, want := acme.erase(a, true), erasure.Deleted
+			key, want := acme.erase(a, true), model.CopyDeleted
 			if prepare != nil {
 				prepare(globex, b)
-				want = erasure.Task
+				want = model.CopyTask
 			}
 			w.runWithPurges()
-			w.wantErased(key, erasure.Deleted, want)
-			if acme.hasLiveRecord(a) || globex.hasLiveRecord(b) != (want == erasure.Task) {
+			w.wantErased(key, model.CopyDeleted, want)
+			if acme.hasLiveRecord(a) || globex.hasLiveRecord(b) != (want == model.CopyTask) {
 				t.Errorf("acme has its copy: %t, globex: %t", acme.hasLiveRecord(a), globex.hasLiveRecord(b))
 			}
 		})
@@ -223,7 +223,7 @@ func TestErasedPersonComesBackAsNewRecord(t *testing.T) {
 		globex.wantField(globex.counterpart(acme, a), "title", title)
 		key := acme.erase(a, true)
 		w.runWithPurges()
-		w.wantErased(key, erasure.Deleted, erasure.Deleted)
+		w.wantErased(key, model.CopyDeleted, model.CopyDeleted)
 	}
 }
 
@@ -261,7 +261,7 @@ func TestOperatorSharesErasedRecordAgain(t *testing.T) {
 	acme.loseStore()
 	acme.comment(a, "again")
 	w.runWithPurges()
-	w.wantErased(key, erasure.Kept, erasure.Deleted)
+	w.wantErased(key, model.CopyKept, model.CopyDeleted)
 	w.wantRecordsAtHub(1)
 	globex.wantCommentCount(globex.counterpart(acme, a), 2)
 }
@@ -334,7 +334,7 @@ func TestDeletedRecordExpiresWithTheHistory(t *testing.T) {
 	w.now += (2 * 24 * time.Hour).Milliseconds()
 	acme.edit(restored, "title", "edited")
 	w.runWithPurges()
-	w.wantErased(key, erasure.Deleted, erasure.Kept)
+	w.wantErased(key, model.CopyDeleted, model.CopyKept)
 	w.wantRecordsAtHub(1)
 	if rows := append(acme.rowsWith("discontinued"), globex.rowsWith("discontinued")...); len(rows) > 0 {
 		t.Errorf("the title is still in %q", rows)
@@ -372,7 +372,7 @@ func TestRecordThatNoSystemHasExpires(t *testing.T) {
 	pass(6)
 	w.wantRecordsAtHub(2)
 	pass(3)
-	w.wantErased(key, erasure.Deleted, erasure.Deleted)
+	w.wantErased(key, model.CopyDeleted, model.CopyDeleted)
 	for _, s := range w.sites {
 		s.wantHoldCodes()
 		if rows := s.rowsWith("smokes"); len(rows) > 0 {

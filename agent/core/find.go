@@ -26,7 +26,7 @@ func handleFound(t *txn.Txn, e event.Found) error {
 		return err
 	}
 	if t.PactOf(system) == nil {
-		return waits.EnqueueNow(t, system, model.RecordItem(in.Record)) // the system was removed or its pact is inactive; look again later
+		return waits.RetryLater(t, system, model.RecordItem(in.Record), in.Attempts, 0, "the system has no running binding")
 	}
 	if err := clampRestartTime(t, t.PactOf(system).Name); err != nil {
 		return err

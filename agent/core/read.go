@@ -3,7 +3,6 @@ package core
 import (
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
@@ -235,14 +234,9 @@ func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
 	if err != nil || before.Stale {
 		return err
 	}
-	id, linked, err := t.RecordByKey(e.System, e.Key)
+	id, _, err := t.RecordByKey(e.System, e.Key)
 	if err != nil {
 		return err
-	}
-	if !linked {
-		if handled, err := erasure.HandleReadFailed(t, &e); err != nil || handled {
-			return err
-		}
 	}
 	return pipeline.ReadFailed(t, &e, id, before)
 }

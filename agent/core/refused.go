@@ -6,29 +6,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/table"
-	"github.com/entente-sync/entente/connectors"
 )
-
-// hintAfterWrite probes the refused writes that resemble the successful write in.
-func hintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
-	if found, err := waits.HasRefusals(t, system); err != nil || !found {
-		return err
-	}
-	var subjects []string
-	if in.Kind == connectors.WriteUpdate {
-		for f := range in.Fields.All() {
-			subjects = append(subjects, string((&model.Hold{Field: f}).PactField()))
-		}
-	} else if in.Kind != connectors.WriteDelete {
-		subjects = append(subjects, string(in.Collection)) // "" for a create
-	}
-	return waits.HintRefusals(t, system, true, subjects...)
-}
 
 // retryAfterChanges retries the refused writes whose cause the step's changes of other records may have removed.
 func retryAfterChanges(t *txn.Txn) error {

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/erasure"
 	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -189,9 +190,9 @@ func (s *ErasureService) list(tx store.Tx, name crdt.Pact, req *adminv1.ListEras
 	return out, nil
 }
 
-var copyStates = map[erasure.State]adminv1.ErasureReport_Copies{
-	erasure.NoCopy: adminv1.ErasureReport_COPIES_NONE, erasure.Deleted: adminv1.ErasureReport_COPIES_DELETED, erasure.Kept: adminv1.ErasureReport_COPIES_KEPT,
-	erasure.Pending: adminv1.ErasureReport_COPIES_PENDING, erasure.Task: adminv1.ErasureReport_COPIES_TASK,
+var copyStates = map[model.CopyState]adminv1.ErasureReport_Copies{
+	model.NoCopy: adminv1.ErasureReport_COPIES_NONE, model.CopyDeleted: adminv1.ErasureReport_COPIES_DELETED, model.CopyKept: adminv1.ErasureReport_COPIES_KEPT,
+	model.CopyPending: adminv1.ErasureReport_COPIES_PENDING, model.CopyTask: adminv1.ErasureReport_COPIES_TASK,
 }
 
 func (s *ErasureService) describe(tx store.Tx, st *erasure.Status) (*adminv1.Erasure, error) {

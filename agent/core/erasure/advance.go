@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -123,7 +124,7 @@ func (e *erasure) reread(t *txn.Txn, c *localCopy) error {
 	}
 	if linked { // the system gave its key to a record that the agent created
 		c.Released = true
-		return e.closeCopy(t, c, Deleted)
+		return e.closeCopy(t, c, model.CopyDeleted)
 	}
 	return waits.EnqueueNow(t, c.System, itemOf(c))
 }

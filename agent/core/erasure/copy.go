@@ -1,15 +1,13 @@
 package erasure
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/links"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store"
@@ -17,32 +15,18 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// State is the state of the local copy of an erased record. Its values are stored and published.
-type State uint32
-
-// The states. The report of an agent with several copies has the greatest.
-const (
-	NoCopy  State = 1 // only in a report
-	Deleted State = 2 // the system no longer returns it
-	Kept    State = 3 // an operator has closed its task
-	Pending State = 4 // it has yet to be read or deleted
-	Task    State = 5 // it has a hold
-)
-
-// IsOpen reports whether the copy still needs the agent or an operator.
-func (s State) IsOpen() bool { return s >= Pending }
 
 type localCopy = agentv1.ErasedCopy
 
 func newCopy(t *txn.Txn, system string, key connectors.Key) *localCopy {
 	hash := txn.KeyHash(t, system, key)
-	return &localCopy{System: system, KeyHash: hash[:], Key: string(key), State: uint32(Pending)}
+	return &localCopy{System: system, KeyHash: hash[:], Key: string(key), State: uint32(model.CopyPending)}
 }
 
-func stateOf(c *localCopy) State { return State(c.State) }
+func stateOf(c *localCopy) model.CopyState { return model.CopyState(c.State) }
 
 // hashOf returns the hash of a copy's key, which is also the record ID of its hold and its intent.
 func hashOf(c *localCopy) (id crdt.RecordID) {
@@ -102,7 +86,8 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	case err != nil || !stateOf(c).IsOpen():
 		return err
 	case t.PactOf(c.System) == nil:
-		return e.openTask(t, c, "its system has no running binding")
+		c.State = uint32(model.CopyTask)
+		return waits.OpenHold(t, e.describe(t, c).Task(&t.Env, "its system has no running binding"))
 	}
 	if err := waits.ResetBackoff(t, c.System, itemOf(c)); err != nil {
 		return err
@@ -110,37 +95,8 @@ func (e *erasure) putCopy(t *txn.Txn, c *localCopy) error {
 	return waits.EnqueueNow(t, c.System, itemOf(c))
 }
 
-// setState stores the state of a copy.
-func (e *erasure) setState(t *txn.Txn, c *localCopy, s State) error {
-	if stateOf(c) == s {
-		return e.save(t.Tx, e.DueMillis)
-	}
-	c.State = uint32(s)
-	return e.saveChange(t)
-}
-
-func (e *erasure) holdOf(c *localCopy, message string) model.Hold {
-	return model.Hold{
-		System: c.System, Record: hashOf(c), Key: connectors.Key(c.Key), Number: c.Number, Code: model.CodeErased, Version: e.first().Op.ID(),
-		Message: "site " + string(e.first().Op.Author.Site) + " erased this record, " + message,
-	}
-}
-
-// openTask asks the operator to delete a copy. reason tells why the agent does not.
-func (e *erasure) openTask(t *txn.Txn, c *localCopy, reason string) error {
-	action := "delete it in its system"
-	if t.Config.Systems[c.System].Capabilities.Archives && !isExpiry(t, e.tombstones) {
-		action = "delete it permanently in its system (archiving keeps its data)"
-	}
-	h := e.holdOf(c, "and it no longer syncs; "+action+", or skip this hold if it is anonymized or must be kept ("+reason+")")
-	if err := waits.OpenHold(t, h); err != nil {
-		return err
-	}
-	return e.setState(t, c, Task)
-}
-
 // closeCopy moves a copy to Deleted or Kept. The next purge removes its local key.
-func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s State) error {
+func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s model.CopyState) error {
 	if err := waits.CloseHold(t, c.System, hashOf(c), ""); err != nil {
 		return err
 	}
@@ -151,91 +107,63 @@ func (e *erasure) closeCopy(t *txn.Txn, c *localCopy, s State) error {
 	return e.saveChange(t)
 }
 
-// markDeleted records that the system no longer has the copy with the given key.
-func (e *erasure) markDeleted(t *txn.Txn, c *localCopy, key connectors.Key) error {
-	if err := waits.DropTombstone(t, c.System, key); err != nil || stateOf(c) == Deleted {
-		return err
-	}
-	if err := links.ForgetUnlinked(t, c.System, key); err != nil {
-		return err
-	}
-	if err := refs.ForgetTarget(t, c.System, key); err != nil {
-		return err
-	}
-	c.Key = string(key)
-	return e.closeCopy(t, c, Deleted)
-}
-
 // IsCopy reports whether an unlinked local record is known as the copy of an erased record.
 func IsCopy(tx store.Tx, cfg *model.Config, system string, rec *connectors.Record) (bool, error) {
 	t := txn.New(tx, cfg, 0)
 	if _, err := t.LoadIdentity(); err != nil {
 		return false, err
 	}
-	e, c, err := findCopy(t, system, rec.Key)
-	return c != nil && !e.isOtherRecord(t, &plan.Context{Rec: rec}, c), err
+	c, err := LoadCopy(t, system, rec.Key)
+	return c != nil && !c.IsReplacedBy(&t.Env, &plan.Context{Rec: rec}), err
 }
 
-// HandleRead reports whether the unlinked record rc.Rec is the copy of an erased record, and so must not
-// be shared. Unless an operator keeps it, HandleRead then starts its delete or opens its task.
-func HandleRead(t *txn.Txn, rc *plan.Context) (bool, error) {
-	key := rc.Rec.Key
-	e, c, err := findCopy(t, rc.System, key)
+// LoadCopy returns the facts about the copy with a local key, or nil if there is none or it was released.
+func LoadCopy(t *txn.Txn, system string, key connectors.Key) (*plan.ErasedCopy, error) {
+	e, c, err := findCopy(t, system, key)
 	if c == nil {
-		return false, err
+		return nil, err
 	}
-	switch staleUntil := c.ClosedMillis + rc.Sys.Capabilities.MaxStaleness.Milliseconds(); {
-	case rc.Rec.Deleted && !e.isArchived(t, rc, c):
-		return true, e.markDeleted(t, c, key)
-	case stateOf(c) == Deleted && cmp.Or(rc.ReadStartMillis, t.Now) <= staleUntil:
-		return true, waits.EnqueueAt(t, rc.System, model.KeyItem(key), staleUntil+1)
-	case e.isOtherRecord(t, rc, c):
-		c.Released = true
-		return false, e.closeCopy(t, c, Deleted)
-	case stateOf(c) == Kept:
-		released, err := e.releaseIfRevived(t, rc, c)
-		return !released, err
-	}
-	c.Key, c.Number, c.CreatedMillis = string(key), rc.Rec.Number, cmp.Or(c.CreatedMillis, model.Millis(rc.Rec.Created))
-	return true, e.deleteOrAsk(t, rc, c)
+	return e.describe(t, proto.CloneOf(c)), nil
 }
 
-// isArchived reports whether the deleted record rc.Rec is an open copy whose data its system keeps for good.
-// That is acceptable after an expiry, which nobody has asked for. A record without fields is not in the
-// archive: it was not found, and stands for its tombstone.
-func (e *erasure) isArchived(t *txn.Txn, rc *plan.Context, c *localCopy) bool {
-	return rc.Sys.Capabilities.Archives && len(rc.Rec.Fields) > 0 && stateOf(c).IsOpen() && !isExpiry(t, e.tombstones)
+func (e *erasure) describe(t *txn.Txn, c *localCopy) *plan.ErasedCopy {
+	requested := slices.ContainsFunc(e.tombstones, func(r crdt.Register) bool {
+		v, _ := t.Open(&r.Op)
+		return t.IsOwnAuthor(r.Op.Author) && v.Equal(value.Bool(true))
+	})
+	return &plan.ErasedCopy{ErasedCopy: c, Record: e.key, Tombstones: e.tombstones, Expired: isExpiry(t, e.tombstones), Requested: requested}
 }
 
-// isOtherRecord reports whether rc.Rec is a new record under the key of c. A record that comes back from
-// the trash or a backup is not, if its system has creation times.
-func (e *erasure) isOtherRecord(t *txn.Txn, rc *plan.Context, c *localCopy) bool {
-	created := model.Millis(rc.Rec.Created)
-	switch {
-	case created == 0:
-		return stateOf(c) == Deleted
-	case c.CreatedMillis == 0 && rc.Rec.CreatedBy.Self && stateOf(c) != Deleted: // its create was in flight
-		return false
+// SaveCopy applies a [plan.SaveCopy].
+func SaveCopy(t *txn.Txn, a plan.SaveCopy) error {
+	e, err := loadWith(t, a.Copy)
+	if err != nil {
+		return err
 	}
-	return created != c.CreatedMillis && plan.CreatedAfter(&t.Env, rc, e.first())
+	if a.Copy.Is(a.State) {
+		return e.save(t.Tx, e.DueMillis)
+	}
+	a.Copy.State = uint32(a.State)
+	return e.saveChange(t)
 }
 
-// HandleReadFailed reports whether a failed read of an unlinked key concerns a copy and needs no retry.
-func HandleReadFailed(t *txn.Txn, failed *event.ReadFailed) (bool, error) {
-	e, c, err := findCopy(t, failed.System, failed.Key)
-	switch f := &failed.Fault; {
-	case c == nil:
-		return false, err
-	case f.Class == connectors.ClassNotFound && f.MergedInto == "":
-		return true, e.markDeleted(t, c, failed.Key)
-	case f.Class != connectors.ClassNotFound && f.Class != connectors.ClassDenied && !f.IsInvalidRecord():
-		return false, nil
-	case !stateOf(c).IsOpen():
-		return true, nil
-	case f.MergedInto != "":
-		return true, e.openTask(t, c, "it was merged into "+string(f.MergedInto)+", which now has its data")
+// CloseCopy applies a [plan.CloseCopy].
+func CloseCopy(t *txn.Txn, a plan.CloseCopy) error {
+	e, err := loadWith(t, a.Copy)
+	if err != nil {
+		return err
 	}
-	return true, e.openTask(t, c, "the agent cannot read it")
+	return e.closeCopy(t, a.Copy.ErasedCopy, a.State)
+}
+
+// loadWith returns the erasure of c's record, with c in place of the stored copy.
+func loadWith(t *txn.Txn, c *plan.ErasedCopy) (*erasure, error) {
+	e, err := load(t.Tx, c.Record)
+	if err != nil {
+		return nil, err
+	}
+	e.Copies[slices.Index(e.Copies, e.find(c.System, c.ID()))] = c.ErasedCopy
+	return e, nil
 }
 
 // Keep closes the task of a copy, if h, which an operator has skipped, belongs to one.
@@ -244,7 +172,7 @@ func Keep(t *txn.Txn, h *model.Hold) (bool, error) {
 	if c == nil || h.Record != hashOf(c) {
 		return false, err
 	}
-	return true, e.closeCopy(t, c, Kept)
+	return true, e.closeCopy(t, c, model.CopyKept)
 }
 
 // Release lets a local record be shared or linked again, if it is a copy.
@@ -254,7 +182,7 @@ func Release(t *txn.Txn, system string, key connectors.Key) error {
 		return err
 	}
 	c.Released = true
-	return e.closeCopy(t, c, Kept)
+	return e.closeCopy(t, c, model.CopyKept)
 }
 
 // Successor returns the ID under which the unlinked record in rc may be shared or linked. That is id, unless that was erased. If the
@@ -301,17 +229,6 @@ func AddCopy(t *txn.Txn, rc *plan.Context, erased crdt.RecordID) error {
 		return err
 	}
 	return e.saveChange(t)
-}
-
-// Classify returns whether an unlinked record is the copy of an erased one, as [HandleRead] will find.
-func Classify(t *txn.Txn, rc *plan.Context) (plan.ErasedCopy, error) {
-	if erased, err := txn.ErasedRecordOf(t, rc.System, rc.Rec.Key); err != nil || erased.IsZero() {
-		return plan.NeverErased, err
-	}
-	if still, err := HandleRead(t.ForkDryRun(), rc); err != nil || still {
-		return plan.StillErased, err
-	}
-	return plan.ErasedBefore, nil
 }
 
 // isNewer reports whether a user added rc.Rec after the erasure. In a system without times, that is assumed

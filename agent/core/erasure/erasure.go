@@ -3,7 +3,7 @@
 //  1. [HandleCommand] or [Expire] emits a tombstone for each entry of a record, and then one for the record.
 //  2. When the feed delivers a tombstone, the inbox drops the registers, and [Receive] replaces each
 //     link and shadow by a copy: the local key, and what is needed to decide on its deletion.
-//  3. A read of the copy reaches [HandleRead], which deletes it or opens a task, and keeps it from
+//  3. A read of the copy passes the stage Identify, which deletes it or opens a task, and keeps it from
 //     being shared again.
 //  4. [Advance] erases entries that arrive late, publishes the agent's report, and requests the purge.
 //  5. [Purge] runs while the agent is stopped. It deletes the remaining rows and has the files rewritten.

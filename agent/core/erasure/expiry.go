@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
@@ -115,25 +116,12 @@ func isExpiry(t *txn.Txn, tombstones []crdt.Register) bool {
 func settleExpired(t *txn.Txn, c *localCopy, s shadow.State) error {
 	switch {
 	case s.IsDetached():
-		c.State, c.ClosedMillis, c.Released = uint32(Deleted), t.Now, true
+		c.State, c.ClosedMillis, c.Released = uint32(model.CopyDeleted), t.Now, true
 	case s.IsPaused():
-		c.State, c.ClosedMillis = uint32(Kept), t.Now
+		c.State, c.ClosedMillis = uint32(model.CopyKept), t.Now
 		if p := t.PactOf(c.System); p != nil && len(p.Key) > 0 {
 			return waits.EnqueueNow(t, c.System, itemOf(c)) // to index its natural key
 		}
 	}
 	return nil
-}
-
-// releaseIfRevived releases the kept copy rc.Rec of an expired record if the pact has its natural key again,
-// as when a discontinued product returns, and reports whether it did.
-func (e *erasure) releaseIfRevived(t *txn.Txn, rc *plan.Context, c *localCopy) (bool, error) {
-	if !isExpiry(t, e.tombstones) {
-		return false, nil
-	}
-	if _, revived, err := links.MatchByKey(t, rc); err != nil || !revived {
-		return false, err
-	}
-	c.Released = true
-	return true, e.closeCopy(t, c, Kept)
 }

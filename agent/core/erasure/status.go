@@ -16,7 +16,7 @@ import (
 // Report is an agent's statement about one erasure. The zero Report means that it has made none.
 type Report struct {
 	Purged   bool // the agent's files have none of the record's data
-	Copies   State
+	Copies   model.CopyState
 	AtMillis int64 // on that agent's clock
 }
 
@@ -28,7 +28,7 @@ func (r Report) value() value.Value {
 }
 
 func (e *erasure) report() Report {
-	r := Report{Purged: e.Purged, Copies: NoCopy}
+	r := Report{Purged: e.Purged, Copies: model.NoCopy}
 	for _, c := range e.Copies {
 		r.Copies = max(r.Copies, stateOf(c))
 	}
@@ -42,10 +42,10 @@ func ReportOf(tx store.Tx, cfg *model.Config, key crdt.Key, site crdt.Site, agen
 		return Report{}, err
 	}
 	v, _ := cfg.Keyring.Open(&r.Op)
-	if v.Kind() != value.KindList || v.Len() != 2 || v.At(1).AsInt() < int64(NoCopy) || v.At(1).AsInt() > int64(Task) {
+	if v.Kind() != value.KindList || v.Len() != 2 || v.At(1).AsInt() < int64(model.NoCopy) || v.At(1).AsInt() > int64(model.CopyTask) {
 		return Report{}, nil
 	}
-	return Report{Purged: v.At(0).AsBool(), Copies: State(v.At(1).AsInt()), AtMillis: r.Op.Stamp.Millis()}, nil
+	return Report{Purged: v.At(0).AsBool(), Copies: model.CopyState(v.At(1).AsInt()), AtMillis: r.Op.Stamp.Millis()}, nil
 }
 
 // Status describes the erasure of one record.

@@ -138,7 +138,7 @@ func (e *erasure) publishCopies(t *txn.Txn, system string) error {
 	for _, c := range e.copiesIn(system) {
 		key, state := "", stateOf(c)
 		if state.IsOpen() {
-			key, state = c.Key, Pending
+			key, state = c.Key, model.CopyPending
 		}
 		all = append(all, value.List(
 			value.Bytes(c.KeyHash), value.Text(key), value.Int(c.CreatedMillis), value.Int(int64(state)), value.Int(c.ClosedMillis), value.Bool(c.Released)))

@@ -42,7 +42,7 @@ func StartWrite(t *txn.Txn, system string, attempts uint64, in *plan.Intent, w c
 	}
 	t.AddEffect(e)
 	t.SpendBytes(valueBytes(in))
-	JournalWrite(t, system, in, journal.Writing, nil)
+	journalWrite(t, system, in, journal.Writing)
 	return waits.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
 }
 
@@ -70,7 +70,7 @@ func Delete(t *txn.Txn, system string, in *plan.Intent) error {
 func MarkInDoubt(t *txn.Txn, system string, in *plan.Intent) error {
 	in.State, in.SinceMillis = plan.IntentInDoubt, t.Now
 	t.AddEffect(effect.Notice{Kind: effect.NoticeInDoubt, System: system, Record: in.Record})
-	JournalWrite(t, system, in, journal.InDoubt, nil)
+	journalWrite(t, system, in, journal.InDoubt)
 	return Save(t, system, in)
 }
 

@@ -46,6 +46,6 @@ func Repeat(t *txn.Txn, system string, in *plan.Intent) error {
 		return err
 	}
 	t.AddEffect(effect.Write{System: system, Intent: in.Ref(), Write: deltaWrite(in)})
-	JournalWrite(t, system, in, journal.Writing, nil)
+	journalWrite(t, system, in, journal.Writing)
 	return waits.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
 }

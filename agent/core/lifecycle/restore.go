@@ -134,7 +134,7 @@ func recreateRow(p *plan.Planner) {
 	if forgetWrites(p) {
 		return
 	}
-	p.Do(plan.DropTombstone)
+	p.Do(plan.DropTombstone{Key: p.Shadow.Key})
 	p.Do(plan.Unlink{Record: p.ID})
 	p.Enqueue(model.RecordItem(p.ID))
 }

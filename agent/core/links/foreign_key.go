@@ -59,7 +59,7 @@ func newTargets(t *txn.Txn, rc *plan.Context) (all []target) {
 			continue
 		}
 		if k.System == rc.System {
-			if own, _ := localKeyID(t, rc); own == natural {
+			if own, _ := localNaturalKey(t, rc); own == natural {
 				continue
 			}
 		}
@@ -117,7 +117,7 @@ func WakeForeignKeys(t *txn.Txn, rc *plan.Context) error {
 	if !refs.IsKeyTarget(t, rc.System) {
 		return nil
 	}
-	natural, ok := localKeyID(t, rc)
+	natural, ok := localNaturalKey(t, rc)
 	if !ok {
 		return nil
 	}

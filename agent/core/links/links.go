@@ -248,43 +248,34 @@ func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	return emitNoKey(t, system, id)
 }
 
-// LinkCreated links a record to the local key that the agent's create returned. Without a
-// key, the create is in doubt.
-func LinkCreated(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) error {
-	if key == "" {
-		in.State = plan.IntentInDoubt
-		return nil
-	}
-	sh, err := LinkUnpublished(t, system, in, key)
-	if err != nil {
-		return err
-	}
-	return Emit(t, system, sh)
-}
-
-// LinkUnpublished is LinkCreated for a key that is not empty. The caller must emit the link in
-// the same step.
-func LinkUnpublished(t *txn.Txn, system string, in *plan.Intent, key connectors.Key) (*shadow.Record, error) {
-	in.Key = key
-	generation := t.Self.Generation
+// LinkCreated applies a [plan.LinkCreated]. Unless publish is set, the caller must emit the link in the same step.
+func LinkCreated(t *txn.Txn, system string, a plan.LinkCreated, publish bool) error {
+	in, generation := a.Intent, t.Self.Generation
 	if in.MayExist {
 		generation = 0 // ops may have been lost: see plan.InitialScalar
 	}
-	if err := unlinkReusedKey(t, system, key, in.Record); err != nil {
-		return nil, err
+	in.Key, in.State = a.Key, plan.IntentDone
+	if err := unlinkReusedKey(t, system, a.Key, in.Record); err != nil {
+		return err
 	}
-	sh, err := Link(t, system, in.Record, key, generation)
+	sh, err := Link(t, system, in.Record, a.Key, generation)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	Exempt(t, system, sh)
 	for _, id := range []crdt.RecordID{in.Record, {}} { // the zero ID has the last search that failed
 		if err := waits.SetSearch(t, system, id, nil); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := waits.DropApproval(t, system, in.Record); err != nil {
-		return nil, err
+		return err
 	}
-	return sh, enqueueIfMerged(t, system, in.Record)
+	if err := enqueueIfMerged(t, system, in.Record); err != nil {
+		return err
+	}
+	if err := intents.Save(t, system, in); err != nil || !publish {
+		return err
+	}
+	return Emit(t, system, sh)
 }

@@ -90,12 +90,6 @@ func rowID(t *txn.Txn, p *pact.Pact, natural crdt.RecordID, site crdt.Site, syst
 	return t.NaturalID(p, []value.Value{value.Bytes(natural[:]), value.Text(string(site)), value.Text(system), value.Int(n)})
 }
 
-// localKeyID returns the natural ID of a local record's key. ok is false if the pact has no key or the record
-// lacks part of it.
-func localKeyID(t *txn.Txn, rc *plan.Context) (natural crdt.RecordID, ok bool) {
-	return localNaturalKey(t, rc)
-}
-
 // IndexShared indexes a record that is being shared by its primary key and its identifiers, because a create may come before its echo in the feed.
 func IndexShared(t *txn.Txn, rc *plan.Context) error {
 	for i := range rc.Pact.Fields {

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
@@ -96,15 +97,18 @@ func applyAction(r *run, action plan.Action) error {
 		return release(t, a.Hold)
 	case plan.RetryIfChanged:
 		return waits.ReleaseIfChanged(t, system, id, a.State, r.OpenWrite() != nil)
+	case plan.RetryAlike:
+		return waits.HintAfterWrite(t, system, a.Intent)
 	case plan.CloseHold:
 		return waits.CloseHold(t, system, a.Record, a.Field)
 	case plan.Decide:
 		return waits.Decide(t, system, a.Record, a.Decision)
 	case plan.CountChange:
-		_, err := waits.CountForBrake(t, system, a.Brake)
-		return err
+		return waits.CountForBrake(t, system, a.Brake)
 	case plan.Wait:
 		return waits.Wait(t, a)
+	case plan.DropTombstone:
+		return waits.DropTombstone(t, system, a.Key)
 	case plan.EndBackoff:
 		return waits.ResetBackoff(t, system, a.Item)
 	case plan.Await:
@@ -158,11 +162,7 @@ func applyAction(r *run, action plan.Action) error {
 		}
 		return setShadow(r, sh, a.Shadow)
 	case plan.LinkCreated:
-		if err := links.LinkCreated(t, system, a.Intent, a.Key); err != nil {
-			return err
-		}
-		a.Intent.State = plan.IntentDone
-		return intents.Save(t, system, a.Intent)
+		return links.LinkCreated(t, system, a, r.LinkDue == plan.LinkNotDue)
 	case plan.ReportAbsent:
 		return links.ReportAbsent(t, system, id, a.Absence)
 	case plan.SetSurvivor:
@@ -190,6 +190,10 @@ func applyAction(r *run, action plan.Action) error {
 		return links.IndexUnlinked(t, r.Context, a.OutOfScope)
 	case plan.IndexReferrer:
 		return refs.AddReferrer(t, a.Target, a.Referrer)
+	case plan.SaveCopy:
+		return erasure.SaveCopy(t, a)
+	case plan.CloseCopy:
+		return erasure.CloseCopy(t, a)
 	case plan.ForgetExisting:
 		return links.ForgetExisting(t, system, a.Key)
 
@@ -228,8 +232,6 @@ func applyTask(r *run, task plan.Task) error {
 		return waits.EnqueueInOtherSystems(t, system, r.Pact, id)
 	case plan.DropSuspended:
 		return intents.DropSuspended(t, system, id)
-	case plan.DropTombstone:
-		return waits.DropTombstone(t, system, r.Shadow.Key)
 	case plan.DropLeftovers:
 		_, err := shadow.DropLeftoverEntries(t.Tx, system, id)
 		return err
@@ -268,7 +270,9 @@ func applyTask(r *run, task plan.Task) error {
 	case plan.UnindexUnlinked:
 		return links.ForgetUnlinked(t, system, r.Rec.Key)
 	case plan.ForgetUnlinked:
-		return ForgetUnlinked(t, system, r.Rec.Key)
+		return forgetUnlinked(t, system, r.Rec.Key)
+	case plan.ForgetTarget:
+		return refs.ForgetTarget(t, system, r.Rec.Key)
 	case plan.ReleaseKey:
 		return links.ReleasePrimaryKey(t, system, id)
 	case plan.OfferUniqueValues:
@@ -285,9 +289,6 @@ func applyTask(r *run, task plan.Task) error {
 		return links.SettleExisting(t, system, id)
 	case plan.EraseAgain:
 		_, err := erasure.Resume(t, plan.RegisterKey(r.Pact, id, ""))
-		return err
-	case plan.ReadErasedCopy:
-		_, err := erasure.HandleRead(t, r.Context)
 		return err
 	case plan.AddErasedCopy:
 		return erasure.AddCopy(t, r.Context, r.Local.Erased)
@@ -352,4 +353,26 @@ func recheckSoon(r *run) error {
 		others := slices.DeleteFunc(st.Recheck.Recent, func(other string) bool { return other == string(r.Rec.Key) })
 		st.Recheck.Recent = append([]string{string(r.Rec.Key)}, others[:min(len(others), maxRecent-1)]...)
 	})
+}
+
+// forgetUnlinked closes the holds and waits of an unlinked record that is deleted, missing or out of scope.
+func forgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
+	if err := links.ForgetExisting(t, system, key); err != nil {
+		return err
+	}
+	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
+	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
+		return err
+	}
+	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {
+		return err
+	}
+	natural, indexed, err := shadow.NaturalIDOfUnlinked(t.Tx, system, key)
+	if err != nil || !indexed {
+		return err
+	}
+	if _, err := refs.WakeByID(t, system, natural); err != nil { // the record that has waited for this key wakes any others
+		return err
+	}
+	return links.ForgetUnlinked(t, system, key)
 }

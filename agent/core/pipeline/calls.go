@@ -25,27 +25,52 @@ func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.Wo
 		if id.IsZero() {
 			loadErasedAs(r, e.Key)
 			loadHolds(r, r.LocalID())
+			loadCopy(r)
 		} else if loadLink(r); e.Fault.Class == connectors.ClassNotFound && r.err == nil {
 			r.Deletion.Replacement, _, r.err = links.FindReplacement(t, r.System, r.Pact, id)
 		}
 	}, func(p *plan.Planner) { stages.ReadFailed(p, e) })
 }
 
-// WriteEnded returns the result of [stages.WriteEnded] for the open write in.
-func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) (next stages.ReadBack, err error) {
-	err = runStage(t, contextOfKey(t, e.System, in.Key), in.Record, func(r *run) {
-		work, _, err := waits.LoadWork(t, r.System, plan.WorkItem(in))
+// WriteEnded applies [stages.WriteEnded] for the open write in, and syncs the record that was read after it.
+func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
+	key := in.Key
+	if in.Kind == connectors.WriteCreate && e.Fault == nil {
+		key = e.Receipt.Key
+	}
+	var r *run
+	if e.Record != nil && key != "" && e.Record.Key == key {
+		r = newRun(t, NewContext(t, e.System, e.Record, plan.ReadInfo{ClockAhead: e.ClockAhead}), in.Record)
+	} else {
+		e.Record, r = nil, newRun(t, contextOfKey(t, e.System, key), in.Record)
+	}
+	var confirms bool
+	r.stage(func(r *run) { loadWrite(r, in, e.Fault) }, func(p *plan.Planner) { confirms = stages.WriteEnded(p, e) })
+	if r.err != nil || !confirms {
+		return r.err
+	}
+	return ingest(t, r.Context, in.Record)
+}
+
+// loadWrite loads the facts about the write in, which has ended. One that has simply succeeded needs few.
+func loadWrite(r *run, in *plan.Intent, fault *model.Fault) {
+	switch {
+	case fault != nil || in.Kind == connectors.WriteDelete || in.UnsubscribesUnlinked():
+		work, _, err := waits.LoadWork(r.t, r.System, plan.WorkItem(in))
 		r.check(err)
 		loadLink(r)
-		loadCall(r, e.Fault, work)
-		loadRefusal(r, in, e.Fault)
-		if in.IsEntryWrite() {
+		loadCall(r, fault, work)
+		loadRefusal(r, in, fault)
+		loadCopy(r)
+		if in = r.Record(r.ID).Write; r.err == nil && in.IsEntryWrite() {
 			r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: r.ID})
 			loadEntryLinks(r)
 			loadEntry(r, in.Child)
 		}
-	}, func(p *plan.Planner) { next = stages.WriteEnded(p, e) })
-	return next, err
+	case in.Kind == connectors.WriteCreate:
+		r.Call.Relinks = !get(txn.DesiredID(r.t, plan.RegisterKey(r.Pact, r.ID, crdt.LinkField(r.Config.Site, r.System))))(r).IsZero()
+	}
+	r.Call.Write = in
 }
 
 // Found applies [stages.Found] for the open create in.
@@ -53,6 +78,7 @@ func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	rc := contextOfKey(t, e.System, "")
 	rc.Attempts = in.Attempts
 	return runStage(t, rc, in.Record, func(r *run) {
+		loadHolds(r, crdt.RecordID{}) // it has the last search that failed
 		if loadRecord(r, r.ID); e.Fault == nil {
 			loadShared(r)
 		}

@@ -209,11 +209,15 @@ func loadDeletion(r *run) {
 		return
 	}
 	d := &r.Deletion
-	var err error
-	d.Referrer, d.MoreReferrers, err = refs.FindReferrer(r.t, r.Context)
-	if r.check(err); r.HoldCode(r.ID) == model.CodeReferenced {
+	if loadReferrer(r); r.HoldCode(r.ID) == model.CodeReferenced {
 		d.Claimed, d.DeadTargets = get(refs.ClaimedValues(r.t, r.Context))(r), get(links.DeadTargets(r.t, r.Context))(r)
 	}
+}
+
+func loadReferrer(r *run) {
+	var err error
+	r.Deletion.Referrer, r.Deletion.MoreReferrers, err = refs.FindReferrer(r.t, r.Context)
+	r.check(err)
 }
 
 // loadForeignKeys loads the facts for the Write stage.

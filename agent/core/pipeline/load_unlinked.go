@@ -24,14 +24,18 @@ func loadLocal(r *run) {
 	t, rc, local := r.t, r.Context, &r.Local
 	loadSelection(r)
 	loadHolds(r, r.LocalID())
-	r.Existing, local.Erasure = get(links.IsExisting(t, rc))(r), get(erasure.Classify(t, rc))(r)
+	r.Existing = get(links.IsExisting(t, rc))(r)
+	if loadCopy(r); local.Copy != nil && local.Copy.Linked { // no other is deleted
+		r.Allowed.DeleteIn = r.allowance(model.BrakeDeleteIn)
+		loadReferrer(r)
+	}
 	local.Moves = get(links.Moves(t, rc))(r)
 	for _, m := range local.Moves {
 		loadRecord(r, m.Shadow.ID)
 	}
 	loadCreates(r)
 	loadMatches(r)
-	if local.KeyMatch || r.Rec.Deleted || local.Erasure == plan.StillErased {
+	if local.KeyMatch || r.Rec.Deleted || local.Copy != nil {
 		loadBlocked(r)
 	}
 	if r.err != nil || r.Rec.Deleted && !r.Rec.CreatedBy.Self {
@@ -54,6 +58,13 @@ func loadSelection(r *run) {
 	r.Local.Excluded = get(shadow.IsMarkedUnlinked(t.Tx, r.System, key))(r)
 	r.Local.Selected = get(table.SelectedRecords.At(r.System, string(key)).Exists(t.Tx))(r)
 	r.Local.Awaited = r.Sys.PredatesBackfill(r.Rec) && get(refs.IsAwaited(t, r.System, key))(r)
+}
+
+// loadCopy loads the copy of an erased record that has the local key, if any.
+func loadCopy(r *run) {
+	if r.Local.Copy = get(erasure.LoadCopy(r.t, r.System, r.Rec.Key))(r); r.Local.Copy != nil {
+		loadHolds(r, r.Local.Copy.ID())
+	}
 }
 
 // loadOwnership loads whether a record belongs to somebody else than this pact.

@@ -12,15 +12,11 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
-	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -107,58 +103,27 @@ func NewContext(t *txn.Txn, system string, rec *connectors.Record, read plan.Rea
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
 func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) error {
-	id, _, err := t.RecordByKey(system, rec.Key)
-	if err != nil {
-		return err
-	}
-	return IngestWritten(t, system, id, rec, read)
+	return ingest(t, NewContext(t, system, rec, read), crdt.RecordID{})
 }
 
-// IngestWritten is IngestRecord for a record that is likely to be linked to the shared record id, or to none if that is zero. It saves the
-// lookup of the link.
-func IngestWritten(t *txn.Txn, system string, id crdt.RecordID, rec *connectors.Record, read plan.ReadInfo) (err error) {
-	rc := NewContext(t, system, rec, read)
-	if !id.IsZero() {
-		if rc.Shadow, err = t.LoadShadow(system, id); err != nil {
+// ingest syncs the read in rc. If the record is likely to be linked to id, that saves the lookup of the link.
+func ingest(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (err error) {
+	if rc.Shadow = nil; !id.IsZero() {
+		if rc.Shadow, err = t.LoadShadow(rc.System, id); err != nil {
 			return err
 		}
-		if rc.Shadow == nil || rc.Shadow.Key != rec.Key {
-			return ingestByKey(t, rc)
+	}
+	if rc.Shadow == nil || rc.Shadow.Key != rc.Rec.Key {
+		var linked bool
+		id, linked, err = t.RecordByKey(rc.System, rc.Rec.Key)
+		if rc.Shadow = nil; err == nil && linked {
+			rc.Shadow, err = t.LoadShadow(rc.System, id)
 		}
 	}
-	return syncRecord(newRun(t, rc, id))
-}
-
-func ingestByKey(t *txn.Txn, rc *plan.Context) error {
-	id, linked, err := t.RecordByKey(rc.System, rc.Rec.Key)
-	if rc.Shadow = nil; err == nil && linked {
-		rc.Shadow, err = t.LoadShadow(rc.System, id)
-	}
 	if err != nil {
 		return err
 	}
 	return syncRecord(newRun(t, rc, id))
-}
-
-// IngestCreated links and syncs the record that was read back after the create in.
-func IngestCreated(t *txn.Txn, system string, in *plan.Intent, rec *connectors.Record, read plan.ReadInfo) error {
-	sh, err := links.LinkUnpublished(t, system, in, rec.Key)
-	if err != nil {
-		return err
-	}
-	if err := intents.Save(t, system, in); err != nil {
-		return err
-	}
-	earlier, err := links.Register(t, system, in.Record)
-	if err != nil {
-		return err
-	}
-	rc := NewContext(t, system, rec, read)
-	// Without a history the link needs a checkpoint, and a first link can carry that in the same op.
-	if rc.Shadow, rc.LinkDue = sh, plan.CheckpointDue; rc.Sys.Capabilities.History || rec.Deleted || rc.IsRebuilding() || !earlier.IsZero() {
-		rc.LinkDue = plan.PlainLinkDue
-	}
-	return syncRecord(newRun(t, rc, in.Record))
 }
 
 // WriteFromShadow returns the result of [stages.WriteFromShadow] for the record id, if that is linked to key.
@@ -219,26 +184,4 @@ func Inspect(t *txn.Txn, rc plan.Context, rule func(*plan.Planner)) error {
 	}
 	_, _, err := r.Finish()
 	return cmp.Or(r.err, err)
-}
-
-// ForgetUnlinked closes the holds and waits of an unlinked record that is deleted, missing or out of scope.
-func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
-	if err := links.ForgetExisting(t, system, key); err != nil {
-		return err
-	}
-	h, _, err := waits.LoadHold(t, system, t.RecordID(system, key), "")
-	if err != nil || h.Code != model.CodeKeyCollision && h.Code != model.CodeRefWaiting {
-		return err
-	}
-	if err := waits.CloseHold(t, system, h.Record, ""); err != nil || !t.PactOf(system).PrimaryKey {
-		return err
-	}
-	natural, indexed, err := shadow.NaturalIDOfUnlinked(t.Tx, system, key)
-	if err != nil || !indexed {
-		return err
-	}
-	if _, err := refs.WakeByID(t, system, natural); err != nil { // the record that has waited for this key wakes any others
-		return err
-	}
-	return links.ForgetUnlinked(t, system, key)
 }

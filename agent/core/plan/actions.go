@@ -62,6 +62,8 @@ type (
 	Release struct{ model.Hold }
 	// RetryIfChanged retries the record's refused writes if it had another State after their last attempt.
 	RetryIfChanged struct{ State string }
+	// RetryAlike probes the refused writes that resemble one that has succeeded.
+	RetryAlike struct{ Intent *Intent }
 	// CloseHold closes a hold.
 	CloseHold struct {
 		Record crdt.RecordID
@@ -85,6 +87,8 @@ type (
 		Cause                   model.WorkCause
 		Reason                  string
 	}
+	// DropTombstone forgets that the deletion of a local record was listed.
+	DropTombstone struct{ Key connectors.Key }
 	// EndBackoff makes an item due that waits after a failure.
 	EndBackoff struct{ Item model.Item }
 	// Await queues a record after an event of another one.
@@ -154,7 +158,7 @@ type (
 type (
 	// Link links a local record, whose shadow is as given at the end of the stage.
 	Link struct{ Shadow *shadow.Record }
-	// LinkCreated links the local record Key as the result of a create.
+	// LinkCreated links the local record Key as the result of a create, and publishes that unless Context.LinkDue is set.
 	LinkCreated struct {
 		Intent *Intent
 		Key    connectors.Key
@@ -183,6 +187,13 @@ type (
 	IndexUnlinked struct{ OutOfScope bool }
 	// IndexReferrer stores that a record refers to a target, which must therefore be deleted after it.
 	IndexReferrer struct{ Target, Referrer Place }
+	// SaveCopy stores the copy of an erased record, with a state that is open.
+	SaveCopy struct {
+		Copy  *ErasedCopy
+		State model.CopyState
+	}
+	// CloseCopy is SaveCopy for the other states. It closes the copy's hold, and the next purge removes its local key.
+	CloseCopy SaveCopy
 	// ForgetExisting removes a local record from the existing ones that await the decision.
 	ForgetExisting struct{ Key connectors.Key }
 )
@@ -234,7 +245,6 @@ type Task uint8
 const (
 	WakeOtherSystems Task = iota // queue the record in the agent's other systems
 	DropSuspended                // delete its suspended write
-	DropTombstone                // forget that its deletion was listed
 	DropLeftovers                // delete some entry links of an earlier link
 	InvalidateRead               // ignore the result of its read in flight
 	RecheckSoon                  // read it again for a while, if the system does not list changes of entries
@@ -253,6 +263,7 @@ const (
 	IndexReferences   // index its references, and queue the records that have waited for it
 	UnindexUnlinked   // remove the local record from the index of natural keys
 	ForgetUnlinked    // end all waits of the local record, which is gone or out of scope
+	ForgetTarget      // forget the references to the local record, which is gone
 	ReleaseKey        // queue the rows and records that wait for its primary key
 	OfferUniqueValues // let creates claim its unique values
 	WithdrawOffers    // undo that
@@ -262,8 +273,7 @@ const (
 	IndexExisting    // index the local record for linking
 	SettleExisting   // end its hold as an unmatched record
 	EraseAgain       // remove what an erased record has gained
-	ReadErasedCopy   // delete the copy of an erased record, or ask for that, or release its key
-	AddErasedCopy    // note that the local record is such a copy
+	AddErasedCopy    // note that the local record is the copy of an erased one
 )
 
 func (Emit) isAction()              {}
@@ -323,3 +333,7 @@ func (Journal) isAction()           {}
 func (Task) isAction()              {}
 func (SetSearch) isAction()         {}
 func (ClaimUniqueValues) isAction() {}
+func (DropTombstone) isAction()     {}
+func (SaveCopy) isAction()          {}
+func (CloseCopy) isAction()         {}
+func (RetryAlike) isAction()        {}

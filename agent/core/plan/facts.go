@@ -136,7 +136,7 @@ type DeletionFacts struct {
 	Sends       bool           // the deletion is sent
 	Listed      bool           // a listing has been read that would show it under another key
 
-	// Of one that is deleted in the pact.
+	// Of one that is deleted or erased in the pact.
 	Referrer      string         // describes a synced record that refers to it, or is ""
 	MoreReferrers bool           // not all were checked
 	Claimed       [][]crdt.Field // its unique constraints whose values a create needs
@@ -147,11 +147,11 @@ type DeletionFacts struct {
 // LocalFacts describes a local record that has no link, or one that a create has just made.
 type LocalFacts struct {
 	Moves     []Move
-	Erasure   ErasedCopy
-	Duplicate *Duplicate // nil unless a late create has made the record
-	Excluded  bool       // an operator has unlinked it
-	Selected  bool       // a backfill or an operator has asked to share it
-	Awaited   bool       // a record of another type refers to it
+	Copy      *ErasedCopy // nil unless its key belongs to the copy of an erased record
+	Duplicate *Duplicate  // nil unless a late create has made the record
+	Excluded  bool        // an operator has unlinked it
+	Selected  bool        // a backfill or an operator has asked to share it
+	Awaited   bool        // a record of another type refers to it
 	// Creates and LateCreates are the open and the unconfirmed creates that may have made it.
 	Creates, LateCreates []*Intent
 	OtherPactsCopy       bool // the agent has linked it in another pact, as the copy of a partner's record
@@ -186,16 +186,6 @@ type Move struct {
 	Absent, Merged bool
 	Queued         bool // the peer is to read it
 }
-
-// ErasedCopy states whether a local key belongs to the copy of an erased record.
-type ErasedCopy uint8
-
-// The values of ErasedCopy.
-const (
-	NeverErased  ErasedCopy = iota
-	StillErased             // the record is that copy
-	ErasedBefore            // it is another record, or may be shared again
-)
 
 // Duplicate is a local record that a late create made although the retry had succeeded. It is never linked or shared.
 type Duplicate struct {
@@ -238,8 +228,11 @@ type SharedFacts struct {
 	Arrived                    crdt.Field
 }
 
-// CallFacts describes the record of a read or write that has failed, or of a lookup.
+// CallFacts describes the record of a read that has failed, of a write, or of a lookup.
 type CallFacts struct {
+	Write   *Intent // the one that has ended
+	Relinks bool    // it is a create, and the record has had a link here before
+
 	// These describe its work item. For a read, that is the item which the read has ended.
 	Reading, Requeued bool
 	Attempts          uint64

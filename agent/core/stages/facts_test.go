@@ -330,6 +330,8 @@ func describe(actions []plan.Action) string {
 			add("link")
 		case plan.MarkUnshared:
 			add("stop sharing")
+		case plan.CloseCopy:
+			add("close copy")
 		case plan.LookUp:
 			add("look up")
 		case plan.Transfer:

@@ -68,11 +68,9 @@ func followMove(p *plan.Planner, m *plan.Move) (linked bool) {
 
 // isCandidate reports whether the record could be linked at all: it is no copy of an erased record, no duplicate, not deleted, and not excluded.
 func isCandidate(p *plan.Planner) bool {
-	if p.Local.Erasure != plan.NeverErased {
-		if p.Do(plan.ReadErasedCopy); p.Local.Erasure == plan.StillErased { // a new record with its natural key must neither reach it nor duplicate it
-			refuse(p, plan.Admission{Verdict: plan.Erased}, !p.Rec.Deleted || p.Sys.Capabilities.Archives)
-			return false
-		}
+	if c := p.Local.Copy; c != nil && readErasedCopy(p, c) { // a new record with its natural key must neither reach it nor duplicate it
+		refuse(p, plan.Admission{Verdict: plan.Erased}, !p.Rec.Deleted || p.Sys.Capabilities.Archives)
+		return false
 	}
 	p.CloseHoldWithCode(p.LocalID(), model.CodeRecordOversize, model.CodeRecordInvalid, model.CodeRecordBug)
 	if len(p.Sys.KeyTargets) == 0 { // otherwise its age limits the wait for a missing target

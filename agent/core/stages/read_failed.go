@@ -20,6 +20,9 @@ const MaxUnlinkedReads = 10
 // ReadFailed retries or holds a record whose read has failed, and that has no tombstone.
 func ReadFailed(p *plan.Planner, e *event.ReadFailed) {
 	linked, fault := p.Shadow != nil, &e.Fault
+	if c := p.Local.Copy; c != nil && endCopyRead(p, c, fault) {
+		return
+	}
 	notFound := fault.Class == connectors.ClassNotFound
 	if !linked && notFound {
 		p.Do(plan.ForgetUnlinked)

@@ -7,8 +7,8 @@
 //	[Write]     What does the record lack?
 //
 // Confirming precedes capture, so that the agent's own write is not taken for an edit. Capture precedes the next write, so that no edit
-// is overwritten. A shared record that has no local one passes [Create] instead. A call that returns no record passes
-// [ReadFailed], [WriteEnded] or [Found].
+// is overwritten. A shared record that has no local one passes [Create] instead. The result of any other call passes
+// [ReadFailed], [WriteEnded] or [Found] first.
 //
 // A stage reads the facts in a [plan.Planner], and adds actions to it. Package pipeline loads the one and applies the other. The rules
 // for fields are in package plan, those for comments and files in entries, and those for creates, deletes and scope in lifecycle.

@@ -27,8 +27,10 @@ var (
 	unsubscribed = value.Text(pact.Unsubscribed)
 )
 
+// shared describes the actions that share a new record.
+const shared = "link; emit consent=subscribed; emit stock=5; emit title=printer; emit ticket live"
+
 func TestIdentify(t *testing.T) {
-	const shared = "link; emit consent=subscribed; emit stock=5; emit title=printer; emit ticket live"
 	byAgent := func(s *facts) { s.Rec.CreatedBy.Self, s.Rec.Correlation = true, s.Correlation(s.Pact, s.ID) }
 	manual, braked := func(s *facts) { s.Sys.Manual = true }, func(s *facts) { s.Allowed.CreateOut = 0 }
 	scenarios{
@@ -37,7 +39,7 @@ func TestIdentify(t *testing.T) {
 		{"a restricted one", given{unshared, edited("title", value.Text("secret"))}, "hold " + model.CodeRestricted},
 		{"a deleted one", given{unshared, func(s *facts) { s.Rec.Deleted = true }}, ""},
 		{"one that an operator has unlinked", given{unshared, func(s *facts) { s.Local.Excluded = true }}, ""},
-		{"the copy of an erased one", given{unshared, func(s *facts) { s.Local.Erasure = plan.StillErased }}, ""},
+
 		{"a binding that sends nothing", given{unshared, bound(sameNames{oneWay: true})}, ""},
 		{"a manual binding", given{unshared, manual}, ""},
 		{"a request to a manual binding", given{unshared, manual, func(s *facts) { s.Local.Selected = true }}, shared},
@@ -48,6 +50,38 @@ func TestIdentify(t *testing.T) {
 			s.Local.Creates = []*plan.Intent{{Kind: connectors.WriteCreate, State: plan.IntentInDoubt, Record: s.ID}}
 		}}, "link"},
 		{"the agent's record, before the feed is read", given{unshared, byAgent, func(s *facts) { s.Feed.Head = 9 }}, "wait"},
+	}.run(t, sync)
+}
+
+func TestIdentifyErasedCopy(t *testing.T) {
+	erased := func(changes ...func(*plan.ErasedCopy)) func(*facts) {
+		return func(s *facts) {
+			stored := &agentv1.ErasedCopy{System: s.System, KeyHash: []byte{1}, State: uint32(model.CopyPending), Linked: true, Synced: true}
+			tombstone := crdt.Register{Op: crdt.Op{Author: crdt.Author{Site: "globex"}}}
+			s.Local.Copy, s.Sys.Capabilities.Deletes = &plan.ErasedCopy{ErasedCopy: stored, Tombstones: []crdt.Register{tombstone}}, true
+			s.record(s.Local.Copy.ID())
+			for _, change := range changes {
+				change(s.Local.Copy)
+			}
+		}
+	}
+	requested := func(c *plan.ErasedCopy) { c.Requested = true }
+	inState := func(state model.CopyState) func(*plan.ErasedCopy) {
+		return func(c *plan.ErasedCopy) { c.State = uint32(state) }
+	}
+	deletes := func(s *facts) { s.Sys.OnDelete.Delete = true }
+	const task = "hold " + model.CodeErased
+	scenarios{
+		{"the binding does not delete", given{unshared, erased()}, task},
+		{"it does", given{unshared, erased(), deletes}, "delete"},
+		{"the brake is engaged", given{unshared, erased(), deletes, func(s *facts) { s.Allowed.DeleteIn = 0 }}, "hold " + model.BrakeDeleteIn.Code()},
+		{"the copy had unsent changes", given{unshared, erased(func(c *plan.ErasedCopy) { c.Synced = false }), deletes}, task},
+		{"the record has only expired", given{unshared, erased(func(c *plan.ErasedCopy) { c.Expired = true }), deletes}, task},
+		{"the operator has asked for the delete", given{unshared, erased(requested)}, "delete"},
+		{"another record refers to it", given{unshared, erased(requested), func(s *facts) { s.Deletion.Referrer = "ticket 2" }}, task},
+		{"the operator keeps it", given{unshared, erased(requested, inState(model.CopyKept))}, ""},
+		{"it was deleted", given{unshared, erased(), func(s *facts) { s.Rec.Deleted = true }}, "close copy"},
+		{"a new record has its key", given{unshared, erased(inState(model.CopyDeleted))}, "close copy; " + shared},
 	}.run(t, sync)
 }
 
@@ -279,7 +313,7 @@ func TestWriteEnded(t *testing.T) {
 			for _, f := range fields {
 				in.Fields.Set(f, plan.FieldWrite{Writes: model.Tuple{string(f): scanner}})
 			}
-			s.Rec, s.record(s.ID).Write = &connectors.Record{Key: "1"}, in
+			s.Rec, s.record(s.ID).Write, s.Call.Write = &connectors.Record{Key: "1"}, in, in
 		}
 	}
 	failed := func(fault model.Fault) func(*plan.Planner) {
@@ -291,6 +325,7 @@ func TestWriteEnded(t *testing.T) {
 		{"none of several, which are then split", given{writing("consent", "stock")}, "wait"},
 	}.run(t, failed(model.Fault{Class: connectors.ClassInvalid, Field: "title"}))
 	scenarios{{"a firewall", given{writing("title")}, "refused title system.denied; wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable, Status: 403}))
+	scenarios{{"success, without a read", given{writing("title")}, "wait"}}.run(t, func(p *plan.Planner) { stages.WriteEnded(p, &event.Written{}) })
 	scenarios{{"an outage", given{writing("title")}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable}))
 	scenarios{{"no answer", given{writing("title")}, "in doubt; wait"}}.run(t, failed(model.Fault{Class: connectors.ClassAmbiguous}))
 	scenarios{

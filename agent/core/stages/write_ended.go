@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/lifecycle"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -23,27 +24,80 @@ const maxFailedUpdates = 3
 // firewallStatuses are the HTTP statuses of the error pages that connectors report as ClassUnavailable.
 var firewallStatuses = []int{400, 403, 404}
 
-// ReadBack states whether a read must show the outcome of a write. Attempts is as in [plan.ReadInfo].
-type ReadBack struct {
-	Due      bool
-	Attempts uint64
-}
-
-// WriteEnded handles the result of an open write that [Confirm] does not simply settle: a failure, or a write to a record without a link.
-func WriteEnded(p *plan.Planner, e *event.Written) ReadBack {
-	switch in := p.Record(p.ID).Write; {
+// WriteEnded handles the result of a write. It reports whether p.Rec, which was read after the write, goes on to [Confirm].
+func WriteEnded(p *plan.Planner, e *event.Written) (confirms bool) {
+	in := p.Call.Write
+	if c := p.Local.Copy; c != nil && c.ID() == in.Record { // the journal must not keep anything about it
+		endCopyDelete(p, c, in, e.Fault)
+		return false
+	}
+	switch journalResult(p, e, in); {
 	case in.DeletesDuplicate():
 		endDuplicateDelete(p, in, e.Fault)
 	case in.UnsubscribesUnlinked():
 		endUnsubscribe(p, in, e.Fault)
+	case e.Fault == nil:
+		succeed(p, e, in)
+		return readBack(p, e, in)
 	default:
 		fault := asDenial(in, e.Fault)
 		if fault.Class == connectors.ClassAmbiguous || fault.Class == connectors.ClassMalformed || in.IsRepetition() {
-			return doubt(p, in, fault, e.Record != nil)
+			return doubt(p, in, fault, e.Record != nil) && readBack(p, e, in)
 		}
 		fail(p, in, fault)
 	}
-	return ReadBack{}
+	return false
+}
+
+// journalResult adds the API requests of a write to the journal, and its fault.
+func journalResult(p *plan.Planner, e *event.Written, in *plan.Intent) {
+	subject := in.Record
+	if in.IsEntryWrite() {
+		subject = in.Child
+	}
+	if e.Calls != "" {
+		p.Journal(subject, journal.Line{Kind: journal.Called, Intent: uint64(in.ID), Note: e.Calls})
+	}
+	if e.Fault == nil {
+		return
+	}
+	l := journal.Line{Kind: journal.Failed, Intent: uint64(in.ID), Binding: p.Sys.Binding.Revision(), Code: "system." + string(e.Fault.Class), Note: e.Fault.Message}
+	for f, w := range in.Fields.All() {
+		if _, named := w.Writes[e.Fault.Field]; named && l.Field == "" {
+			l.Field = f
+		}
+	}
+	p.Journal(subject, l)
+}
+
+// succeed keeps a write open until a read has shown its result, and links the record that a create has made.
+func succeed(p *plan.Planner, e *event.Written, in *plan.Intent) {
+	p.Do(plan.RetryAlike{Intent: in})
+	in.State, in.SinceMillis, in.Receipt = plan.IntentDone, p.Now, e.Receipt
+	switch {
+	case in.Kind != connectors.WriteCreate:
+		p.Do(plan.SaveWrite{Intent: in})
+		return
+	case e.Receipt.Key == "":
+		in.State = plan.IntentInDoubt
+		p.Do(plan.SaveWrite{Intent: in})
+		return
+	case e.Record == nil:
+	case p.Sys.Capabilities.History || p.Rec.Deleted || in.MayExist || p.Call.Relinks:
+		p.LinkDue = plan.PlainLinkDue
+	default: // without a history the link needs a checkpoint, and a first link can carry that in the same op
+		p.LinkDue = plan.CheckpointDue
+	}
+	in.Key = e.Receipt.Key
+	p.Do(plan.LinkCreated{Intent: in, Key: in.Key})
+}
+
+// readBack reports whether the record was read after a write. Otherwise it queues that read.
+func readBack(p *plan.Planner, e *event.Written, in *plan.Intent) (wasRead bool) {
+	if p.Do(plan.InvalidateRead); e.Record == nil {
+		p.Enqueue(plan.WorkItem(in))
+	}
+	return e.Record != nil
 }
 
 // asDenial returns the fault of a write as a denial if it is one in effect, and else unchanged. A firewall
@@ -71,8 +125,8 @@ func retry(p *plan.Planner, it model.Item, attempts uint64, fault *model.Fault) 
 }
 
 // doubt keeps a write open whose result is ambiguous. The next read repeats an update that has not taken effect, so every read but the first
-// is delayed. wasRead means that the record was read after the write.
-func doubt(p *plan.Planner, in *plan.Intent, fault *model.Fault, wasRead bool) ReadBack {
+// is delayed. wasRead means that the record was read after the write. doubt reports whether a read is due now.
+func doubt(p *plan.Planner, in *plan.Intent, fault *model.Fault, wasRead bool) (due bool) {
 	if isRefusal(fault) {
 		in.Correlation = "" // another repetition would be rejected too
 	}
@@ -84,16 +138,17 @@ func doubt(p *plan.Planner, in *plan.Intent, fault *model.Fault, wasRead bool) R
 	}
 	switch {
 	case in.Key == "" || in.Kind == connectors.WriteAddEntry: // these wait before their retry
-		return ReadBack{Due: true}
+		return true
 	case p.Call.Reading: // the read-back replaces that read
 	case in.Attempts > 0:
 		retry(p, plan.WorkItem(in), in.Attempts, fault)
-		return ReadBack{}
+		return false
 	case !wasRead:
 		p.Do(plan.Wait{Place: plan.LocalPlace(p.System, in.Key), AtMillis: p.Now, Attempts: 1, Reason: "a write is in doubt"})
-		return ReadBack{}
+		return false
 	}
-	return ReadBack{Due: true, Attempts: in.Attempts + 1}
+	p.Attempts = in.Attempts + 1
+	return true
 }
 
 // fail closes a write that has had no effect.

@@ -28,25 +28,6 @@ const (
 // hourMillis is the length of the window in which a brake counts.
 const hourMillis = int64(60 * 60 * 1000)
 
-// ApplyBrake is like [plan.Planner.ApplyBrake] for an incoming change, and acts at once.
-func ApplyBrake(t *txn.Txn, kind model.BrakeKind, h model.Hold) (stopped bool, err error) {
-	h.Code = kind.Code()
-	s, err := LoadHolds(t.Tx, h.System, h.Record)
-	if err != nil {
-		return false, err
-	}
-	stopped, counts := s.Braking(&h)
-	if counts {
-		if stopped, err = CountForBrake(t, h.System, kind); err != nil {
-			return false, err
-		}
-	}
-	if stopped {
-		err = OpenHold(t, h)
-	}
-	return stopped, err
-}
-
 // hourlyLimit returns the hourly limit of a brake that has counted some changes. fixed is the limit that it had before, or 0.
 func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, count, fixed uint64) (uint64, error) {
 	sys := t.Config.Systems[system]
@@ -89,27 +70,27 @@ func isNewHour(t *txn.Txn, st *agentv1.Brake) bool {
 	return t.Now-st.WindowStartMillis >= hourMillis || t.Now < st.WindowStartMillis
 }
 
-// CountForBrake counts a change. If [BrakeRemaining] is zero, it engages the brake instead, and returns true.
-func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) (stopped bool, err error) {
+// CountForBrake counts a change. If [BrakeRemaining] is zero, it engages the brake instead.
+func CountForBrake(t *txn.Txn, system string, kind model.BrakeKind) error {
 	remaining, err := BrakeRemaining(t, system, kind)
 	if err != nil {
-		return false, err
+		return err
 	}
 	st, err := brakeRow(system, kind).Load(t.Tx)
 	if err != nil {
-		return false, err
+		return err
 	}
 	if !st.Engaged && kind != model.BrakeRestored && isNewHour(t, st) {
 		st.WindowStartMillis, st.Count, st.Limit = t.Now, 0, 0
 	}
 	if remaining == 0 {
-		return true, engage(t, system, kind, st)
+		return engage(t, system, kind, st)
 	}
 	limit := st.Count + remaining
 	if st.Count++; st.Count > minDeleteLimit { // records that are shared meanwhile do not raise it
 		st.Limit = limit
 	}
-	return false, brakeRow(system, kind).Put(t.Tx, st)
+	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
 // engage engages a brake, which then stops all changes of its kind.

@@ -8,8 +8,10 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/wait"
+	"github.com/entente-sync/entente/connectors"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
@@ -259,4 +261,20 @@ func advanceGroup(t *txn.Txn, system string, g *agentv1.RefusalGroup) (needed bo
 		g.Releases = 0
 	}
 	return len(waiting) > 0 || !probing || IsNotYetDue(t, g.HintedMillis), nil
+}
+
+// HintAfterWrite probes the refused writes that resemble the successful write in.
+func HintAfterWrite(t *txn.Txn, system string, in *plan.Intent) error {
+	if found, err := HasRefusals(t, system); err != nil || !found {
+		return err
+	}
+	var subjects []string
+	if in.Kind == connectors.WriteUpdate {
+		for f := range in.Fields.All() {
+			subjects = append(subjects, string((&model.Hold{Field: f}).PactField()))
+		}
+	} else if in.Kind != connectors.WriteDelete {
+		subjects = append(subjects, string(in.Collection)) // "" for a create
+	}
+	return HintRefusals(t, system, true, subjects...)
 }
