@@ -15,3 +15,9 @@ breaking:
     - proto/entente/agent
     - proto/entente/storage
     - proto/entente/sync
+    # In 0.2, Problem replaces four messages of these files.
+    - proto/entente/admin/v1/agent.proto
+    - proto/entente/admin/v1/agent_mapping.proto
+    - proto/entente/admin/v1/agent_pacts.proto
+    - proto/entente/admin/v1/agent_setup.proto
+    - proto/entente/admin/v1/common.proto

@@ -13,15 +13,27 @@ import (
 	"github.com/entente-sync/entente/agent/run/check"
 	"github.com/entente-sync/entente/connectors"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
+
+// checked returns the results of check.All that have a severity, as lines.
+func checked(t *testing.T, c *Config, severity adminv1.Problem_Severity) (lines string) {
+	t.Helper()
+	for _, p := range check.All(t.Context(), c) {
+		if p.Severity == severity && p.Check != "clock" { // the fake hub has none
+			lines += p.Subject + ": " + p.Message + "; " + p.Remedy + "\n"
+		}
+	}
+	return lines
+}
 
 func TestCheckWarnsOfAMissingRelay(t *testing.T) {
 	c := newConfig(t, &hub{}, newDesk())
-	if node := check.All(t.Context(), &c)[1]; !node.OK || len(node.Warnings) > 0 {
+	if node := checked(t, &c, problem.Warning) + checked(t, &c, problem.Critical); node != "" {
 		t.Errorf("without webhooks: %+v", node)
 	}
 	c.Connections = []Connection{{Name: "desk", Webhook: &webhook.Settings{Relay: true}}}
-	if node := check.All(t.Context(), &c)[1]; !node.OK || !strings.Contains(strings.Join(node.Warnings, ""), "relay is not enabled") {
+	if node := checked(t, &c, problem.Warning); !strings.Contains(node, "relay is not enabled") {
 		t.Errorf("with relay: %+v", node)
 	}
 }
@@ -37,7 +49,7 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 	c := newConfig(t, &hub{}, newDesk())
 	s := &c.Systems[0]
 	s.Object = readOnlyAccount{s.Object}
-	if got := check.All(t.Context(), &c)[0]; got.OK || !strings.Contains(got.Message, "title") || got.Next != "grant it" {
+	if got := checked(t, &c, problem.Critical); !strings.Contains(got, "title") || !strings.Contains(got, "; grant it") {
 		t.Errorf("a binding that receives: %+v", got)
 	}
 
@@ -50,7 +62,7 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 	if s.Binding == nil {
 		t.Fatal(findings)
 	}
-	if got := check.All(t.Context(), &c)[0]; !got.OK {
+	if got := checked(t, &c, problem.Critical); got != "" {
 		t.Errorf("a binding that only sends: %+v", got)
 	}
 }
@@ -76,7 +88,7 @@ func TestCheckWarnsOfUnguardedFields(t *testing.T) {
 		{connectors.Capabilities{Conditional: true}, false},
 	} {
 		c.Systems[0].Object = withCapabilities{source, test.caps}
-		notes := strings.Join(check.All(t.Context(), &c)[0].Notes, "\n")
+		notes := checked(t, &c, problem.Info)
 		if warned := strings.Contains(notes, "nor a history") && strings.Contains(notes, "title"); warned != test.warn {
 			t.Errorf("with %+v the notes are %q", test.caps, notes)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -72,11 +73,7 @@ func (s *Supervisor) Reload(ctx context.Context) (*adminv1.ReloadConfigResponse,
 		if isClosed(s.exited) {
 			return errors.Join(s.stopAgent(), errStopping())
 		}
-		for _, f := range findingsOf(err, s.setup.Config.File) {
-			resp.Findings = append(resp.Findings, &adminv1.ConfigFinding{
-				Code: f.Code, File: f.File, Line: uint32(f.Line), Column: uint32(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion,
-			})
-		}
+		resp.Findings = problem.InFiles(findingsOf(err, s.setup.Config.File))
 		if !s.standing {
 			resp.Stopped = s.agent.Systems.Problems()
 		}

@@ -17,11 +17,12 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/jirasim"
 	"github.com/entente-sync/entente/connectors/sqlite"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func (f *fixture) wantPassed(req *adminv1.SaveConnectionRequest) {
 	f.t.Helper()
-	if resp := must(f.save(req)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(f.save(req)); resp.Test.GetSeverity() != problem.Passed {
 		f.t.Errorf("%s: %v", req.Settings["url"], resp)
 	}
 }

@@ -27,6 +27,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -298,7 +299,7 @@ func (s *Service) SaveConnection(ctx context.Context, req *adminv1.SaveConnectio
 	}
 	if !req.SkipTest {
 		resp.Test = test(ctx, c.spec, env)
-		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Result == adminv1.ConnectionTest_RESULT_FAILED {
+		if s.recordTest(ctx, c.name, c.to, resp.Test); resp.Test.Severity == problem.Critical {
 			if strings.Contains(resp.Test.Detail, keyAllowPrivate+": true") { // as netguard.ErrBlocked advises
 				c.problems.add(keyAllowPrivate, "the host name leads to a private address; turn this on if the system is in your own network")
 				return &adminv1.SaveConnectionResponse{Problems: c.problems}, nil
@@ -396,8 +397,8 @@ func (s *Service) openConnection(name string) (*config.Connection, *adminv1.Conn
 }
 
 // test verifies the address and the credentials of a connection.
-func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv1.ConnectionTest {
-	skipped := &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_SKIPPED, Message: "the connection can be tested once you have signed in"}
+func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv1.Problem {
+	skipped := &adminv1.Problem{Severity: problem.Skipped, Message: "the connection can be tested once you have signed in"}
 	if env.Auth.Method == connectors.AuthAuthorizationCode && auth.LoginID(env) == "" {
 		return skipped
 	}
@@ -408,15 +409,15 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, systemTimeout)
 	defer cancel()
-	result := check.Connection(ctx, agent.Connection{Name: env.Name, Connection: conn})
-	if lister, ok := conn.(connectors.ScopeLister); ok && result.Skipped {
-		_, result.Err = lister.ListScopes(ctx)
-		result.Skipped = false
+	untested, err := check.Connection(ctx, agent.Connection{Name: env.Name, Connection: conn})
+	if lister, ok := conn.(connectors.ScopeLister); ok && untested {
+		_, err = lister.ListScopes(ctx)
+		untested = false
 	}
 	switch {
-	case result.Err != nil:
-		return failedTest(spec, result.Err)
-	case result.Skipped:
+	case err != nil:
+		return failedTest(spec, err)
+	case untested:
 		skipped.Message = spec.Title + " cannot be tested by itself; it is called when you choose the records to sync"
 		return skipped
 	}
@@ -424,10 +425,10 @@ func test(ctx context.Context, spec connectors.Spec, env connectors.Env) *adminv
 	if env.Auth.Method != connectors.AuthNone {
 		message += ", and the system accepts the credentials"
 	}
-	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_PASSED, Message: message}
+	return &adminv1.Problem{Severity: problem.Passed, Message: message}
 }
 
-func failedTest(spec connectors.Spec, err error) *adminv1.ConnectionTest {
+func failedTest(spec connectors.Spec, err error) *adminv1.Problem {
 	message := describeFailure(spec, err)
 	e, _ := errors.AsType[*connectors.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
@@ -440,7 +441,7 @@ func failedTest(spec connectors.Spec, err error) *adminv1.ConnectionTest {
 	case e != nil && e.Class == connectors.ClassUnavailable && e.Message != "" && (e.Err == nil || e.Hint != ""): // the connector knows the cause
 		message = strings.TrimSuffix(spec.Title+" cannot be reached: "+e.Message+"; "+e.Hint, "; ")
 	}
-	return &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: message, Detail: detailOf(err)}
+	return &adminv1.Problem{Severity: problem.Critical, Message: message, Detail: detailOf(err)}
 }
 
 // describeFailure returns what a failed call means, and what to do.

@@ -67,7 +67,7 @@ func TestMovingAStartedConnectionNeedsConfirmation(t *testing.T) {
 	must(f.save(req))
 	f.create("jira", map[string]string{"project": jirasim.Project})
 	must(f.start(f.preview().Revision, true))
-	change := func(settings map[string]string, same bool) []*adminv1.SettingProblem {
+	change := func(settings map[string]string, same bool) []*adminv1.Problem {
 		return must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Settings: settings, Secret: "x", SkipTest: true, SameSystem: same})).Problems
 	}
 	before := f.text()

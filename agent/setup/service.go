@@ -26,6 +26,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // systemTimeout limits the calls to a system that one request makes.
@@ -219,10 +220,10 @@ func findingsOf(err error) (all []yamlfile.Finding) {
 }
 
 // problems collects the reasons why a request is not applied.
-type problems []*adminv1.SettingProblem
+type problems []*adminv1.Problem
 
 func (p *problems) add(key, format string, args ...any) {
-	*p = append(*p, &adminv1.SettingProblem{Key: key, Message: fmt.Sprintf(format, args...)})
+	*p = append(*p, &adminv1.Problem{Severity: problem.Critical, Path: key, Message: fmt.Sprintf(format, args...)})
 }
 
 // describeFinding returns a finding without its position.

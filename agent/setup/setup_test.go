@@ -36,6 +36,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func must[T any](v T, err error) T {
@@ -116,7 +117,7 @@ func (f *fixture) LeavePact(_ context.Context, req *adminv1.LeavePactRequest) (*
 
 func (f *fixture) load(context.Context) (*adminv1.ReloadConfigResponse, error) {
 	if f.reject {
-		return &adminv1.ReloadConfigResponse{Findings: []*adminv1.ConfigFinding{{Message: "rejected"}}}, nil
+		return &adminv1.ReloadConfigResponse{Findings: []*adminv1.Problem{{Message: "rejected"}}}, nil
 	}
 	f.loaded = append(f.loaded, must(config.CheckAgent(f.config.File, []byte(f.text()), f.runtime())).Config.Systems)
 	return &adminv1.ReloadConfigResponse{}, nil
@@ -157,7 +158,7 @@ func (f *fixture) simulate(d simkit.Definition) (*simkit.Server, *adminv1.SaveCo
 func (f *fixture) connect(d simkit.Definition) *simkit.Server {
 	f.t.Helper()
 	sim, req := f.simulate(d)
-	if resp := must(f.save(req)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(f.save(req)); resp.Test.GetSeverity() != problem.Passed {
 		f.t.Fatal(resp)
 	}
 	return sim
@@ -172,9 +173,9 @@ func wantCode(t *testing.T, code string) func(any, error) {
 	}
 }
 
-func wantProblem(t *testing.T, got []*adminv1.SettingProblem, key, text string) {
+func wantProblem(t *testing.T, got []*adminv1.Problem, key, text string) {
 	t.Helper()
-	if len(got) != 1 || got[0].Key != key || !strings.Contains(got[0].Message, text) {
+	if len(got) != 1 || got[0].Path != key || !strings.Contains(got[0].Message, text) {
 		t.Errorf("got the problems %v, want %s: %s", got, key, text)
 	}
 }
@@ -185,7 +186,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 	_, req := f.simulate(jirasim.Cloud())
 	secret := req.Secret
 	req.Secret = "wrong"
-	if resp := must(f.save(req)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_FAILED || f.text() != before || len(f.secrets()) > 0 {
+	if resp := must(f.save(req)); resp.Test.GetSeverity() != problem.Critical || f.text() != before || len(f.secrets()) > 0 {
 		t.Fatalf("a failed test left %v behind: %v", f.secrets(), resp)
 	}
 	req.SkipTest = true
@@ -196,7 +197,7 @@ func TestConnectionLifeCycle(t *testing.T) {
 		t.Errorf("test with a wrong secret: %v", resp)
 	}
 
-	if resp := must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Secret: secret})); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Secret: secret})); resp.Test.GetSeverity() != problem.Passed {
 		t.Fatal(resp)
 	}
 	if files := f.secrets(); len(files) != 1 || runtime.GOOS != "windows" && must(os.Stat(files[0])).Mode().Perm() != 0o600 {
@@ -253,7 +254,7 @@ func TestStoredSecretStaysWithItsAddress(t *testing.T) {
 	}
 	unchanged := maps.Clone(f.list().Connections[0].Settings)
 	unchanged["options.search_lag"] = "1m"
-	if resp := must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Settings: unchanged})); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Settings: unchanged})); resp.Test.GetSeverity() != problem.Passed {
 		t.Errorf("a change of another setting: %v", resp)
 	}
 	t.Setenv("ENTENTE_CONNECTIONS_JIRA_AUTH_SECRET_FILE", f.secrets()[0])
@@ -284,7 +285,7 @@ func TestRequestsCannotReachTheHost(t *testing.T) {
 	for _, address := range outside {
 		wantProblem(t, must(add("x", "csv", "url", address)).Problems, "url", "agent.yaml")
 	}
-	if resp := must(add("x", "csv", "url", inside)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(add("x", "csv", "url", inside)); resp.Test.GetSeverity() != problem.Passed {
 		t.Errorf("the directory for files: %v", resp)
 	}
 	side := &adminv1.SetupSide{Connection: "x", Scope: map[string]string{"file": "../agent.yaml"}}
@@ -323,7 +324,7 @@ func TestLogin(t *testing.T) {
 	resp := must(f.save(&adminv1.SaveConnectionRequest{Name: "jira", Connector: "jira", Settings: map[string]string{
 		"url": vendor.URL, keyMethod: "oauth2_authorization_code", "auth.client_id": "app", "auth.token_url": vendor.URL + "/token", "options.cloud_id": "x",
 	}}))
-	if resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_SKIPPED {
+	if resp.Test.GetSeverity() != problem.Skipped {
 		t.Fatal(resp)
 	}
 	ana := adminrpc.WithCaller(t.Context(), adminrpc.Caller{Name: "ana"})
@@ -454,7 +455,7 @@ func TestCreatingTheSameConnectionAgainChangesNothing(t *testing.T) {
 	_, req := f.simulate(jirasim.Cloud())
 	must(f.save(req))
 	before, secret := f.text(), req.Secret
-	if resp := must(f.save(req)); resp.Test.GetResult() != adminv1.ConnectionTest_RESULT_PASSED {
+	if resp := must(f.save(req)); resp.Test.GetSeverity() != problem.Passed {
 		t.Errorf("the same request again: %v", resp)
 	}
 	req.Secret = "of another account"

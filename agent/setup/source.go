@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // typesPrefix begins the scope setting that has the type of one column.
@@ -117,7 +118,7 @@ func isReachable(ctx context.Context, opts DraftOptions) bool {
 		return false
 	}
 	defer c.Close()
-	return test(ctx, c.Spec, c.Env).Result == adminv1.ConnectionTest_RESULT_PASSED
+	return test(ctx, c.Spec, c.Env).Severity == problem.Passed
 }
 
 // invalidScopeKey returns the setting that a finding about the scope means, or "". The finding itself

@@ -18,7 +18,7 @@ import (
 
 func TestPactFromFile(t *testing.T) {
 	f := newFixture(t)
-	connect := func(name string) []*adminv1.SettingProblem {
+	connect := func(name string) []*adminv1.Problem {
 		settings := map[string]string{"url": "file://" + f.filesURLPath() + name}
 		return must(f.save(&adminv1.SaveConnectionRequest{Name: "csv", Connector: "csv", Settings: settings})).Problems
 	}
@@ -76,7 +76,7 @@ func TestPactFromTable(t *testing.T) {
 	db := must(sql.Open("sqlite", f.path("files/a.db")))
 	must(db.ExecContext(t.Context(), "CREATE TABLE assets (id integer PRIMARY KEY, tag text NOT NULL UNIQUE); CREATE TABLE notes (body text)"))
 	must(0, db.Close())
-	connect := func(name string) []*adminv1.SettingProblem {
+	connect := func(name string) []*adminv1.Problem {
 		settings := map[string]string{"url": "file://" + f.filesURLPath() + name}
 		return must(f.save(&adminv1.SaveConnectionRequest{Name: "db", Connector: "sqlite", Settings: settings})).Problems
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // keySameSystem is the key of the problem that asks for SaveConnectionRequest.same_system.
@@ -69,7 +70,7 @@ func (c *connectionChange) requireSameSystem(files *config.AgentFiles, systems [
 }
 
 // recordTest writes the audit log, because a test calls an address that the caller has chosen.
-func (s *Service) recordTest(ctx context.Context, name string, to target, test *adminv1.ConnectionTest) {
-	result := strings.ToLower(strings.TrimPrefix(test.Result.String(), "RESULT_"))
+func (s *Service) recordTest(ctx context.Context, name string, to target, test *adminv1.Problem) {
+	result := strings.Replace(problem.SeverityName(test.Severity), "critical", "failed", 1)
 	s.config.Audit.RecordCaller(ctx, "connection tested", "", append([]any{"connection", name, "result", result}, to.details("")...)...)
 }

@@ -1,10 +1,10 @@
-// Package problem has what agents and hubs share about their lists of problems: the order, the start
+// Package problem has what agents, hubs, checks and setup share about their lists of problems: the order, the start
 // times, and the renderings as text, as a Nagios check and as a Prometheus metric.
 //
 // Each process decides its list in one pure function. Everything else only renders the list, and has no
 // thresholds of its own.
 //
-// Within proto, it may import entente/...
+// Within proto, it may import entente/... and platform/yamlfile.
 package problem
 
 import (
@@ -16,16 +16,48 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
 
 // The severities, in ascending order.
 const (
+	Passed   = adminv1.Problem_SEVERITY_PASSED
+	Skipped  = adminv1.Problem_SEVERITY_SKIPPED
 	Info     = adminv1.Problem_SEVERITY_INFO
 	Warning  = adminv1.Problem_SEVERITY_WARNING
 	Critical = adminv1.Problem_SEVERITY_CRITICAL
 )
 
-// SeverityName returns "info", "warning" or "critical".
+// The parties that may have to act.
+const (
+	User        = "you"
+	NetworkTeam = "your network team"
+	HubOperator = "the hub's operator"
+	SystemAdmin = "the system's administrator"
+)
+
+// InFiles returns findings in configuration files as problems.
+func InFiles(findings []yamlfile.Finding) (all []*adminv1.Problem) {
+	for _, f := range findings {
+		p := &adminv1.Problem{
+			Code: f.Code, Severity: Critical, Message: f.Message, Remedy: f.Suggestion, File: f.File, Line: uint32(f.Line), Column: uint32(f.Column), Path: f.Path,
+		}
+		if f.Warning {
+			p.Severity = Warning
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// AsFinding is the inverse of [InFiles].
+func AsFinding(p *adminv1.Problem) yamlfile.Finding {
+	return yamlfile.Finding{
+		Code: p.Code, Warning: p.Severity < Critical, Message: p.Message, Suggestion: p.Remedy, File: p.File, Line: int(p.Line), Column: int(p.Column), Path: p.Path,
+	}
+}
+
+// SeverityName returns a name such as "info", "warning" or "critical".
 func SeverityName(s adminv1.Problem_Severity) string {
 	return strings.ToLower(strings.TrimPrefix(s.String(), "SEVERITY_"))
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // Timeout limits the duration of [All].
@@ -30,65 +31,122 @@ const Timeout = 30 * time.Second
 // MaxClockSkew is the largest clock difference that is not reported.
 const MaxClockSkew = time.Minute
 
-// Result is the result of [All] for one system, hub node or connection.
-type Result struct {
-	Subject string // "system tracker", "hub a.example:7443"
-	OK      bool   // the agent can sync with it
-	// Message is one line about reaching the subject: what was found, or the first failure.
-	Message string
-	Next    string   // the next step after that failure
-	Notes   []string // limitations that do not prevent syncing
-	// Skipped means that nothing was tested. OK is then true.
-	Skipped bool
-	// Warnings describe settings that have no effect until an operator acts.
-	Warnings []string
-	// Access has the results about the account besides Message, and Sample those of trying the binding
-	// on some of the system's records.
-	Access, Sample []Item
-	// Findings are mismatches between the binding and the system's current fields.
-	Findings []binding.Finding
-	// Err is the error of the system that Message describes.
-	Err error
-	// PactMismatch means that a hub node accepted the certificate, but does not serve a pact as
-	// this site has it.
-	PactMismatch bool
-	// ClockAhead is how far the remote clock is ahead of the local one, or nil if unknown.
-	ClockAhead *time.Duration
-}
-
-// Outcome is the result of testing an [Item].
-type Outcome string
-
-// The values of Outcome.
+// The values of adminv1.Problem.Check, in the order in which they are reported for one subject.
 const (
-	Passed    Outcome = "ok"
-	Warned    Outcome = "warning"
-	Failed    Outcome = "failed"
-	Unchecked Outcome = "skipped"
+	clockCheck   = "clock"
+	pactCheck    = "pact"
+	accessCheck  = "creds"
+	bindingCheck = "binding"
 )
 
-// Item is one statement about a system. Its message may quote a field's value.
-type Item struct {
-	Outcome       Outcome
-	Message, Next string
+// A report collects the results for one system, hub node or connection. Their messages may quote a field's value.
+type report struct {
+	subject string
+	owner   string // who must grant access to it
+	// The first result says whether the subject is reachable. It is that of err, if that is set.
+	results []*adminv1.Problem
+	err     error
+}
+
+func newReport(subject, owner string) *report {
+	r := &report{subject: subject, owner: owner}
+	r.add(accessCheck, result(problem.Passed, "reachable", ""))
+	return r
+}
+
+func result(severity adminv1.Problem_Severity, message, remedy string) *adminv1.Problem {
+	return &adminv1.Problem{Severity: severity, Message: message, Remedy: remedy}
+}
+
+func (r *report) add(check string, results ...*adminv1.Problem) {
+	for _, p := range results {
+		p.Subject, p.Check = r.subject, check
+		if check == accessCheck && p.Severity >= problem.Warning {
+			p.Party = r.owner
+		}
+		r.results = append(r.results, p)
+	}
+}
+
+// remark adds results about the binding that have no remedy.
+func (r *report) remark(severity adminv1.Problem_Severity, messages ...string) {
+	for _, message := range messages {
+		r.add(bindingCheck, result(severity, message, ""))
+	}
+}
+
+// replaceFirst changes the result about reaching the subject.
+func (r *report) replaceFirst(p *adminv1.Problem) {
+	r.add(accessCheck, p)
+	r.results[0], r.results = p, r.results[:len(r.results)-1]
+}
+
+// addError records err unless it is nil or repeats an earlier one.
+func (r *report) addError(err error) {
+	if err == nil {
+		return
+	}
+	p := result(problem.Critical, err.Error(), adviceFor(err))
+	if connectors.ClassOf(err) == connectors.ClassThrottled {
+		p = result(problem.Warning, "some checks were left out, because the system limits the number of requests", "the sync keeps to that limit; to check again, wait a minute")
+	}
+	if r.err == nil {
+		r.err = err
+		r.replaceFirst(p)
+	} else if !slices.ContainsFunc(r.results, func(old *adminv1.Problem) bool { return old.Message == p.Message }) {
+		r.add(accessCheck, p)
+	}
+}
+
+// canSync reports whether the agent can sync with the subject.
+func (r *report) canSync() bool { return r.err == nil && problem.Worst(r.results) < problem.Critical }
+
+// addClock reports how far the subject's clock is ahead of the local one. ahead is nil if that is unknown.
+func (r *report) addClock(ahead *time.Duration) {
+	var p *adminv1.Problem
+	switch {
+	case ahead == nil && !r.canSync():
+		p = result(problem.Skipped, "did not report its time", "fix the connection first")
+	case ahead == nil:
+		p = result(problem.Skipped, "does not report its time", "check that the system's server uses NTP")
+		p.Party = r.owner
+	case ahead.Abs() <= MaxClockSkew:
+		p = result(problem.Passed, fmt.Sprintf("differs by %s", ahead.Abs().Round(time.Millisecond)), "")
+	case r.owner == problem.HubOperator:
+		p = result(problem.Critical, fmt.Sprintf("differs by %s; the hub rejects edits with timestamps in its future", ahead.Abs().Round(time.Second)), "enable NTP on this machine")
+	default:
+		p = result(problem.Warning, fmt.Sprintf("its clock differs by %s; edit times are adjusted accordingly", ahead.Abs().Round(time.Second)), "enable NTP on the system's server")
+		p.Party = r.owner
+	}
+	r.add(clockCheck, p)
+}
+
+// resultsOf returns the results of all reports, by subject and check.
+func resultsOf(reports []*report) (all []*adminv1.Problem) {
+	order := []string{clockCheck, pactCheck, accessCheck, bindingCheck}
+	for _, r := range reports {
+		slices.SortStableFunc(r.results, func(a, b *adminv1.Problem) int { return slices.Index(order, a.Check) - slices.Index(order, b.Check) })
+		all = append(all, r.results...)
+	}
+	return all
 }
 
 // All tests whether an agent with this configuration could sync with each system and hub node. It
-// verifies addresses, certificates, credentials, permissions, fields, clocks and pacts. The last results
-// are for the connections without a binding. All changes nothing and takes at most 30 seconds, or longer with many systems.
-func All(ctx context.Context, c *spec.Config) []Result {
+// verifies addresses, certificates, credentials, permissions, fields, clocks and pacts. The subjects are such as
+// "system tracker", "hub a.example:7443", and "connection desk" for one without a binding. All changes nothing and takes at most 30 seconds, or longer with many systems.
+func All(ctx context.Context, c *spec.Config) []*adminv1.Problem {
 	ctx, cancel := context.WithTimeout(ctx, timeoutFor(c))
 	defer cancel()
-	var others []func() Result
+	var others []func() *report
 	for _, h := range c.Hubs() {
 		for _, address := range h.Addresses {
-			others = append(others, func() Result { return checkNode(ctx, c, h, address) })
+			others = append(others, func() *report { return checkNode(ctx, c, h, address) })
 		}
 	}
 	for _, conn := range c.UnboundConnections() {
-		others = append(others, func() Result { return Connection(ctx, conn) })
+		others = append(others, func() *report { return checkConnection(ctx, conn) })
 	}
-	return checkSystems(ctx, c, others)
+	return resultsOf(checkSystems(ctx, c, "system ", others))
 }
 
 // timeoutFor allows for the tables of a database, which wait for a few connections.
@@ -96,19 +154,20 @@ func timeoutFor(c *spec.Config) time.Duration {
 	return max(Timeout, time.Duration(len(c.Systems))*Timeout/100)
 }
 
-// Systems is like [All], but returns only the result of each of c.Systems, in their order.
-func Systems(ctx context.Context, c *spec.Config) []Result {
+// Systems is like [All], but returns only the results about c.Systems, whose names are the subjects. A clock is
+// reported only if it is wrong.
+func Systems(ctx context.Context, c *spec.Config) []*adminv1.Problem {
 	ctx, cancel := context.WithTimeout(ctx, timeoutFor(c))
 	defer cancel()
-	return checkSystems(ctx, c, nil)
+	return slices.DeleteFunc(resultsOf(checkSystems(ctx, c, "", nil)), func(p *adminv1.Problem) bool { return p.Check == clockCheck && p.Severity < problem.Warning })
 }
 
 // maxChecksPerConnection keeps the calls for hundreds of tables from timing out while they wait for a database connection.
 const maxChecksPerConnection = 8
 
-// checkSystems returns the results of the systems, and then those of others. All run concurrently.
-func checkSystems(ctx context.Context, c *spec.Config, others []func() Result) []Result {
-	out := make([]Result, len(c.Systems)+len(others))
+// checkSystems returns the reports of the systems, whose subjects start with prefix, and then those of others. All run concurrently.
+func checkSystems(ctx context.Context, c *spec.Config, prefix string, others []func() *report) []*report {
+	out := make([]*report, len(c.Systems)+len(others))
 	var all sync.WaitGroup
 	slots := map[string]chan struct{}{} // by connection
 	for i := range c.Systems {
@@ -120,7 +179,8 @@ func checkSystems(ctx context.Context, c *spec.Config, others []func() Result) [
 		all.Go(func() {
 			slot <- struct{}{}
 			defer func() { <-slot }()
-			out[i] = checkSystem(ctx, c, s)
+			out[i] = newReport(prefix+s.Name, problem.SystemAdmin)
+			out[i].addClock(checkSystem(ctx, c, s, out[i]))
 		})
 	}
 	for i, check := range others {
@@ -134,31 +194,35 @@ func checkSystems(ctx context.Context, c *spec.Config, others []func() Result) [
 	return out
 }
 
-// Connection checks a connection by itself if its connector can, and otherwise with the default
-// scope, if there is one.
-func Connection(ctx context.Context, conn spec.Connection) Result {
-	out := Result{Subject: "connection " + conn.Name}
+// Connection checks a connection by itself if its connector can, and otherwise with the default scope, if there is one. It
+// returns the connector's error, and reports whether nothing was tested.
+func Connection(ctx context.Context, conn spec.Connection) (skipped bool, err error) {
+	r := checkConnection(ctx, conn)
+	return r.results[0].Severity == problem.Skipped, r.err
+}
+
+func checkConnection(ctx context.Context, conn spec.Connection) *report {
+	out := newReport("connection "+conn.Name, problem.SystemAdmin)
 	checker, direct := conn.Connection.(connectors.Checker)
 	if !direct && conn.Connection != nil {
 		if object, err := conn.Connection.Object(connectors.ObjectConfig{Name: conn.Name}); err == nil {
 			checker, _ = object.(connectors.Checker)
 		}
 	}
+	const later = "check again once it has a binding"
 	if checker == nil {
-		out.OK, out.Skipped, out.Message = true, true, "was not checked, because its connector needs the scope of a binding for that"
+		out.replaceFirst(result(problem.Skipped, "was not checked, because its connector needs the scope of a binding for that", later))
 		return out
 	}
-	err := checker.Check(ctx)
-	if err == nil {
-		out.OK, out.Message = true, "reachable, accepts the credentials; it has no binding yet"
-		return out
-	}
-	if !direct && slices.Contains([]connectors.Class{connectors.ClassDenied, connectors.ClassNotFound, connectors.ClassInvalid}, connectors.ClassOf(err)) {
+	switch err := checker.Check(ctx); {
+	case err == nil:
+		out.results[0].Message += ", accepts the credentials; it has no binding yet"
+	case !direct && slices.Contains([]connectors.Class{connectors.ClassDenied, connectors.ClassNotFound, connectors.ClassInvalid}, connectors.ClassOf(err)):
 		// The binding may select a scope that the account can use.
-		out.OK, out.Skipped, out.Message = true, true, "was not checked, because it has no binding and the default scope fails: "+err.Error()
-		return out
+		out.replaceFirst(result(problem.Skipped, "was not checked, because it has no binding and the default scope fails: "+err.Error(), later))
+	default:
+		out.addError(err)
 	}
-	out.addError(err)
 	return out
 }
 
@@ -186,15 +250,14 @@ func load(ctx context.Context, s *spec.System) (*spec.System, error) {
 	return &loaded, loaded.CheckObject()
 }
 
-// checkSystem continues after a failure as long as the system responds, so that one run shows all problems.
-func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
-	out := Result{Subject: "system " + s.Name}
+// checkSystem continues after a failure as long as the system responds, so that one run shows all problems. It returns how far
+// the system's clock is ahead, or nil.
+func checkSystem(ctx context.Context, c *spec.Config, s *spec.System, out *report) *time.Duration {
 	s, err := load(ctx, s)
 	if err != nil {
 		out.addError(err)
-		return out
+		return nil
 	}
-	out.Message = "reachable"
 	checker, called := s.Object.(connectors.Checker)
 	if called {
 		out.addError(recording.Check(ctx, checker))
@@ -203,46 +266,49 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System) Result {
 	if source, ok := s.Object.(connectors.Source); ok {
 		var page connectors.Page
 		page, listErr = recording.Source(source).Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
-		if out.Err == nil && listErr != nil {
+		if out.err == nil && listErr != nil {
 			out.addError(listErr)
-		} else if out.Err == nil && len(page.Items) == 0 && !page.More {
-			out.Message += ", has no records in this scope"
+		} else if out.err == nil && len(page.Items) == 0 && !page.More {
+			out.results[0].Message += ", has no records in this scope"
 		}
 	} else if called {
-		listErr = out.Err
+		listErr = out.err
 	} else {
-		out.Message = "was not called, because it cannot be tested without a write"
+		out.results[0].Message = "was not called, because it cannot be tested without a write"
 	}
 	switch {
 	case s.Binding == nil:
-		if out.Err == nil {
-			out.Message += "; its binding was not checked"
+		if out.err == nil {
+			out.results[0].Message += "; its binding was not checked"
 		}
-		out.Notes = append(out.Notes, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
+		out.remark(problem.Info, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
 	case listErr != nil && connectors.ClassOf(listErr) != connectors.ClassDenied:
-		out.Sample = []Item{{Unchecked, "the permissions and the binding were not checked", "fix the connection first"}}
+		out.add(bindingCheck, result(problem.Skipped, "the permissions and the binding were not checked", "fix the connection first"))
 	default:
-		checkWrites(ctx, c, s, &out)
-		checkBinding(ctx, c, s, listErr == nil, &out)
-		checkClock(s, &out)
+		checkWrites(ctx, c, s, out)
+		checkBinding(ctx, c, s, listErr == nil, out)
+		if clock, ok := s.Object.(connectors.Clocked); ok {
+			if ahead, known := clock.ClockOffset(); known {
+				return &ahead
+			}
+		}
 	}
-	out.OK = out.Err == nil && len(yamlfile.Errors(out.Findings)) == 0
-	return out
+	return nil
 }
 
 // checkBinding compares a system's binding with its fields and, if it is listable, with some of its records.
-func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable bool, out *Result) {
+func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable bool, out *report) {
 	var others []*binding.Binding
 	for i := range c.Systems {
 		if b := c.Systems[i].Binding; b != nil {
 			others = append(others, b)
 		}
 	}
-	_, out.Findings = s.Binding.Targets(others)
-	out.Findings = append(out.Findings, s.Binding.Warnings()...)
-	out.Notes = slices.Concat(notesLimitations(s), capabilityNotes(c.Site, s))
+	_, findings := s.Binding.Targets(others)
+	out.add(bindingCheck, problem.InFiles(append(findings, s.Binding.Warnings()...))...)
+	out.remark(problem.Info, slices.Concat(notesLimitations(s), capabilityNotes(c.Site, s))...)
 	if fields := unguardedFields(s); len(fields) > 0 {
-		out.Notes = append(out.Notes, fmt.Sprintf("the system has neither conditional writes nor a history for %s: "+
+		out.remark(problem.Info, fmt.Sprintf("the system has neither conditional writes nor a history for %s: "+
 			"an edit that a user saves within about one round trip before the agent writes the same field is lost", strings.Join(fields, ", ")))
 	}
 	var schema connectors.Schema
@@ -252,32 +318,24 @@ func checkBinding(ctx context.Context, c *spec.Config, s *spec.System, listable 
 			out.addError(err)
 			return
 		}
-		out.Findings = slices.Concat(out.Findings, s.Binding.Checks().CheckSchema(schema), s.Binding.Checks().CheckWrites(s.Capabilities()))
-		if out.Err == nil {
-			out.Message += fmt.Sprintf(", has %d fields", len(schema.Fields))
+		out.add(bindingCheck, problem.InFiles(slices.Concat(s.Binding.Checks().CheckSchema(schema), s.Binding.Checks().CheckWrites(s.Capabilities())))...)
+		if out.err == nil {
+			out.results[0].Message += fmt.Sprintf(", has %d fields", len(schema.Fields))
 		}
 	}
 	if w, ok := s.Object.(Warner); ok {
 		warnings, err := w.Warnings(ctx)
 		out.addError(err)
-		out.Warnings = append(out.Warnings, warnings...)
+		out.remark(problem.Warning, warnings...)
 	}
 	if listable {
 		checkSample(ctx, c, s, schema, out)
 	}
 }
 
-func checkClock(s *spec.System, out *Result) {
-	if clock, ok := s.Object.(connectors.Clocked); ok {
-		if ahead, known := clock.ClockOffset(); known {
-			out.ClockAhead = &ahead
-		}
-	}
-}
-
 // checkWrites verifies that the account may make the writes that a system's binding needs. It
 // writes nothing.
-func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *Result) {
+func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *report) {
 	needs := needsOf(c, s)
 	if len(needs.Fields) == 0 && len(needs.Collections) == 0 && !needs.Deletes && !needs.Links {
 		return
@@ -285,17 +343,17 @@ func checkWrites(ctx context.Context, c *spec.Config, s *spec.System, out *Resul
 	if w, ok := s.Object.(writeWarner); ok {
 		warnings, err := w.WriteWarnings(ctx)
 		out.addError(err)
-		out.Warnings = append(out.Warnings, warnings...)
+		out.remark(problem.Warning, warnings...)
 	}
-	result := connectors.WriteCheck{Unchecked: "the permissions to write, because only a write reveals them"}
+	writes := connectors.WriteCheck{Unchecked: "the permissions to write, because only a write reveals them"}
 	if checker, ok := s.Object.(connectors.WriteChecker); ok {
-		result = checker.CheckWrites(ctx, needs)
+		writes = checker.CheckWrites(ctx, needs)
 	}
-	out.addError(result.Err)
-	if result.Unchecked != "" {
-		out.Access = append(out.Access, Item{Unchecked, "not checked: " + result.Unchecked, trialAdvice(s)})
-	} else if result.Err == nil {
-		out.Access = append(out.Access, Item{Outcome: Passed, Message: "the account has the permissions for the binding's writes"})
+	out.addError(writes.Err)
+	if writes.Unchecked != "" {
+		out.add(accessCheck, result(problem.Skipped, "not checked: "+writes.Unchecked, trialAdvice(s)))
+	} else if writes.Err == nil {
+		out.add(accessCheck, result(problem.Passed, "the account has the permissions for the binding's writes", ""))
 	}
 }
 
@@ -384,17 +442,6 @@ func NotificationWarning(b *binding.Binding, c connectors.Capabilities) string {
 	}
 	return strings.TrimSpace(b.System() + " cannot suppress notifications, so its users may get an e-mail for each " + list +
 		" that is copied, including the partner's existing ones. " + c.QuietAdvice)
-}
-
-// addError records err unless it is nil or repeats an earlier one.
-func (out *Result) addError(err error) {
-	switch {
-	case err == nil:
-	case out.Err == nil:
-		out.Err, out.Message, out.Next = err, err.Error(), adviceFor(err)
-	case err.Error() != out.Message && !slices.ContainsFunc(out.Access, func(i Item) bool { return i.Message == err.Error() }):
-		out.Access = append(out.Access, Item{Failed, err.Error(), adviceFor(err)})
-	}
 }
 
 // adviceFor returns the next step after a connector's error, or "".

@@ -24,6 +24,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func must(t *testing.T, err error) {
@@ -104,23 +105,16 @@ func ownConfig(t *testing.T, object connectors.Object, pactFields, rules string)
 	return &spec.Config{Site: "acme", Dir: t.TempDir(), Pacts: []*pact.Pact{p}, Systems: []spec.System{{Name: "desk", Object: object, Binding: b}}}
 }
 
-func lines(items []Item) string {
-	var out strings.Builder
-	for _, item := range items {
-		fmt.Fprintf(&out, "%s: %s\n", item.Outcome, item.Message)
-	}
-	return out.String()
-}
-
 // preflight returns the results for the first system as lines.
 func preflight(t *testing.T, c *spec.Config) string {
 	t.Helper()
-	r := checkSystem(t.Context(), c, &c.Systems[0])
-	first := Item{Outcome: Passed, Message: r.Message}
-	if !r.OK {
-		first = Item{Outcome: Failed, Message: fmt.Sprint(r.Message, r.Findings)}
+	var out strings.Builder
+	for _, p := range Systems(t.Context(), c) {
+		if p.Severity != problem.Info {
+			fmt.Fprintf(&out, "%s: %s\n", problem.SeverityName(p.Severity), p.Message)
+		}
 	}
-	return lines(slices.Concat([]Item{first}, r.Access, r.Sample))
+	return out.String()
 }
 
 // want checks that text matches each pattern, except those that start with "!".
@@ -143,7 +137,7 @@ func TestTicketSimulatorsPassWithoutAWrite(t *testing.T) {
 			var err error
 			sim.Use(func(tracker simkit.Tracker) { _, err = tracker.Create(map[string]string{"title": "Printer jams"}) })
 			must(t, err)
-			want(t, preflight(t, c), "!^failed", "!seems to use the account", "has the permissions|not checked: .*(permission|scopes|role)")
+			want(t, preflight(t, c), "!^critical", "!seems to use the account", "has the permissions|not checked: .*(permission|scopes|role)")
 			sim.Use(func(tracker simkit.Tracker) {
 				if n := len(tracker.Tickets()); n != 1 {
 					t.Errorf("the check left %d tickets", n)
@@ -159,8 +153,8 @@ func TestStoresAndListsPassAndCanBeginATrial(t *testing.T) {
 			t.Parallel()
 			editors := simulators.Editors()
 			_, c := simulated(t, editors[slices.IndexFunc(editors, func(d simkit.Definition) bool { return d.Name == name })], pactName)
-			if result := checkSystem(t.Context(), c, &c.Systems[0]); result.Err != nil { // its findings are about the missing bindings of other types
-				t.Error(result.Err)
+			if result := checkSystems(t.Context(), c, "", nil)[0]; result.err != nil { // its findings are about the missing bindings of other types
+				t.Error(result.err)
 			}
 			trials, steps := planTrials(t.Context(), c, TrialRequest{Pact: crdt.Pact(pactName)})
 			if len(trials) != 1 || !trials[0].createRecord(t.Context()) {
@@ -177,21 +171,21 @@ func TestMissingPermissionsAreAllNamed(t *testing.T) {
 		site, _ := tracker.(*jirasim.Site)
 		site.Withheld = []string{"CREATE_ISSUES", "TRANSITION_ISSUES", "ADD_COMMENTS", "DELETE_ISSUES"}
 	})
-	want(t, preflight(t, c), "^failed: .*Create issues, Transition issues, Add comments", "!Delete issues", "!has the permissions")
+	want(t, preflight(t, c), "^critical: .*Create issues, Transition issues, Add comments", "!Delete issues", "!has the permissions")
 
 	sim, c = simulated(t, shopifysim.Definition(), "contact")
 	sim.Edit(func(e simkit.Editor) {
 		shop, _ := e.(*shopifysim.Shop)
 		shop.Withheld = []string{"write_customers", "write_orders"}
 	})
-	want(t, preflight(t, c), "^failed: .*scopes: write_customers", "!write_orders")
+	want(t, preflight(t, c), "^critical: .*scopes: write_customers", "!write_orders")
 
 	sim, c = simulated(t, mailchimpsim.Definition(), "contact")
 	sim.Edit(func(e simkit.Editor) {
 		account, _ := e.(*mailchimpsim.Account)
 		account.Role = "viewer"
 	})
-	want(t, preflight(t, c), "^failed: .*role viewer")
+	want(t, preflight(t, c), "^critical: .*role viewer")
 }
 
 func TestSampleShowsAllProblemsAtOnce(t *testing.T) {

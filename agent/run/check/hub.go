@@ -13,31 +13,35 @@ import (
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/problem"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
 // checkNode performs a handshake with a hub node. It sends no incarnation, so the hub starts no
 // session.
-func checkNode(ctx context.Context, c *spec.Config, h spec.Hub, address string) Result {
-	out := Result{Subject: "hub " + address}
-	conn, err := h.Dial(address)
-	if err != nil {
-		out.Message, out.Next = err.Error(), "check the address"
-		if errors.Is(err, credentials.ErrExpired) || errors.Is(err, authority.ErrRevoked) {
-			out.Next = "start the agent, which renews the certificate; if it is running, its log says why it cannot"
-		}
+func checkNode(ctx context.Context, c *spec.Config, h spec.Hub, address string) *report {
+	out := newReport("hub "+address, problem.HubOperator)
+	unreachable := func(err error, remedy string) *report {
+		out.replaceFirst(result(problem.Critical, err.Error(), remedy))
+		out.add(pactCheck, result(problem.Skipped, "did not report its pacts", "fix the connection first"))
+		out.addClock(nil)
 		return out
+	}
+	conn, err := h.Dial(address)
+	if errors.Is(err, credentials.ErrExpired) || errors.Is(err, authority.ErrRevoked) {
+		return unreachable(err, "start the agent, which renews the certificate; if it is running, its log says why it cannot")
+	}
+	if err != nil {
+		return unreachable(err, "check the address")
 	}
 	defer conn.Close()
 	request := wire.HandshakeRequest{Software: c.Software, Pacts: c.PactsOn(h.Name)}
 	response, err := wire.NewClient(conn).Handshake(ctx, request)
 	if err != nil {
-		out.Message, out.Next = err.Error(), handshakeAdvice(err)
-		return out
+		return unreachable(err, handshakeAdvice(err))
 	}
-	out.OK, out.Message = true, fmt.Sprintf("reachable, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
-	ahead := time.UnixMilli(response.TimeMillis).Sub(now(c))
-	out.ClockAhead = &ahead
+	out.results[0].Message += fmt.Sprintf(", protocol %d", cmp.Or(response.Protocol, wire.Protocol))
+	out.addClock(new(time.UnixMilli(response.TimeMillis).Sub(now(c))))
 	var problems, advice []string
 	for _, p := range response.Pacts {
 		if p.Refused != "" {
@@ -49,12 +53,14 @@ func checkNode(ctx context.Context, c *spec.Config, h spec.Hub, address string) 
 		}
 	}
 	if len(problems) > 0 {
-		out.OK, out.PactMismatch, out.Message = false, true, "reachable, but "+strings.Join(problems, "; ")
-		out.Next = strings.Join(slices.Compact(advice), "; ")
+		out.add(pactCheck, result(problem.Critical, "reachable, but "+strings.Join(problems, "; "), strings.Join(slices.Compact(advice), "; ")))
+	} else {
+		out.add(pactCheck, result(problem.Passed, "serves all active pacts of the agent", ""))
 	}
 	if h.Name == "" && slices.ContainsFunc(c.Connections, func(conn spec.Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
 		if err := wire.ProbeWebhookRelay(ctx, conn); err != nil {
-			out.Warnings = append(out.Warnings, fmt.Sprintf("a connection has webhook.relay, but its changes are found only by polling: %v", err))
+			out.add(accessCheck, result(problem.Warning, fmt.Sprintf("a connection has webhook.relay, but its changes are found only by polling: %v", err),
+				"enable it, or remove the setting from the agent's file"))
 		}
 	}
 	return out

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func TestRealPostgres(t *testing.T) {
@@ -35,7 +36,7 @@ func TestRealPostgres(t *testing.T) {
 	must(t, err)
 	c := ownConfig(t, object, "  title: {type: text, required: true}\n  status: {type: enum, values: [open, done]}\n",
 		"  title: title\n  status: {field: status, map: {open: new, done: closed}}\n")
-	want(t, preflight(t, c), "!^failed", "has the permissions", "^warning: 1 of 2 sampled.*parked")
+	want(t, preflight(t, c), "!^critical", "has the permissions", "^warning: 1 of 2 sampled.*parked")
 	var rows, slots int
 	must(t, db.Admin.QueryRow(t.Context(), "SELECT (SELECT count(*) FROM tickets), (SELECT count(*) FROM pg_replication_slots)").Scan(&rows, &slots))
 	if rows != 2 || slots != 0 {
@@ -44,7 +45,7 @@ func TestRealPostgres(t *testing.T) {
 
 	_, err = db.Admin.Exec(t.Context(), "REVOKE INSERT, UPDATE, DELETE ON tickets FROM "+db.Name)
 	must(t, err)
-	want(t, preflight(t, c), "^failed: .*GRANT INSERT, UPDATE", "^warning: 1 of 2 sampled.*parked")
+	want(t, preflight(t, c), "^critical: .*GRANT INSERT, UPDATE", "^warning: 1 of 2 sampled.*parked")
 }
 
 func TestRangesOfTwoOwnDatabases(t *testing.T) {
@@ -68,9 +69,17 @@ func TestRangesOfTwoOwnDatabases(t *testing.T) {
 		c.Systems, databases[name] = append(c.Systems, spec.System{Name: name, Connection: name, Binding: b}), db
 	}
 	warnings := func() (a, b []string) {
-		results := []Result{{OK: true}, {OK: true}}
-		checkOwnRanges(t.Context(), c, p, results)
-		return results[0].Warnings, results[1].Warnings
+		reports := []*report{{}, {}}
+		checkOwnRanges(t.Context(), c, p, reports)
+		messages := func(r *report) (all []string) {
+			for _, p := range r.results {
+				if p.Severity == problem.Warning {
+					all = append(all, p.Message)
+				}
+			}
+			return all
+		}
+		return messages(reports[0]), messages(reports[1])
 	}
 	a, b := warnings()
 	if len(a) != 0 || len(b) != 1 || !strings.Contains(b[0], "can collide with those of the other database") {

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // ownDatabase is one of a site's databases in a pact.
@@ -22,43 +23,41 @@ type ownDatabase struct {
 type collisionsBySystem map[int][]tables.Collision
 
 // checkOwnRanges checks that the databases of a pact without partners generate different ids.
-func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results []Result) {
+func checkOwnRanges(ctx context.Context, c *spec.Config, p *pact.Pact, results []*report) {
 	databases := ownDatabases(c, p, results)
 	if len(p.Members) != 1 || len(databases) < 2 {
 		return
 	}
 	if len(databases) > 2 {
-		r := &results[databases[2].systems[0]]
-		r.Warnings = append(r.Warnings, "only two databases of a site get separate ranges of ids, so let applications insert rows in at most those two")
+		results[databases[2].systems[0]].remark(problem.Warning, "only two databases of a site get separate ranges of ids, so let applications insert rows in at most those two")
 		return
 	}
 	found, err := ownCollisions(ctx, c, p, databases)
 	if err != nil {
-		r := &results[databases[0].systems[0]]
-		r.Warnings = append(r.Warnings, "the ranges of ids were not checked: "+err.Error())
+		results[databases[0].systems[0]].remark(problem.Warning, "the ranges of ids were not checked: "+err.Error())
 	}
 	for i, collisions := range found {
 		for _, collision := range collisions {
 			if strings.HasPrefix(collision.Problem, tables.Inseparable) { // nobody could clear a warning
-				results[i].Notes = append(results[i].Notes, "its ids "+collision.Problem)
+				results[i].remark(problem.Info, "its ids "+collision.Problem)
 				continue
 			}
 			text := "the ids of " + collision.Column + " " + strings.Replace(collision.Problem, "another site", "the other database", 1)
 			if len(collision.Statements) > 0 {
 				text += "; run: " + strings.Join(collision.Statements, "; ")
 			}
-			results[i].Warnings = append(results[i].Warnings, text)
+			results[i].remark(problem.Warning, text)
 		}
 	}
 }
 
 // ownDatabases returns the databases that have tables in p, with the systems that have passed their checks.
-func ownDatabases(c *spec.Config, p *pact.Pact, results []Result) (all []ownDatabase) {
+func ownDatabases(c *spec.Config, p *pact.Pact, results []*report) (all []ownDatabase) {
 	for _, conn := range c.Connections {
 		db, ok := conn.Connection.(sqlschema.Database)
 		own := ownDatabase{Database: db}
 		for i := range c.Systems {
-			if s := &c.Systems[i]; ok && s.Connection == conn.Name && results[i].OK && isCopy(c, s.Binding) && s.Binding.Pact() == p.Name {
+			if s := &c.Systems[i]; ok && s.Connection == conn.Name && results[i].canSync() && isCopy(c, s.Binding) && s.Binding.Pact() == p.Name {
 				own.systems = append(own.systems, i)
 			}
 		}

@@ -20,11 +20,11 @@ func TestRealRedmine(t *testing.T) {
 	}
 	_, err := s.Create(t.Context(), s.Human, map[string]any{"subject": "Printer jams"})
 	must(t, err)
-	want(t, preflight(t, as(s.Service)), "!^failed", "!^warning", "has the permissions", "all values of 1 sampled")
+	want(t, preflight(t, as(s.Service)), "!^critical", "!^warning", "has the permissions", "all values of 1 sampled")
 	want(t, preflight(t, as(s.Human)), "^warning: a person")
 
 	_, err = s.RunScript(`role = Role.create!(name: 'Reader', permissions: [:view_issues], issues_visibility: 'all')
 Member.find_by!(user_id: User.find_by!(login: 'cy').id).roles = [role]`, nil)
 	must(t, err)
-	want(t, preflight(t, as(s.Colleague)), "^failed: .*Add issues, Edit issues, .*Add notes, Edit own notes", "all values of 1 sampled")
+	want(t, preflight(t, as(s.Colleague)), "^critical: .*Add issues, Edit issues, .*Add notes, Edit own notes", "all values of 1 sampled")
 }

@@ -18,6 +18,8 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -33,7 +35,7 @@ const (
 )
 
 // checkSample tries a system's binding on some of its records.
-func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema connectors.Schema, out *Result) {
+func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema connectors.Schema, out *report) {
 	source, ok := s.Object.(connectors.Source)
 	if !ok {
 		return
@@ -48,15 +50,15 @@ func checkSample(ctx context.Context, c *spec.Config, s *spec.System, schema con
 		if ctx.Err() != nil {
 			reason = "the system responded too slowly"
 		}
-		out.Sample = append(out.Sample, Item{Unchecked, "not checked: values and transitions, because " + reason, trialAdvice(s)})
+		out.add(bindingCheck, result(problem.Skipped, "not checked: values and transitions, because "+reason, trialAdvice(s)))
 		return
 	}
 	_, err = os.Stat(filepath.Join(c.Dir, "store"))
-	out.Access = append(out.Access, checkAccount(records, s.Capabilities(), errors.Is(err, os.ErrNotExist))...)
-	out.Sample = append(out.Sample, checkValues(b, records)...)
+	out.add(accessCheck, checkAccount(records, s.Capabilities(), errors.Is(err, os.ErrNotExist))...)
+	out.add(bindingCheck, checkValues(b, records)...)
 	for _, f := range b.Fields() {
 		if b.Receives(f) && b.UsesTransitions(f) {
-			out.Sample = append(out.Sample, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s))...)
+			out.add(bindingCheck, checkStatuses(b, f, choicesOf(c, b, f), records, trialAdvice(s))...)
 		}
 	}
 }
@@ -109,7 +111,7 @@ func readRecords(ctx context.Context, source connectors.Source, keys []connector
 }
 
 // checkAccount warns if the records show work under the connection's account that cannot be the agent's.
-func checkAccount(records []connectors.Record, caps connectors.Capabilities, neverStarted bool) []Item {
+func checkAccount(records []connectors.Record, caps connectors.Capabilities, neverStarted bool) []*adminv1.Problem {
 	var touched []string
 	for i := range records {
 		r := &records[i]
@@ -123,21 +125,19 @@ func checkAccount(records []connectors.Record, caps connectors.Capabilities, nev
 	if len(touched) == 0 {
 		return nil
 	}
-	return []Item{{
-		Warned, fmt.Sprintf("a person or another program seems to use the account: it has worked on %d of %d sampled records, such as %s", len(touched), len(records), touched[0]),
-		"give the agent an account of its own, or the partner's changes appear under that person's name",
-	}}
+	return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("a person or another program seems to use the account: it has worked on %d of %d sampled records, such as %s", len(touched), len(records), touched[0]),
+		"give the agent an account of its own, or the partner's changes appear under that person's name")}
 }
 
 // checkValues reports the values of the records that the agent would hold, each once.
-func checkValues(b *binding.Binding, records []connectors.Record) []Item {
-	type problem struct{ message, next string }
-	affected, matched := map[problem][]string{}, 0
+func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Problem {
+	type cause struct{ message, next string }
+	affected, matched := map[cause][]string{}, 0
 	for i := range records {
 		rec := b.WithNumberAndURL(&records[i])
 		matches, p := b.InScope(rec.Fields)
 		if p != nil {
-			key := problem{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct match in "+b.File())}
+			key := cause{"match fails: " + p.Message, cmp.Or(p.Suggestion, "correct match in "+b.File())}
 			affected[key] = append(affected[key], nameOf(rec))
 		}
 		if !matches || b.IsRestricted(rec) {
@@ -147,32 +147,32 @@ func checkValues(b *binding.Binding, records []connectors.Record) []Item {
 		forRecord := b.ForRecord(rec)
 		for _, f := range b.Fields() {
 			if _, p := forRecord.Get(f, rec.Fields); b.Sends(f) && p != nil && !p.Keep && !p.Transient && !p.UnknownPerson {
-				key := problem{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule") + " (" + b.RulePosition(f) + ")"}
+				key := cause{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule") + " (" + b.RulePosition(f) + ")"}
 				affected[key] = append(affected[key], nameOf(rec))
 			}
 		}
 	}
 	if len(affected) == 0 && matched == 0 {
-		return []Item{{Unchecked, fmt.Sprintf("not checked: values, because none of %d sampled records would be shared", len(records)), "if some should be, check match in " + b.File()}}
+		return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: values, because none of %d sampled records would be shared", len(records)), "if some should be, check match in "+b.File())}
 	}
 	if len(affected) == 0 {
-		return []Item{{Outcome: Passed, Message: fmt.Sprintf("all values of %d sampled records have a mapping", matched)}}
+		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("all values of %d sampled records have a mapping", matched), "")}
 	}
-	problems := slices.SortedFunc(maps.Keys(affected), func(a, b problem) int {
+	problems := slices.SortedFunc(maps.Keys(affected), func(a, b cause) int {
 		return cmp.Or(len(affected[b])-len(affected[a]), strings.Compare(a.message, b.message))
 	})
-	var items []Item
+	var items []*adminv1.Problem
 	for _, p := range problems[:min(len(problems), maxReported)] {
-		items = append(items, Item{Warned, fmt.Sprintf("%d of %d sampled records, such as %s, would be held: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next})
+		items = append(items, result(problem.Warning, fmt.Sprintf("%d of %d sampled records, such as %s, would be held: %s", len(affected[p]), len(records), affected[p][0], p.message), p.next))
 	}
 	if more := len(problems) - maxReported; more > 0 {
-		items = append(items, Item{Warned, fmt.Sprintf("%d more values would be held", more), "correct those above, and check again"})
+		items = append(items, result(problem.Warning, fmt.Sprintf("%d more values would be held", more), "correct those above, and check again"))
 	}
 	return items
 }
 
 // checkStatuses reports the values of the status field f to which none of the records' transitions leads.
-func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) []Item {
+func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records []connectors.Record, advice string) []*adminv1.Problem {
 	local := b.Locals(f)[0]
 	workflow, sampled := connectors.Workflow{}, map[string]value.Value{}
 	for i := range records {
@@ -203,14 +203,12 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 	list := strings.Join(missing, ", ")
 	switch {
 	case len(missing) == 0:
-		return []Item{{Outcome: Passed, Message: fmt.Sprintf("transitions lead to every value of %s", f)}}
+		return []*adminv1.Problem{result(problem.Passed, fmt.Sprintf("transitions lead to every value of %s", f), "")}
 	case complete:
-		return []Item{{
-			Warned, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would be held", f, list),
-			"allow the transitions for the account's role, or map other statuses (" + b.RulePosition(f) + ")",
-		}}
+		return []*adminv1.Problem{result(problem.Warning, fmt.Sprintf("%s: the account has no transition from the sampled records' statuses that leads to %s; such changes would be held", f, list),
+			"allow the transitions for the account's role, or map other statuses ("+b.RulePosition(f)+")")}
 	}
-	return []Item{{Unchecked, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice}}
+	return []*adminv1.Problem{result(problem.Skipped, fmt.Sprintf("not checked: whether %s can become %s, because the sampled records show no such transition", f, list), advice)}
 }
 
 // choicesOf returns the values of the pact's field f, if it is an enum.

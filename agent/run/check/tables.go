@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/sqlschema"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // TableWarnings inspects the database of a connection once, and returns warnings by the name of the system. It
@@ -93,20 +94,20 @@ func findDrift(c *spec.Config, schema *sqlschema.Schema, bindings []*binding.Bin
 }
 
 // checkTables adds the TableWarnings to the results of the systems that have passed, which come first in results.
-func checkTables(ctx context.Context, c *spec.Config, results []Result) {
+func checkTables(ctx context.Context, c *spec.Config, results []*report) {
 	for _, conn := range c.Connections {
 		bindings := make([]*binding.Binding, len(c.Systems))
 		for i := range c.Systems {
-			if c.Systems[i].Connection == conn.Name && results[i].OK {
+			if c.Systems[i].Connection == conn.Name && results[i].canSync() {
 				bindings[i] = c.Systems[i].Binding
 			}
 		}
 		warnings, err := TableWarnings(ctx, c, conn, bindings)
 		for i, b := range bindings {
 			if b != nil && err != nil {
-				results[i].Warnings = append(results[i].Warnings, "its sequences and columns were not checked: "+err.Error())
+				results[i].remark(problem.Warning, "its sequences and columns were not checked: "+err.Error())
 			} else if b != nil {
-				results[i].Warnings = append(results[i].Warnings, warnings[b.System()]...)
+				results[i].remark(problem.Warning, warnings[b.System()]...)
 			}
 		}
 	}

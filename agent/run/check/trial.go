@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/retry"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -38,14 +39,13 @@ type TrialRequest struct {
 	Outside bool
 }
 
-// Step is the outcome of one step of a trial in a system. System is empty for a step that concerns the whole sync.
-type Step struct {
-	System string
-	Item
+// stepIn returns the result of one step of a trial. system is empty for a step that concerns the whole sync.
+func stepIn(system string, severity adminv1.Problem_Severity, message, remedy string) *adminv1.Problem {
+	return &adminv1.Problem{Check: "trial", Subject: system, Severity: severity, Message: message, Remedy: remedy}
 }
 
-func skipped(system, format string, args ...any) Step {
-	return Step{system, Item{Outcome: Unchecked, Message: "skipped: " + fmt.Sprintf(format, args...)}}
+func skipped(system, format string, args ...any) *adminv1.Problem {
+	return stepIn(system, problem.Skipped, "skipped: "+fmt.Sprintf(format, args...), "")
 }
 
 // Trial tests a running sync as a user would. In each system that shares records, it creates a marked one, changes it,
@@ -54,9 +54,9 @@ func skipped(system, format string, args ...any) Step {
 //
 // The trial writes through the connections of c, and api is that of the agent that runs with c. If the record would
 // reach partners or the public, and req does not allow that, nothing is written, and outside names them.
-func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest) (steps []Step, outside []string) {
+func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest) (steps []*adminv1.Problem, outside []string) {
 	if obstacle := checkRunning(ctx, c, api, req.Pact); obstacle != nil {
-		return []Step{*obstacle}, nil
+		return []*adminv1.Problem{obstacle}, nil
 	}
 	trials, steps := planTrials(ctx, c, req)
 	for _, t := range trials {
@@ -74,11 +74,11 @@ func Trial(ctx context.Context, c *spec.Config, api *admin.API, req TrialRequest
 }
 
 // checkRunning returns why a sync could not carry a record now, or nil.
-func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt.Pact) *Step {
-	skip := func(reason, next string) *Step {
+func checkRunning(ctx context.Context, c *spec.Config, api *admin.API, name crdt.Pact) *adminv1.Problem {
+	skip := func(reason, next string) *adminv1.Problem {
 		step := skipped("", "all steps, because %s", reason)
-		step.Next = next
-		return &step
+		step.Remedy = next
+		return step
 	}
 	status, err := api.Status(ctx)
 	if err != nil {
@@ -111,7 +111,7 @@ type trial struct {
 	partners []string
 	// record is the ID in the pact, once the record is shared.
 	record string
-	steps  []Step
+	steps  []*adminv1.Problem
 }
 
 // outside returns the partners and the public places that the record would reach.
@@ -125,8 +125,8 @@ func (t *trial) outside() []string {
 	return all
 }
 
-func (t *trial) report(s *side, outcome Outcome, next, format string, args ...any) {
-	t.steps = append(t.steps, Step{s.Name, Item{outcome, fmt.Sprintf(format, args...), next}})
+func (t *trial) report(s *side, outcome adminv1.Problem_Severity, next, format string, args ...any) {
+	t.steps = append(t.steps, stepIn(s.Name, outcome, fmt.Sprintf(format, args...), next))
 }
 
 // reportWrite reports a refused write of the trial itself. It is a failure only if the agent makes such writes too.
@@ -139,14 +139,14 @@ func (t *trial) reportWrite(s *side, what string, needed bool, err error) {
 	if e, ok := errors.AsType[*connectors.Error](err); !ok || e.Class == connectors.ClassInvalid && e.Hint == "" {
 		next = "the agent's write would be held too; change the system's permissions, required fields or workflow, or " + s.b.File()
 	}
-	t.report(s, Failed, next, "the %s was refused: %v", what, err)
+	t.report(s, problem.Critical, next, "the %s was refused: %v", what, err)
 }
 
 func (t *trial) run(ctx context.Context) {
 	defer t.cleanUp(ctx)
 	if t.origin.isTable() && t.origin.creates() && !await(ctx, func() bool { return t.isCaughtUp(ctx) }) {
 		step := skipped(t.origin.Name, "all steps, because rows are still on their way, and a new row could take the key of one")
-		step.Next = "after the first load, run: " + trialAdvice(t.origin.System)
+		step.Remedy = "after the first load, run: " + trialAdvice(t.origin.System)
 		t.steps = append(t.steps, step)
 		return
 	}
@@ -190,16 +190,16 @@ func (t *trial) createRecord(ctx context.Context) bool {
 		madeUp := ok && (e.Taken || e.ForeignKey) // the values do not fit the existing records
 		t.reportWrite(s, "new record", s.creates() && !madeUp, result.Err)
 		if connectors.ClassOf(result.Err) == connectors.ClassAmbiguous {
-			t.report(s, Warned, "search for it, and delete it", "may have left a record with the text %s, which is not shared", t.mark)
+			t.report(s, problem.Warning, "search for it, and delete it", "may have left a record with the text %s, which is not shared", t.mark)
 		}
 		return false
 	}
 	s.rec.Key = result.Key
 	if err := s.read(ctx); err != nil {
-		t.report(s, Failed, adviceFor(err), "the new record cannot be read: %v", err)
+		t.report(s, problem.Critical, adviceFor(err), "the new record cannot be read: %v", err)
 		return false
 	}
-	t.report(s, Passed, "", "created %s", nameOf(&s.rec))
+	t.report(s, problem.Passed, "", "created %s", nameOf(&s.rec))
 	return true
 }
 
@@ -217,12 +217,12 @@ func (t *trial) share(ctx context.Context) bool {
 func (t *trial) sync(ctx context.Context, s *side) bool {
 	resp, err := t.api.SyncRecord(ctx, &adminv1.SyncRecordRequest{System: s.Name, Record: string(s.rec.Key), Wait: durationpb.New(arrivalWait), Reason: trialReason})
 	if err != nil {
-		t.report(s, Failed, "", "the agent did not read %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Critical, "", "the agent did not read %s: %v", nameOf(&s.rec), err)
 		return false
 	}
 	if resp.State != adminv1.SyncRecordResponse_STATE_SHARED && resp.State != adminv1.SyncRecordResponse_STATE_REFRESHED {
 		cause := strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(resp.Cause.String(), "CAUSE_")), "_", " ")
-		t.report(s, Failed, "for the cause, run: entente status", "the agent did not send %s (%s)%s", nameOf(&s.rec), cause, describeHolds(resp.Holds))
+		t.report(s, problem.Critical, "for the cause, run: entente status", "the agent did not send %s (%s)%s", nameOf(&s.rec), cause, describeHolds(resp.Holds))
 		return false
 	}
 	return true
@@ -280,17 +280,17 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 		} else if s.rec.Key == "" {
 			t.steps = append(t.steps, skipped(s.Name, "all steps, because the records of %s are not copied here", t.origin.Name))
 		} else if err := s.read(ctx); err != nil {
-			t.report(s, Failed, adviceFor(err), "the copy cannot be read: %v", err)
+			t.report(s, problem.Critical, adviceFor(err), "the copy cannot be read: %v", err)
 		} else {
-			t.report(s, Passed, "", "the copy of %s arrived from %s as %s", nameOf(&t.origin.rec), t.origin.Name, nameOf(&s.rec))
+			t.report(s, problem.Passed, "", "the copy of %s arrived from %s as %s", nameOf(&t.origin.rec), t.origin.Name, nameOf(&s.rec))
 			copies = append(copies, s)
 		}
 	}
 	for _, site := range t.partners {
 		if number, ok := numbers[site]; ok {
-			t.report(t.origin, Passed, "", "the copy of %s arrived at %s as %s", nameOf(&t.origin.rec), site, number)
+			t.report(t.origin, problem.Passed, "", "the copy of %s arrived at %s as %s", nameOf(&t.origin.rec), site, number)
 		} else {
-			t.report(t.origin, Warned, "ask "+site+" to look for "+t.mark,
+			t.report(t.origin, problem.Warning, "ask "+site+" to look for "+t.mark,
 				"%s reported no copy within a minute; its agent may be offline, decline the record, or keep its numbers private", site)
 		}
 	}
@@ -299,7 +299,7 @@ func (t *trial) awaitCopies(ctx context.Context) (copies []*side) {
 
 // reportMissing reports a change that has not arrived, with the holds that may explain that.
 func (t *trial) reportMissing(ctx context.Context, from, to *side, what string) {
-	t.report(to, Failed, "for more about the cause, run: entente record trace "+t.record,
+	t.report(to, problem.Critical, "for more about the cause, run: entente record trace "+t.record,
 		"the %s did not arrive from %s within a minute%s", what, from.Name, describeHolds(t.explain(ctx).GetHolds()))
 }
 
@@ -352,7 +352,7 @@ func (t *trial) try(ctx context.Context, from *side, others []*side, kinds ...ch
 		pending = slices.DeleteFunc(pending, func(a arrival) bool {
 			arrived := a.hasArrived(ctx, a.to)
 			if arrived {
-				t.report(a.to, Passed, "", "the %s arrived from %s", a.name, from.Name)
+				t.report(a.to, problem.Passed, "", "the %s arrived from %s", a.name, from.Name)
 			}
 			return arrived
 		})
@@ -419,14 +419,14 @@ func (t *trial) cleanUp(ctx context.Context) {
 		case !syncsDelete || !s.isTable() || !s.b.OnDelete().Delete:
 			t.remove(ctx, s)
 		case await(ctx, func() bool { return connectors.ClassOf(s.read(ctx)) == connectors.ClassNotFound || s.rec.Deleted }):
-			t.report(s, Passed, "", "the deletion arrived from %s", t.origin.Name)
+			t.report(s, problem.Passed, "", "the deletion arrived from %s", t.origin.Name)
 		default:
 			t.reportMissing(ctx, t.origin, s, "deletion")
 			t.remove(ctx, s)
 		}
 	}
 	if len(t.partners) > 0 && t.record != "" && !syncsDelete {
-		t.report(t.origin, Warned, "ask them to delete it", "left the copy at %s, which has the text %s", strings.Join(t.partners, " and "), t.mark)
+		t.report(t.origin, problem.Warning, "ask them to delete it", "left the copy at %s, which has the text %s", strings.Join(t.partners, " and "), t.mark)
 	}
 }
 
@@ -444,7 +444,7 @@ func (t *trial) unlink(ctx context.Context, s *side) {
 		req.Hash = resp.GetHash()
 		return resp.GetAlreadyDone() || resp.GetState() == adminv1.ChangeState_CHANGE_STATE_DONE
 	}) {
-		t.report(s, Warned, "run: entente record unlink "+t.record+" --system "+s.Name, "could not unlink %s: %v", nameOf(&s.rec), err)
+		t.report(s, problem.Warning, "run: entente record unlink "+t.record+" --system "+s.Name, "could not unlink %s: %v", nameOf(&s.rec), err)
 	}
 }
 
@@ -455,14 +455,14 @@ func (t *trial) remove(ctx context.Context, s *side) bool {
 		err = connectors.WriteOne(ctx, s.object, connectors.Write{Kind: connectors.WriteDelete, Key: s.rec.Key, Permanent: caps.Archives, Quiet: true}).Err
 	}
 	if err == nil {
-		t.report(s, Passed, "", "deleted %s", nameOf(&s.rec))
+		t.report(s, problem.Passed, "", "deleted %s", nameOf(&s.rec))
 		return true
 	}
 	state := ""
 	if s.object != nil && s.close(ctx) == nil {
 		state = ", which is closed"
 	}
-	t.report(s, Warned, "delete it if you like: "+cmp.Or(s.rec.URL, nameOf(&s.rec)), "left %s%s: %v", nameOf(&s.rec), state, err)
+	t.report(s, problem.Warning, "delete it if you like: "+cmp.Or(s.rec.URL, nameOf(&s.rec)), "left %s%s: %v", nameOf(&s.rec), state, err)
 	return false
 }
 

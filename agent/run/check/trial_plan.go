@@ -17,6 +17,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -108,7 +110,7 @@ func (s *side) statuses() (crdt.Field, []string) {
 }
 
 // planTrials returns the trials of one record type, and the steps that explain the systems and types without one.
-func planTrials(ctx context.Context, c *spec.Config, req TrialRequest) (trials []*trial, steps []Step) {
+func planTrials(ctx context.Context, c *spec.Config, req TrialRequest) (trials []*trial, steps []*adminv1.Problem) {
 	var types []crdt.Type
 	for _, view := range c.Pact(req.Pact).Views() {
 		if slices.ContainsFunc(systemsOf(c, req.Pact, view.Record), func(s *spec.System) bool { return req.System == "" || req.System == s.Name }) {
@@ -116,7 +118,7 @@ func planTrials(ctx context.Context, c *spec.Config, req TrialRequest) (trials [
 		}
 	}
 	for i, record := range types {
-		var reasons []Step
+		var reasons []*adminv1.Problem
 		if trials, reasons = planType(ctx, c, systemsOf(c, req.Pact, record)); i == 0 || len(trials) > 0 {
 			steps = reasons
 		}
@@ -126,7 +128,7 @@ func planTrials(ctx context.Context, c *spec.Config, req TrialRequest) (trials [
 	}
 	if len(types) > 1 {
 		step := skipped("", "the sync's other %d record types", len(types)-1)
-		step.Next = "to try one, run: entente doctor --trial SYSTEM"
+		step.Remedy = "to try one, run: entente doctor --trial SYSTEM"
 		steps = append(steps, step)
 	}
 	return trials, steps
@@ -142,12 +144,12 @@ func systemsOf(c *spec.Config, name crdt.Pact, record crdt.Type) (systems []*spe
 }
 
 // planType returns a trial for each of the systems in which one can begin, and the reasons of the others.
-func planType(ctx context.Context, c *spec.Config, systems []*spec.System) (trials []*trial, steps []Step) {
+func planType(ctx context.Context, c *spec.Config, systems []*spec.System) (trials []*trial, steps []*adminv1.Problem) {
 	var sides []*side
 	for _, system := range systems {
 		s, err := openSide(ctx, c, system)
 		if err != nil {
-			return nil, []Step{{system.Name, Item{Failed, err.Error(), adviceFor(err)}}}
+			return nil, []*adminv1.Problem{stepIn(system.Name, problem.Critical, err.Error(), adviceFor(err))}
 		}
 		sides = append(sides, s)
 	}

@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // draft is the text of a binding. It need not compile, so it is described from its YAML.
@@ -255,7 +256,7 @@ func pathOf(e *adminv1.DraftEdit) string {
 }
 
 // applyAll makes the edits that it can, and returns why it has left out the others.
-func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejected []*adminv1.ConfigFinding, err error) {
+func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejected []*adminv1.Problem, err error) {
 	edited := 0
 	for i, edit := range edits {
 		if err := ctx.Err(); err != nil {
@@ -268,7 +269,7 @@ func (d *draft) applyAll(ctx context.Context, edits []*adminv1.DraftEdit) (rejec
 		before := d.source
 		if err := d.apply(edit); err != nil {
 			d.source = before
-			rejected = append(rejected, &adminv1.ConfigFinding{Code: codeEdit, Path: pathOf(edit), Message: err.Error()})
+			rejected = append(rejected, &adminv1.Problem{Code: codeEdit, Severity: problem.Critical, Path: pathOf(edit), Message: err.Error()})
 		}
 	}
 	return rejected, nil

@@ -23,6 +23,7 @@ import (
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const (
@@ -265,14 +266,7 @@ func (s *Service) EditDraft(ctx context.Context, req *adminv1.EditDraftRequest) 
 		return nil, err
 	}
 	_, findings := s.check(d)
-	for _, f := range findings {
-		out := &adminv1.ConfigFinding{Code: f.Code, Line: uint32(f.Line), Column: uint32(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion}
-		if f.Warning {
-			resp.Warnings = append(resp.Warnings, out)
-		} else {
-			resp.Errors = append(resp.Errors, out)
-		}
-	}
+	resp.Errors, resp.Warnings = problem.InFiles(yamlfile.Errors(findings)), problem.InFiles(yamlfile.Warnings(findings))
 	d.describe(resp)
 	return resp, nil
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/connectors/all"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func newDoctor() *cobra.Command {
@@ -76,36 +78,50 @@ The exit code is 2 if the configuration is invalid or only a binding does not fi
 	return c
 }
 
-func reportDoctor(c *cobra.Command, strict bool, findings []doctor.Finding) error {
-	count := map[doctor.State]int{}
+// doctorLine is a finding in the JSON output.
+type doctorLine struct {
+	Check   string `json:"check"`
+	Subject string `json:"subject"`
+	State   string `json:"state"`
+	Code    string `json:"code,omitempty"`
+	Message string `json:"message"`
+	Next    string `json:"next,omitempty"`
+	Who     string `json:"who,omitempty"`
+}
+
+func reportDoctor(c *cobra.Command, strict bool, findings []*adminv1.Problem) error {
+	count := map[adminv1.Problem_Severity]int{}
+	var lines []doctorLine
 	for _, f := range findings {
-		count[f.State]++
+		count[f.Severity]++
+		lines = append(lines, doctorLine{f.Check, f.Subject, doctor.StateOf(f), f.Code, f.Message, f.Remedy, f.Party})
 	}
 	result := render.Result{
-		OK:      count[doctor.Failed] == 0 && (!strict || count[doctor.Warning] == 0),
-		Summary: fmt.Sprintf("%d ok, %s, %d failed, %d skipped", count[doctor.OK], render.Count(count[doctor.Warning], "warning"), count[doctor.Failed], count[doctor.Skipped]),
-		Result:  findings,
+		OK: count[problem.Critical] == 0 && (!strict || count[problem.Warning] == 0),
+		Summary: fmt.Sprintf("%d ok, %s, %d failed, %d skipped",
+			count[problem.Passed], render.Count(count[problem.Warning], "warning"), count[problem.Critical], count[problem.Skipped]),
+		Result: lines,
 	}
-	if slices.ContainsFunc(findings, func(f doctor.Finding) bool { return f.Code == doctor.CodeStopped }) {
+	if problem.Has(findings, doctor.CodeStopped) {
 		result.Summary = "THE AGENT IS NOT RUNNING; " + result.Summary
 	}
 	exit := render.ExitEnvironment
-	outsideFiles := func(f doctor.Finding) bool {
-		return f.State == doctor.Failed && f.Check != "config" && f.Check != "binding"
+	outsideFiles := func(f *adminv1.Problem) bool {
+		return f.Severity == problem.Critical && f.Check != "config" && f.Check != "binding"
 	}
-	if count[doctor.Failed] > 0 && !slices.ContainsFunc(findings, outsideFiles) {
+	if count[problem.Critical] > 0 && !slices.ContainsFunc(findings, outsideFiles) {
 		exit = render.ExitInvalid
 	}
-	if i := slices.IndexFunc(findings, func(f doctor.Finding) bool { return f.State == doctor.Failed }); i >= 0 {
-		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Next)
+	if i := slices.IndexFunc(findings, func(f *adminv1.Problem) bool { return f.Severity == problem.Critical }); i >= 0 {
+		result.Error = render.CheckError(exit, findings[i].Subject+": "+findings[i].Message, findings[i].Remedy)
 	}
 	return render.Report(c, result, exit, func(w io.Writer) error {
 		ok, failed, arrow := render.Marks(w)
-		marks := map[doctor.State]string{doctor.OK: ok, doctor.Note: "i", doctor.Warning: "!", doctor.Failed: failed, doctor.Skipped: "-"}
+		marks := map[adminv1.Problem_Severity]string{problem.Passed: ok, problem.Info: "i", problem.Warning: "!", problem.Critical: failed, problem.Skipped: "-"}
 		for _, f := range doctor.Condense(findings) {
-			fmt.Fprintf(w, "%-2s %-7s %s: %s\n", marks[f.State], f.Check, f.Subject, render.Printable(f.Message))
-			if f.Next != "" {
-				fmt.Fprintf(w, "           %s %s: %s\n", arrow, f.Who, render.LinkDocs(f.Next))
+			fmt.Fprintf(w, "%-2s %-7s %s: %s\n", marks[f.Severity], f.Check, f.Subject, render.Printable(f.Message))
+			if f.Remedy != "" {
+				fmt.Fprintf(w, "           %s %s: %s\n", arrow, f.Party, render.LinkDocs(f.Remedy))
 			}
 		}
 		return nil

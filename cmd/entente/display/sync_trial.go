@@ -17,14 +17,14 @@ func TrialQuestion(outside []string) string {
 }
 
 // RunTrial runs the trial of a pact for the command line. system may be empty. allow answers [TrialQuestion].
-func RunTrial(ctx context.Context, api *admin.API, pact, system string, allow func(question string) bool) ([]*adminv1.SetupCheck, error) {
+func RunTrial(ctx context.Context, api *admin.API, pact, system string, allow func(question string) bool) ([]*adminv1.Problem, error) {
 	req := &adminv1.CheckSetupRequest{Pact: pact, System: system, Trial: true}
 	resp, err := api.CheckSetup(ctx, req)
 	if err != nil || len(resp.Outside) == 0 {
 		return resp.GetChecks(), err
 	}
 	if req.Outside = allow(TrialQuestion(resp.Outside)); !req.Outside {
-		resp.Checks[len(resp.Checks)-1].Next = "to allow that, run: entente doctor --trial SYSTEM --outside"
+		resp.Checks[len(resp.Checks)-1].Remedy = "to allow that, run: entente doctor --trial SYSTEM --outside"
 		return resp.Checks, nil
 	}
 	resp, err = api.CheckSetup(ctx, req)

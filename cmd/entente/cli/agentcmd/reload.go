@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 func newReload() *cobra.Command {
@@ -53,9 +54,7 @@ func newReload() *cobra.Command {
 func writeReload(w io.Writer, resp *adminv1.ReloadConfigResponse) {
 	var findings []yamlfile.Finding
 	for _, f := range resp.Findings {
-		findings = append(findings, yamlfile.Finding{
-			Code: f.Code, File: f.File, Line: int(f.Line), Column: int(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion,
-		})
+		findings = append(findings, problem.AsFinding(f))
 	}
 	render.Findings(w, findings)
 	for _, stopped := range resp.Stopped {

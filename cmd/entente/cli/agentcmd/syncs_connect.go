@@ -22,6 +22,7 @@ import (
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // sqlitePath matches the argument for an SQLite file, and optionally its tables.
@@ -210,14 +211,14 @@ func saveConnection(c *cobra.Command, agent *client, req *adminv1.SaveConnection
 		return err
 	case len(resp.Problems) > 0:
 		return settingError(c, req.Name, resp.Problems[0])
-	case resp.Test.GetResult() == adminv1.ConnectionTest_RESULT_FAILED:
+	case resp.Test.GetSeverity() == problem.Critical:
 		return render.EnvironmentError(fmt.Errorf("%s (%s); nothing was saved", resp.Test.Message, resp.Test.Detail))
 	}
 	return nil
 }
 
 // settingError names the flag that a problem is about.
-func settingError(c *cobra.Command, name string, p *adminv1.SettingProblem) error {
+func settingError(c *cobra.Command, name string, p *adminv1.Problem) error {
 	of, prefix := " "+name, name+"."
 	if c.Name() == "connect" { // its flags are for one system
 		of, prefix = "", ""
@@ -226,12 +227,12 @@ func settingError(c *cobra.Command, name string, p *adminv1.SettingProblem) erro
 		"url": "--url" + of, "auth.username": "--username" + of, "auth.client_id": "--client-id" + of,
 		"secret": "--secret-file" + of, "allow_private": "--set " + prefix + "allow_private=true",
 		"template": "--template", "label": "--label", "public": "--public", "name": "--name", "": name, "prepare": name,
-	}[p.Key]
-	if c.Name() == "connect" && p.Key == "name" {
+	}[p.Path]
+	if c.Name() == "connect" && p.Path == "name" {
 		flag = name
 	}
 	if !known {
-		flag = name + ": " + p.Key
+		flag = name + ": " + p.Path
 	}
 	return render.Usagef("%s: %s", flag, p.Message)
 }

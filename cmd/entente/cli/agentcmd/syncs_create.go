@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // syncCreation is one run of "sync create".
@@ -203,10 +204,10 @@ func (f *syncCreation) check(c *cobra.Command, agent *client, s *display.Sync) (
 		}
 	}
 	for _, one := range resp.Checks {
-		line := strings.TrimSuffix(one.System+": "+one.Message+"; "+one.Next, "; ")
-		if one.Outcome == adminv1.SetupCheck_OUTCOME_FAILED {
+		line := strings.TrimSuffix(one.Subject+": "+one.Message+"; "+one.Remedy, "; ")
+		if one.Severity == problem.Critical {
 			failures = append(failures, line)
-		} else if one.Outcome == adminv1.SetupCheck_OUTCOME_WARNING {
+		} else if one.Severity == problem.Warning {
 			fmt.Fprintf(c.ErrOrStderr(), "! %s\n", render.Printable(line))
 		}
 	}
@@ -228,9 +229,9 @@ func (f *syncCreation) runTrial(c *cobra.Command, agent *client, s *display.Sync
 	}
 	var failures []string
 	for _, step := range steps {
-		line := strings.TrimSuffix(cmp.Or(step.System, s.Name)+": "+step.Message+"; "+step.Next, "; ")
+		line := strings.TrimSuffix(cmp.Or(step.Subject, s.Name)+": "+step.Message+"; "+step.Remedy, "; ")
 		fmt.Fprintf(c.ErrOrStderr(), "trial: %s\n", render.Printable(line))
-		if step.Outcome == adminv1.SetupCheck_OUTCOME_FAILED {
+		if step.Severity == problem.Critical {
 			failures = append(failures, line)
 		}
 	}

@@ -69,7 +69,7 @@ func CollectBundle(ctx context.Context, o BundleOptions) *Bundle {
 		b.addProcess(ctx, adminrpc.NewClient(socket, "agent"))
 		b.addAgent(ctx, admin.NewClient(socket))
 	}
-	b.addJSON("doctor.json", "the results of entente doctor, with quoted text masked", redactFindings(Run(ctx, o.File, o.Doctor)), nil)
+	b.addJSON("doctor.json", "the results of entente doctor, with quoted text masked", redactFindings(run(ctx, o.File, o.Doctor)), nil)
 	if o.Log != nil {
 		lines, err := redactLog(o.Log)
 		b.add("log.jsonl", "the end of the log, with error texts reduced to their codes", lines, err)

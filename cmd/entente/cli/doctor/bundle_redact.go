@@ -134,17 +134,17 @@ func redactAddress(address string) string {
 	return mask
 }
 
-// finding is a Finding without quoted text.
+// finding is a result of the doctor without quoted text.
 type finding struct {
 	Check   string   `json:"check"`
 	Subject string   `json:"subject"`
-	State   State    `json:"state"`
+	State   string   `json:"state"`
 	Message string   `json:"message"`
 	Codes   []string `json:"codes,omitempty"`
 }
 
-func redactFindings(all []Finding) (out []finding) {
-	for _, f := range all {
+func redactFindings(d *doctor) (out []finding) {
+	for _, f := range d.findings {
 		subject := mask // a path
 		switch kind, name, _ := strings.Cut(f.Subject, " "); kind {
 		case "hub", "proxy":
@@ -152,7 +152,7 @@ func redactFindings(all []Finding) (out []finding) {
 		case "agent", "system", "connection", "node", "pact":
 			subject = f.Subject
 		}
-		out = append(out, finding{f.Check, subject, f.State, f.Redacted, codesIn(f.Message)})
+		out = append(out, finding{f.Check, subject, StateOf(f), d.redacted[f], codesIn(f.Message)})
 	}
 	return out
 }

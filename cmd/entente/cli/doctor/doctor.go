@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -14,9 +15,11 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
 	hubconfig "github.com/entente-sync/entente/hub/config"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/platform/configfile"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // Checks are the checks that can be selected. The configuration is always checked.
@@ -25,41 +28,8 @@ var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "binding
 // networkTimeout limits the checks of one endpoint.
 const networkTimeout = 10 * time.Second
 
-// State is the outcome of one check.
-type State string
-
-// The outcomes of a check.
-const (
-	OK      State = "ok"
-	Note    State = "note"    // a limitation that needs no action
-	Warning State = "warning" // works, but needs attention
-	Failed  State = "failed"
-	Skipped State = "skipped" // could not be checked; the message gives the reason
-)
-
-// Values of Finding.Who.
-const (
-	whoUser    = "you"
-	whoNetwork = "your network team"
-	whoHub     = "the hub's operator"
-	whoSystem  = "the system's administrator"
-)
-
 // CodeStopped is the code of the finding about an agent that is not running.
 const CodeStopped = "admin.not_running"
-
-// Finding is the result of one check of one subject.
-type Finding struct {
-	Check   string `json:"check"`
-	Subject string `json:"subject"`
-	State   State  `json:"state"`
-	Code    string `json:"code,omitempty"` // for entente explain
-	Message string `json:"message"`
-	Next    string `json:"next,omitempty"` // the remedy; empty if the state is OK
-	Who     string `json:"who,omitempty"`  // the party that must act
-	// Redacted is Message with *** in place of inserted text, which may quote a system's data.
-	Redacted string `json:"-"`
-}
 
 // Options configures Run.
 type Options struct {
@@ -76,20 +46,28 @@ type Options struct {
 // doctor holds the state of one Run.
 type doctor struct {
 	Options
-	findings []Finding
+	findings []*adminv1.Problem
+	// redacted has the messages with *** in place of inserted text, which may quote a system's data.
+	redacted map[*adminv1.Problem]string
 }
 
 func (d *doctor) wants(check string) bool {
 	return len(d.Checks) == 0 || slices.Contains(d.Checks, check)
 }
 
-func (d *doctor) add(check, subject string, state State, who, next, format string, args ...any) {
-	if state == OK || state == Note {
-		who, next = "", ""
+func (d *doctor) add(check, subject string, severity adminv1.Problem_Severity, who, next, format string, args ...any) {
+	d.report(&adminv1.Problem{Check: check, Subject: subject, Severity: severity, Message: fmt.Sprintf(format, args...), Remedy: next, Party: who}, redact(format, args))
+}
+
+// report adds a finding. Unless it names another party, the user must act on it.
+func (d *doctor) report(p *adminv1.Problem, redacted string) {
+	if p.Party = cmp.Or(p.Party, problem.User); p.Severity == problem.Passed || p.Severity == problem.Info {
+		p.Party, p.Remedy = "", ""
 	}
-	d.findings = append(d.findings, Finding{
-		Check: check, Subject: subject, State: state, Message: fmt.Sprintf(format, args...), Next: next, Who: who, Redacted: redact(format, args),
-	})
+	if d.redacted == nil {
+		d.redacted = map[*adminv1.Problem]string{}
+	}
+	d.findings, d.redacted[p] = append(d.findings, p), redacted
 }
 
 // setCode sets the code of the finding that was added last.
@@ -119,48 +97,59 @@ func redact(format string, args []any) string {
 
 // Run diagnoses the agent or hub node that has the given configuration file. The first finding is
 // about the file itself.
-func Run(ctx context.Context, file string, o Options) []Finding {
+func Run(ctx context.Context, file string, o Options) []*adminv1.Problem {
+	return run(ctx, file, o).findings
+}
+
+func run(ctx context.Context, file string, o Options) *doctor {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
 	d := &doctor{Options: o}
 	src, err := os.ReadFile(file)
 	if err != nil {
-		d.add("config", file, Failed, whoUser, "select the configuration with -f FILE", "cannot be read: %v", err)
-		return d.findings
+		d.add("config", file, problem.Critical, problem.User, "select the configuration with -f FILE", "cannot be read: %v", err)
+		return d
 	}
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	doc, _ := yamlfile.Parse(file, src)
 	if doc != nil && doc.Kind() == configfile.KindHub {
 		if len(o.Trial) > 0 {
-			d.add("config", file, Failed, whoUser, "select an agent's configuration with -f FILE", "a hub node has no system for a trial")
-			return d.findings
+			d.add("config", file, problem.Critical, problem.User, "select an agent's configuration with -f FILE", "a hub node has no system for a trial")
+			return d
 		}
 		node, err := hubconfig.LoadHub(file, log, metrics)
 		if d.reportConfig(file, err) {
 			d.checkHubNode(ctx, node)
 		}
-		return d.findings
+		return d
 	}
 	agent, err := config.LoadAgent(file, config.Runtime{Specs: o.Specs, Log: log, Metrics: metrics, Software: o.Software, Recorder: o.Recorder})
 	if d.reportConfig(file, err) {
 		d.checkAgent(ctx, agent)
 	}
-	return d.findings
+	return d
 }
 
 // reportConfig records the result of loading the configuration and returns whether it succeeded. If
 // not, all other checks are recorded as skipped.
 func (d *doctor) reportConfig(file string, err error) bool {
 	if err == nil {
-		d.add("config", file, OK, "", "", "is valid, as are the files that it refers to")
+		d.add("config", file, problem.Passed, "", "", "is valid, as are the files that it refers to")
 		return true
 	}
-	d.add("config", file, Failed, whoUser, "correct the errors above", "%v", err)
+	d.add("config", file, problem.Critical, problem.User, "correct the errors above", "%v", err)
 	for _, check := range Checks {
 		if d.wants(check) {
-			d.add(check, file, Skipped, whoUser, "correct the configuration first", "skipped")
+			d.add(check, file, problem.Skipped, problem.User, "correct the configuration first", "skipped")
 		}
 	}
 	return false
+}
+
+// StateOf returns the word for the severity of a finding: ok, skipped, note, warning or failed.
+func StateOf(p *adminv1.Problem) string {
+	return map[adminv1.Problem_Severity]string{
+		problem.Passed: "ok", problem.Skipped: "skipped", problem.Info: "note", problem.Warning: "warning", problem.Critical: "failed",
+	}[p.Severity]
 }

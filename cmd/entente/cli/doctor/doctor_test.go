@@ -18,9 +18,11 @@ import (
 	"github.com/entente-sync/entente/agent/keys/credentials"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/hubdial"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // startProxy starts a CONNECT proxy that requires the given password.
@@ -43,7 +45,7 @@ func startProxy(t *testing.T, password string) *url.URL {
 			return
 		}
 		defer from.Close()
-		if _, err := io.WriteString(from, "HTTP/1.1 200 OK\r\n\r\n"); err != nil {
+		if _, err := io.WriteString(from, "HTTP/1.1 200 problem.Passed\r\n\r\n"); err != nil {
 			t.Error(err)
 		}
 		go func() {
@@ -105,19 +107,19 @@ func TestCheckTLS(t *testing.T) {
 		address string
 		trust   *x509.CertPool
 		later   time.Duration
-		state   State
+		state   adminv1.Problem_Severity
 		who     string
 		message string
 	}{
-		"good":        {address, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
-		"expiring":    {address, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "expires on"},
-		"expired":     {address, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
-		"intercepted": {address, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
-		"wrong name":  {wrongNameAddress, other.Pool(), 0, Failed, whoHub, "not valid for 127.0.0.1"},
+		"good":        {address, ca.Pool(), 0, problem.Passed, "", `issued by "CN=Entente hub", is valid until`},
+		"expiring":    {address, ca.Pool(), year - 10*24*time.Hour, problem.Warning, problem.HubOperator, "expires on"},
+		"expired":     {address, ca.Pool(), year + 10*24*time.Hour, problem.Critical, problem.HubOperator, "is valid from"},
+		"intercepted": {address, other.Pool(), 0, problem.Critical, problem.NetworkTeam, `issued by "CN=Entente hub", which is not trusted`},
+		"wrong name":  {wrongNameAddress, other.Pool(), 0, problem.Critical, problem.HubOperator, "not valid for 127.0.0.1"},
 	} {
 		d := &doctor{Options: Options{Checks: []string{"tls"}, Now: func() time.Time { return time.Now().Add(c.later) }}}
-		d.checkEndpoint(t.Context(), &endpoint{subject: "hub", address: c.address, who: whoHub, roots: c.trust})
-		if len(d.findings) != 1 || d.findings[0].State != c.state || d.findings[0].Who != c.who || !strings.Contains(d.findings[0].Message, c.message) {
+		d.checkEndpoint(t.Context(), &endpoint{subject: "hub", address: c.address, who: problem.HubOperator, roots: c.trust})
+		if len(d.findings) != 1 || d.findings[0].Severity != c.state || d.findings[0].Party != c.who || !strings.Contains(d.findings[0].Message, c.message) {
 			t.Errorf("%s: %+v", name, d.findings)
 		}
 	}
@@ -141,7 +143,7 @@ func TestProxy(t *testing.T) {
 	d := &doctor{Options: Options{Now: time.Now}}
 	d.checkProxy(&endpoint{subject: "hub", proxied: true}, through, nil)
 	d.checkProxy(&endpoint{subject: "node"}, through, nil)
-	if d.findings[0].State != OK || d.findings[1].State != Warning || strings.Contains(d.findings[0].Message+d.findings[1].Message, "canary") ||
+	if d.findings[0].Severity != problem.Passed || d.findings[1].Severity != problem.Warning || strings.Contains(d.findings[0].Message+d.findings[1].Message, "canary") ||
 		!strings.Contains(d.findings[0].Message, through.Host) {
 		t.Errorf("findings = %+v", d.findings)
 	}
@@ -150,9 +152,9 @@ func TestProxy(t *testing.T) {
 func TestUnreachableEndpointFailsWithNextStep(t *testing.T) {
 	for address, want := range map[string]string{"127.0.0.1:1": "cannot connect", "nowhere.invalid:443": "cannot resolve", "no port": "is not a valid address"} {
 		d := &doctor{Options: Options{Now: time.Now}}
-		d.checkEndpoint(context.Background(), &endpoint{subject: "hub", address: address, who: whoHub})
+		d.checkEndpoint(context.Background(), &endpoint{subject: "hub", address: address, who: problem.HubOperator})
 		last := d.findings[len(d.findings)-1]
-		if last.State != Failed || last.Next == "" || !strings.Contains(last.Message, want) {
+		if last.Severity != problem.Critical || last.Remedy == "" || !strings.Contains(last.Message, want) {
 			t.Errorf("%s: %+v", address, d.findings)
 		}
 	}
@@ -160,7 +162,7 @@ func TestUnreachableEndpointFailsWithNextStep(t *testing.T) {
 
 // checkSystem runs checks for an agent with one connection and returns the findings
 // about its system. The connection may refer to ca.crt.
-func checkSystem(t *testing.T, ca *authority.Authority, connection string, checks ...string) []Finding {
+func checkSystem(t *testing.T, ca *authority.Authority, connection string, checks ...string) []*adminv1.Problem {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	if _, err := credentials.Issue("data", ca, identity.Agent{Site: "acme", Name: "main"}, credentials.NewRecovery()); err != nil {
@@ -179,17 +181,17 @@ func checkSystem(t *testing.T, ca *authority.Authority, connection string, check
 	}
 	specs := map[string]connectors.Spec{"memory": memory.New(memory.Config{}).Spec()}
 	findings := Run(t.Context(), "agent.yaml", Options{Checks: checks, Specs: specs})
-	if findings[0].State != OK {
+	if findings[0].Severity != problem.Passed {
 		t.Fatal(findings[0].Message)
 	}
-	return slices.DeleteFunc(findings, func(f Finding) bool { return f.Subject != "system desk" })
+	return slices.DeleteFunc(findings, func(f *adminv1.Problem) bool { return f.Subject != "system desk" })
 }
 
 func TestSystemIsCheckedWithItsProxyAndCA(t *testing.T) {
 	address, ca := startTLSServer(t, "127.0.0.1")
 	proxy := startProxy(t, "canary-4711")
 	got := checkSystem(t, ca, "url: 'https://"+address+"', ca: ca.crt, proxy: '"+proxy.String()+"'", "proxy", "tls")
-	if len(got) != 2 || !strings.Contains(got[0].Message, proxy.Host) || got[1].State != OK {
+	if len(got) != 2 || !strings.Contains(got[0].Message, proxy.Host) || got[1].Severity != problem.Passed {
 		t.Errorf("findings = %+v", got)
 	}
 }
@@ -197,7 +199,7 @@ func TestSystemIsCheckedWithItsProxyAndCA(t *testing.T) {
 // A database negotiates TLS in its own protocol, so only its connector can test it.
 func TestNonHTTPSystemIsSkipped(t *testing.T) {
 	_, ca := startTLSServer(t, "127.0.0.1")
-	if got := checkSystem(t, ca, "url: 'postgres://127.0.0.1/db'", "net", "tls"); len(got) != 1 || got[0].State != Skipped {
+	if got := checkSystem(t, ca, "url: 'postgres://127.0.0.1/db'", "net", "tls"); len(got) != 1 || got[0].Severity != problem.Skipped {
 		t.Errorf("findings = %+v", got)
 	}
 }
@@ -207,16 +209,16 @@ func TestHubPathIsReported(t *testing.T) {
 	config := &tls.Config{RootCAs: ca.Pool()}
 	for name, c := range map[string]struct {
 		address, password, check string
-		state                    State
+		state                    adminv1.Problem_Severity
 		message                  string
 	}{
-		"proxy":          {address, "canary-4711", "net", OK, "by direct TLS through proxy"},
-		"wrong password": {address, "another", "proxy", Failed, "proxy.auth"},
-		"no WebSocket":   {"wss://" + address, "canary-4711", "net", Failed, "websocket.failed"},
+		"proxy":          {address, "canary-4711", "net", problem.Passed, "by direct TLS through proxy"},
+		"wrong password": {address, "another", "proxy", problem.Critical, "proxy.auth"},
+		"no WebSocket":   {"wss://" + address, "canary-4711", "net", problem.Critical, "websocket.failed"},
 	} {
 		d := &doctor{Options: Options{Checks: []string{c.check}, Now: time.Now}}
 		d.checkHubPath(t.Context(), &hubdial.Dialer{Proxy: hubdial.ProxyFromURL(startProxy(t, c.password))}, config, c.address)
-		if f := d.findings; len(f) != 1 || f[0].State != c.state || !strings.Contains(f[0].Message, c.message) || strings.Contains(f[0].Message, "canary") {
+		if f := d.findings; len(f) != 1 || f[0].Severity != c.state || !strings.Contains(f[0].Message, c.message) || strings.Contains(f[0].Message, "canary") {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}

@@ -35,36 +35,35 @@ func (d *doctor) checkHubNode(ctx context.Context, h *hubconfig.Hub) {
 	roots.AppendCertsFromPEM(h.Config.CA)
 	for _, p := range h.Config.Peers {
 		if p.Name != cluster.BaseName(self.Name) && p.NodeAddress != "" {
-			d.checkEndpoint(ctx, &endpoint{subject: "node " + p.Name, address: p.NodeAddress, who: whoHub, roots: roots, nodePort: true})
+			d.checkEndpoint(ctx, &endpoint{subject: "node " + p.Name, address: p.NodeAddress, who: problem.HubOperator, roots: roots, nodePort: true})
 		}
 	}
 	if status, err := hubadmin.NewClient(h.Config.AdminSocket).GetHubStatus(ctx, &adminv1.GetHubStatusRequest{}); err == nil {
 		if d.wants("store") {
-			d.add("store", h.Config.Dir, OK, "", "", "is in use by the running node")
+			d.add("store", h.Config.Dir, problem.Passed, "", "", "is in use by the running node")
 		}
 		d.showHubProblems(status.Problems)
 		return
 	}
 	if d.wants("tls") && noCertificate == nil {
-		d.checkExpiry("this node", chain[0], whoHub, "start the node, which renews it; if the intermediate CA expires too, run: entente hub cert renew")
+		d.checkExpiry("this node", chain[0], problem.HubOperator, "start the node, which renews it; if the intermediate CA expires too, run: entente hub cert renew")
 	}
 	if d.wants("store") {
 		d.checkFreeSpace(h.Config.Dir, h.Config.NeededBytes())
-		d.add("store", h.Config.Dir, OK, "", "", "is not in use; no node responds on %s", h.Config.AdminSocket)
+		d.add("store", h.Config.Dir, problem.Passed, "", "", "is not in use; no node responds on %s", h.Config.AdminSocket)
 	}
 	if d.wants("sync") {
-		d.add("sync", "hub", Skipped, whoHub, "start the node", "only a running node reports the hub's problems")
+		d.add("sync", "hub", problem.Skipped, problem.HubOperator, "start the node", "only a running node reports the hub's problems")
 	}
 }
 
 func (d *doctor) showHubProblems(list []*adminv1.Problem) {
-	states := map[adminv1.Problem_Severity]State{problem.Info: OK, problem.Warning: Warning, problem.Critical: Failed}
 	for _, p := range list {
 		if check := cmp.Or(hubChecks[p.Code], "sync"); d.wants(check) {
-			d.add(check, p.Code, states[p.Severity], whoHub, remedyOf(p), "%s", p.Message)
+			d.add(check, p.Code, p.Severity, problem.HubOperator, remedyOf(p), "%s", p.Message)
 		}
 	}
 	if d.wants("sync") && !problem.NeedsAction(list) {
-		d.add("sync", "hub", OK, "", "", "is healthy")
+		d.add("sync", "hub", problem.Passed, "", "", "is healthy")
 	}
 }

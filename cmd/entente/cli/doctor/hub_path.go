@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // checkHubPath connects to a hub node as the agent does, and reports the path that works.
@@ -20,22 +21,22 @@ func (d *doctor) checkHubPath(ctx context.Context, dialer *hubdial.Dialer, confi
 	subject := "hub " + address
 	conn, err := dialer.Dial(dialCtx, address, config)
 	if err != nil {
-		d.explainHubFailure(ctx, dialer, &endpoint{subject: subject, address: address, who: whoHub, proxied: true, agentPort: true, roots: config.RootCAs}, err)
+		d.explainHubFailure(ctx, dialer, &endpoint{subject: subject, address: address, who: problem.HubOperator, proxied: true, agentPort: true, roots: config.RootCAs}, err)
 		return
 	}
 	defer conn.Close()
 	switch {
 	case !d.wants("proxy"):
 	case conn.Path.Proxy == "":
-		d.add("proxy", subject, OK, "", "", "is reached directly")
+		d.add("proxy", subject, problem.Passed, "", "", "is reached directly")
 	default:
-		d.add("proxy", subject, OK, "", "", "is reached through %s", conn.Path.Proxy)
+		d.add("proxy", subject, problem.Passed, "", "", "is reached through %s", conn.Path.Proxy)
 	}
 	if d.wants("net") {
-		d.add("net", subject, OK, "", "", "accepts connections by %s", conn.Path)
+		d.add("net", subject, problem.Passed, "", "", "accepts connections by %s", conn.Path)
 	}
 	if d.wants("tls") {
-		d.checkExpiry(subject, conn.ConnectionState().PeerCertificates[0], whoHub, "renew it")
+		d.checkExpiry(subject, conn.ConnectionState().PeerCertificates[0], problem.HubOperator, "renew it")
 	}
 }
 
@@ -43,13 +44,13 @@ func (d *doctor) checkHubPath(ctx context.Context, dialer *hubdial.Dialer, confi
 func (d *doctor) explainHubFailure(ctx context.Context, dialer *hubdial.Dialer, e *endpoint, err error) {
 	switch {
 	case errors.Is(err, hubdial.ErrProxyAuth):
-		d.add("proxy", e.subject, Failed, whoUser, "set hub.proxy.username and hub.proxy.password_file", "%v", err)
+		d.add("proxy", e.subject, problem.Critical, problem.User, "set hub.proxy.username and hub.proxy.password_file", "%v", err)
 	case errors.Is(err, hubdial.ErrProxyUnreachable):
-		d.add("proxy", e.subject, Failed, whoUser, "correct hub.proxy.url or HTTPS_PROXY", "%v", err)
+		d.add("proxy", e.subject, problem.Critical, problem.User, "correct hub.proxy.url or HTTPS_PROXY", "%v", err)
 	case errors.Is(err, hubdial.ErrProxyRefused):
-		d.add("proxy", e.subject, Failed, whoNetwork, "confirm that the hub is running, and allow CONNECT to it", "%v", err)
+		d.add("proxy", e.subject, problem.Critical, problem.NetworkTeam, "confirm that the hub is running, and allow CONNECT to it", "%v", err)
 	case strings.Contains(e.address, "://"):
-		d.add("net", e.subject, Failed, whoNetwork, "check the URL, hub.websocket_ca and the load balancer; see docs/operate/firewalls.md", "cannot connect: %v", err)
+		d.add("net", e.subject, problem.Critical, problem.NetworkTeam, "check the URL, hub.websocket_ca and the load balancer; see docs/operate/firewalls.md", "cannot connect: %v", err)
 	default:
 		if p := dialer.Proxy; p != nil {
 			e.proxy = &url.URL{Scheme: p.URL.Scheme, Host: p.URL.Host}
@@ -60,7 +61,7 @@ func (d *doctor) explainHubFailure(ctx context.Context, dialer *hubdial.Dialer, 
 		}
 		d.checkEndpoint(ctx, e)
 		if errors.Is(err, hubdial.ErrWebSocket) && d.wants("net") {
-			d.add("net", e.subject, Failed, whoNetwork, "if TLS is inspected, set hub.websocket_ca; see docs/operate/firewalls.md", "no path works: %v", err)
+			d.add("net", e.subject, problem.Critical, problem.NetworkTeam, "if TLS is inspected, set hub.websocket_ca; see docs/operate/firewalls.md", "no path works: %v", err)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/hubdial"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // expiryWarning is how long before its expiry a certificate causes a warning. For a short-lived
@@ -35,7 +36,7 @@ type endpoint struct {
 func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	host, _, err := net.SplitHostPort(e.address)
 	if err != nil {
-		d.add("net", e.subject, Failed, whoUser, "write HOST:PORT", "%q is not a valid address", e.address)
+		d.add("net", e.subject, problem.Critical, problem.User, "write HOST:PORT", "%q is not a valid address", e.address)
 		return
 	}
 	proxy, err := e.findProxy()
@@ -56,15 +57,15 @@ func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	conn, err := dial(ctx, e.address, proxy)
 	if err != nil {
 		if d.wants("net") {
-			d.add("net", e.subject, Failed, whoNetwork, "confirm with "+e.who+" that it is running, and allow connections to "+e.address, "cannot connect: %v", err)
+			d.add("net", e.subject, problem.Critical, problem.NetworkTeam, "confirm with "+e.who+" that it is running, and allow connections to "+e.address, "cannot connect: %v", err)
 		} else {
-			d.add("tls", e.subject, Skipped, whoNetwork, "entente doctor --check net", "cannot connect")
+			d.add("tls", e.subject, problem.Skipped, problem.NetworkTeam, "entente doctor --check net", "cannot connect")
 		}
 		return
 	}
 	defer conn.Close()
 	if d.wants("net") {
-		d.add("net", e.subject, OK, "", "", "accepts connections on %s", e.address)
+		d.add("net", e.subject, problem.Passed, "", "", "accepts connections on %s", e.address)
 	}
 	if d.wants("tls") {
 		d.checkTLS(ctx, e, host, conn)
@@ -77,10 +78,10 @@ func (d *doctor) checkDNS(ctx context.Context, subject, host string) bool {
 	}
 	found, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
-		d.add("net", subject, Failed, whoNetwork, "add the name to DNS, or correct it in the configuration", "cannot resolve %s: %v", host, err)
+		d.add("net", subject, problem.Critical, problem.NetworkTeam, "add the name to DNS, or correct it in the configuration", "cannot resolve %s: %v", host, err)
 		return false
 	}
-	d.add("net", subject, OK, "", "", "%s resolves to %s", host, found[0])
+	d.add("net", subject, problem.Passed, "", "", "%s resolves to %s", host, found[0])
 	return true
 }
 
@@ -99,13 +100,13 @@ func (e *endpoint) findProxy() (*url.URL, error) {
 func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
 	switch {
 	case err != nil:
-		d.add("proxy", e.subject, Failed, whoUser, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
+		d.add("proxy", e.subject, problem.Critical, problem.User, "correct HTTPS_PROXY", "the proxy URL in the environment is invalid") // err may contain a password
 	case proxy == nil:
-		d.add("proxy", e.subject, OK, "", "", "is reached directly")
+		d.add("proxy", e.subject, problem.Passed, "", "", "is reached directly")
 	case e.proxied:
-		d.add("proxy", e.subject, OK, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
+		d.add("proxy", e.subject, problem.Passed, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
 	default:
-		d.add("proxy", e.subject, Warning, whoNetwork, "allow direct connections to it", "is reached directly, although the environment sets a proxy for it")
+		d.add("proxy", e.subject, problem.Warning, problem.NetworkTeam, "allow direct connections to it", "is reached directly, although the environment sets a proxy for it")
 	}
 }
 
@@ -133,10 +134,10 @@ func hostPort(u *url.URL) string {
 func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn net.Conn) {
 	if e.plainHTTP {
 		if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
-			d.add("tls", e.subject, OK, "", "", "uses plain HTTP on loopback")
+			d.add("tls", e.subject, problem.Passed, "", "", "uses plain HTTP on loopback")
 			return
 		}
-		d.add("tls", e.subject, Warning, whoSystem, "use its https address", "uses plain HTTP, so data and credentials are not encrypted")
+		d.add("tls", e.subject, problem.Warning, problem.SystemAdmin, "use its https address", "uses plain HTTP, so data and credentials are not encrypted")
 		return
 	}
 	protocols := []string{"h2", "http/1.1"}
@@ -147,7 +148,7 @@ func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn ne
 	}
 	client := tls.Client(conn, &tls.Config{ServerName: host, InsecureSkipVerify: true, NextProtos: protocols}) //nolint:gosec // verified below; no data is sent
 	if err := client.HandshakeContext(ctx); err != nil {
-		d.add("tls", e.subject, Failed, e.who, "check the port", "TLS handshake failed: %v", err)
+		d.add("tls", e.subject, problem.Critical, e.who, "check the port", "TLS handshake failed: %v", err)
 		return
 	}
 	chain := client.ConnectionState().PeerCertificates
@@ -166,11 +167,11 @@ func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn ne
 	case err == nil:
 		d.checkExpiry(e.subject, leaf, e.who, "renew it")
 	case errors.As(err, &name):
-		d.add("tls", e.subject, Failed, e.who, "issue it for "+host+", or connect by a name in the certificate", "the certificate is not valid for %s", host)
+		d.add("tls", e.subject, problem.Critical, e.who, "issue it for "+host+", or connect by a name in the certificate", "the certificate is not valid for %s", host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		d.add("tls", e.subject, Failed, e.who, "renew it, and check this machine's clock", "the certificate is valid from %s to %s", formatDate(leaf.NotBefore), formatDate(leaf.NotAfter))
+		d.add("tls", e.subject, problem.Critical, e.who, "renew it, and check this machine's clock", "the certificate is valid from %s to %s", formatDate(leaf.NotBefore), formatDate(leaf.NotAfter))
 	default:
-		d.add("tls", e.subject, Failed, whoNetwork, "exempt this address from TLS inspection, or get the CA certificate from "+e.who,
+		d.add("tls", e.subject, problem.Critical, problem.NetworkTeam, "exempt this address from TLS inspection, or get the CA certificate from "+e.who,
 			"the certificate was issued by %q, which is not trusted", leaf.Issuer.String())
 	}
 }
@@ -180,11 +181,11 @@ func (d *doctor) checkExpiry(subject string, cert *x509.Certificate, who, next s
 	left, soon := cert.NotAfter.Sub(d.Now()), min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/3)
 	switch {
 	case left <= 0:
-		d.add("tls", subject, Failed, who, next, "the certificate expired on %s", formatDate(cert.NotAfter))
+		d.add("tls", subject, problem.Critical, who, next, "the certificate expired on %s", formatDate(cert.NotAfter))
 	case left < soon:
-		d.add("tls", subject, Warning, who, next, "the certificate expires on %s", formatDate(cert.NotAfter))
+		d.add("tls", subject, problem.Warning, who, next, "the certificate expires on %s", formatDate(cert.NotAfter))
 	default:
-		d.add("tls", subject, OK, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
+		d.add("tls", subject, problem.Passed, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
 	}
 }
 

@@ -10,36 +10,37 @@ import (
 	"github.com/entente-sync/entente/agent/config"
 	"github.com/entente-sync/entente/agent/pacts"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // pactWaits describes the states in which a pact does not sync yet, or not for now. Waiting for a partner is
 // normal, so it is only a warning.
 var pactWaits = map[adminv1.PactState]struct {
-	state         State
+	state         adminv1.Problem_Severity
 	message, next string
 }{
 	adminv1.PactState_PACT_STATE_INVITED: {
-		Warning,
+		problem.Warning,
 		"does not sync yet: the partner has not accepted the invitation",
 		"keep the agent running, and ask the partner to run entente pact accept with the code",
 	},
 	adminv1.PactState_PACT_STATE_PENDING: {
-		Warning,
+		problem.Warning,
 		"does not sync yet: this site has accepted the invitation, but not all members have signed",
 		"keep the agent running; entente pact show names the members that are missing",
 	},
 	adminv1.PactState_PACT_STATE_WAITING_FOR_KEYS: {
-		Warning,
+		problem.Warning,
 		"does not sync yet: the agent lacks its keys",
 		"keep the agent running, and ask a partner to start its agent",
 	},
 	adminv1.PactState_PACT_STATE_NOT_LISTED: {
-		Failed,
+		problem.Critical,
 		"does not sync: it lists other keys for this site",
 		"if the disk was lost, join again with the recovery key; after --rekey, ask a partner to invite this site again, with entente pact invite --replace",
 	},
 	adminv1.PactState_PACT_STATE_SUSPENDED: {
-		Failed,
+		problem.Critical,
 		"is suspended",
 		"entente pact show gives the reason, if the agent is running",
 	},
@@ -50,25 +51,25 @@ var pactWaits = map[adminv1.PactState]struct {
 func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 	all, err := listPacts(ctx, a)
 	if err != nil {
-		d.add("pact", "pacts", Failed, whoUser, "check the data directory and its permissions", "%v", err)
+		d.add("pact", "pacts", problem.Critical, problem.User, "check the data directory and its permissions", "%v", err)
 		return
 	}
 	var over []string
 	for _, p := range all {
 		subject := "pact " + p.Name
 		if wait, ok := pactWaits[p.State]; ok {
-			d.add("pact", subject, wait.state, whoUser, wait.next, "%s", wait.message)
+			d.add("pact", subject, wait.state, problem.User, wait.next, "%s", wait.message)
 		} else if p.State == adminv1.PactState_PACT_STATE_ACTIVE {
-			d.add("pact", subject, OK, "", "", "version %d is active, with the members %s", p.Active.Number, strings.Join(p.Active.Members, ", "))
+			d.add("pact", subject, problem.Passed, "", "", "version %d is active, with the members %s", p.Active.Number, strings.Join(p.Active.Members, ", "))
 			if !slices.ContainsFunc(a.Config.Systems, func(s agent.System) bool { return string(s.Header.Pact()) == p.Name }) {
-				d.add("pact", subject, Warning, whoUser, "write one with entente binding init --from CONNECTION:SCOPE --pact "+p.Name, "has no binding, so nothing syncs")
+				d.add("pact", subject, problem.Warning, problem.User, "write one with entente binding init --from CONNECTION:SCOPE --pact "+p.Name, "has no binding, so nothing syncs")
 			}
 		} else {
 			over = append(over, p.Name)
 			continue
 		}
 		for _, n := range p.Notices {
-			d.add("pact", subject, Warning, whoUser, "entente pact show", "%s: %s", n.Code, n.Message)
+			d.add("pact", subject, problem.Warning, problem.User, "entente pact show", "%s: %s", n.Code, n.Message)
 		}
 	}
 	if len(over) < len(all) {
@@ -79,10 +80,10 @@ func (d *doctor) checkOwnPacts(ctx context.Context, a *config.Agent) {
 		next = "start the agent; then " + next
 	}
 	if len(over) > 0 {
-		d.add("pact", "pacts", Failed, whoUser, next, "nothing syncs, because this site no longer takes part in %s", strings.Join(over, ", "))
+		d.add("pact", "pacts", problem.Critical, problem.User, next, "nothing syncs, because this site no longer takes part in %s", strings.Join(over, ", "))
 		return
 	}
-	d.add("pact", "pacts", Warning, whoUser, next, "the agent has none, so nothing syncs")
+	d.add("pact", "pacts", problem.Warning, problem.User, next, "the agent has none, so nothing syncs")
 }
 
 func listPacts(ctx context.Context, a *config.Agent) (all []*adminv1.PactInfo, err error) {

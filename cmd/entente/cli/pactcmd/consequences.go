@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/display"
 	"github.com/entente-sync/entente/crdt/pact"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
-	"github.com/entente-sync/entente/proto/platform/yamlfile"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // writeConsequences describes what follows if next replaces the version active. It returns whether
@@ -56,7 +56,8 @@ func (s *session) warnOfMisfits(w io.Writer, document []byte) bool {
 	for _, m := range resp.GetMisfits() {
 		fmt.Fprintf(w, "WARNING: with this version, system %s stops syncing until you correct its binding:\n", m.System)
 		for _, f := range m.Findings {
-			finding := yamlfile.Finding{Code: f.Code, File: shorten(f.File), Line: int(f.Line), Column: int(f.Column), Path: f.Path, Message: f.Message, Suggestion: f.Suggestion}
+			finding := problem.AsFinding(f)
+			finding.File = shorten(f.File)
 			fmt.Fprintf(w, "  %s\n", render.OneLine(finding.Error()))
 		}
 	}

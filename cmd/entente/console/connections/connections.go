@@ -124,7 +124,7 @@ func (p *pages) list(r *http.Request) (web.Response, error) {
 type showData struct {
 	connection
 	List        listData
-	Test        *adminv1.ConnectionTest
+	Test        *adminv1.Problem
 	RedirectURL string
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/webtest"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const hostile = webtest.Hostile
@@ -63,7 +64,7 @@ func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequ
 }
 
 func (f *fake) TestConnection(context.Context, *adminv1.TestConnectionRequest) (*adminv1.TestConnectionResponse, error) {
-	return &adminv1.TestConnectionResponse{Test: &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: "it is down", Detail: hostile}}, nil
+	return &adminv1.TestConnectionResponse{Test: &adminv1.Problem{Severity: problem.Critical, Message: "it is down", Detail: hostile}}, nil
 }
 
 func (f *fake) RemoveConnection(context.Context, *adminv1.RemoveConnectionRequest) (*adminv1.RemoveConnectionResponse, error) {
@@ -101,12 +102,12 @@ func TestHealth(t *testing.T) {
 
 func TestFormKeepsEverythingButTheSecret(t *testing.T) {
 	c, f := newClient(t)
-	f.response.Problems = []*adminv1.SettingProblem{{Key: "options.mode", Message: "bad mode"}, {Key: "secret", Message: "bad secret"}, {Message: hostile}}
+	f.response.Problems = []*adminv1.Problem{{Path: "options.mode", Message: "bad mode"}, {Path: "secret", Message: "bad secret"}, {Message: hostile}}
 	for _, method := range []string{"basic", "app"} {
 		c.Post("/connections/jira/edit?method="+method, "url", "https://typed.example", "secret", "hunter2").
 			Want("https://typed.example", "Bad mode.", "Bad secret.", `class="fold" open`).WantNot("hunter2", "Save anyway")
 	}
-	f.response = &adminv1.SaveConnectionResponse{Test: &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: "it is down", Detail: hostile}}
+	f.response = &adminv1.SaveConnectionResponse{Test: &adminv1.Problem{Severity: problem.Critical, Message: "it is down", Detail: hostile}}
 	c.Post("/connections/jira/edit", "revision", "r0", "secret", "hunter2").Want("It is down.", "Save anyway", `value="r0"`).WantNot("hunter2")
 	if f.saved.Revision != "r0" || f.saved.Connector != "" {
 		t.Errorf("sent %v", f.saved)
@@ -117,12 +118,12 @@ func TestMoveNeedsConfirmation(t *testing.T) {
 	c, f := newClient(t)
 	const path, box = "/connections/jira/edit", `name="same_system"`
 	c.Get(path).WantNot(box)
-	f.response.Problems = []*adminv1.SettingProblem{{Key: "same_system", Message: "other records overwrite these"}}
+	f.response.Problems = []*adminv1.Problem{{Path: "same_system", Message: "other records overwrite these"}}
 	c.Post(path, "url", "https://new.example").Want(box, "Other records overwrite these.", `href="/setup"`).WantNot("checked")
 	if f.saved.SameSystem {
 		t.Error("the first request has the confirmation")
 	}
-	f.response.Problems = []*adminv1.SettingProblem{{Key: "secret", Message: "enter it again"}}
+	f.response.Problems = []*adminv1.Problem{{Path: "secret", Message: "enter it again"}}
 	c.Post(path, "url", "https://new.example", "same_system", "true").Want(box, "checked")
 	if !f.saved.SameSystem {
 		t.Error("the second request lacks the confirmation")

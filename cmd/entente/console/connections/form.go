@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // formData describes the form of a connection, or only of its secret.
@@ -19,7 +20,7 @@ type formData struct {
 	SecretOnly bool
 	List       *adminv1.ListConnectionsResponse
 	// Test is the test that kept the submitted form from being saved.
-	Test        *adminv1.ConnectionTest
+	Test        *adminv1.Problem
 	RedirectURL string
 
 	settings []*adminv1.ConnectorSetting
@@ -101,15 +102,15 @@ func (p *pages) save(r *http.Request, d *formData, form *web.Form, req *adminv1.
 	resp, err := p.api.SaveConnection(r.Context(), req)
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if d.Has(problem.Key) || problem.Key == "same_system" || problem.Key == "secret" && d.Auth.SecretLabel != "" {
-			form.Fail(problem.Key, problem.Message)
+		if d.Has(problem.Path) || problem.Path == "same_system" || problem.Path == "secret" && d.Auth.SecretLabel != "" {
+			form.Fail(problem.Path, problem.Message)
 		} else {
 			form.SetError(errors.New(problem.Message))
 		}
 	}
 	message = "Saved the connection " + req.Name + "."
 	switch test := resp.GetTest(); {
-	case test.GetResult() == adminv1.ConnectionTest_RESULT_FAILED:
+	case test.GetSeverity() == problem.Critical:
 		d.Test = test
 		form.SetError(errors.New(test.Message))
 	case test != nil:

@@ -22,7 +22,7 @@ type control struct {
 	// OnChange means that a text is not an edit until it is complete.
 	OnChange         bool
 	Disabled         bool
-	Errors, Warnings []*adminv1.ConfigFinding
+	Errors, Warnings []*adminv1.Problem
 }
 
 // ID returns the control's name in a form that any selector accepts.
@@ -37,10 +37,10 @@ func (e *editor) newControl(name, label, value string, options ...web.Option) co
 }
 
 // findings is the findings of one part of the page.
-type findings struct{ Errors, Warnings []*adminv1.ConfigFinding }
+type findings struct{ Errors, Warnings []*adminv1.Problem }
 
 func (e *editor) findings(match func(path string) bool) findings {
-	other := func(f *adminv1.ConfigFinding) bool { return !match(f.Path) }
+	other := func(f *adminv1.Problem) bool { return !match(f.Path) }
 	return findings{slices.DeleteFunc(slices.Concat(e.RejectedEdits, e.Errors), other), slices.DeleteFunc(slices.Clone(e.Warnings), other)}
 }
 

@@ -38,7 +38,7 @@ func serveForms(t *testing.T) (*webtest.Client, *formAgent) {
 		LocalFields: []*adminv1.LocalField{
 			{Name: "prio", Label: "Urgency", Kind: "enum", Options: []*adminv1.ValueChoice{option}}, {Name: "order", Label: "Order", Kind: "text"}, {Name: "tags", Label: hostileName, Kind: "set"},
 		},
-		Errors: []*adminv1.ConfigFinding{{Path: "/fields/title/read", Message: "bad read", Suggestion: hostileName}},
+		Errors: []*adminv1.Problem{{Path: "/fields/title/read", Message: "bad read", Remedy: hostileName}},
 		Rules: []*adminv1.FieldRule{
 			{
 				Field: "priority", Source: "x", Directions: all, LocalFields: []string{"prio"}, OtherKeys: []string{"via"}, OfferedKeys: []string{"unmapped", "default", "with"},

@@ -22,7 +22,7 @@ type fake struct {
 	adminv1.BindingServiceClient
 	adminv1.ScanServiceClient
 	mappings []*adminv1.Mapping
-	errors   []*adminv1.ConfigFinding
+	errors   []*adminv1.Problem
 	plan     *adminv1.Scan
 	planErr  error
 
@@ -134,7 +134,7 @@ func (*fake) ListBindings(context.Context, *adminv1.ListBindingsRequest) (*admin
 
 func TestPages(t *testing.T) {
 	c, f := serve(t)
-	f.errors = []*adminv1.ConfigFinding{{Path: "/fields/title/read", Message: "bad read", Suggestion: hostile}, {Path: "/brakes", Line: 7, Message: "bad brake"}}
+	f.errors = []*adminv1.Problem{{Path: "/fields/title/read", Message: "bad read", Remedy: hostile}, {Path: "/brakes", Line: 7, Message: "bad brake"}}
 	for path, want := range map[string]string{
 		"/desk":                   "Ticket #3 would be shared",
 		"/desk?tab=":              "No person is sent, because the person cannot be identified",

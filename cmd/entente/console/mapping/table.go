@@ -105,8 +105,8 @@ func Agreed(values []string) (all []*adminv1.ValueChoice) {
 func IsUnder(path, parent string) bool { return strings.HasPrefix(path+"/", parent+"/") }
 
 // OtherErrors returns the errors of the column's binding that are not about a rule.
-func (c *Column) OtherErrors() []*adminv1.ConfigFinding {
-	return slices.DeleteFunc(slices.Clone(c.Draft.GetErrors()), func(f *adminv1.ConfigFinding) bool {
+func (c *Column) OtherErrors() []*adminv1.Problem {
+	return slices.DeleteFunc(slices.Clone(c.Draft.GetErrors()), func(f *adminv1.Problem) bool {
 		return slices.ContainsFunc(c.Draft.Rules, func(r *adminv1.FieldRule) bool { return IsUnder(f.Path, "/fields/"+r.Field) })
 	})
 }
@@ -227,11 +227,11 @@ func (c Cell) Local() *adminv1.LocalField {
 }
 
 // Errors returns the errors of the cell's rule.
-func (c Cell) Errors() []*adminv1.ConfigFinding { return c.about(c.Draft.GetErrors()) }
+func (c Cell) Errors() []*adminv1.Problem { return c.about(c.Draft.GetErrors()) }
 
 // Warnings returns the warnings about the cell's rule.
-func (c Cell) Warnings() []*adminv1.ConfigFinding { return c.about(c.Draft.GetWarnings()) }
+func (c Cell) Warnings() []*adminv1.Problem { return c.about(c.Draft.GetWarnings()) }
 
-func (c Cell) about(all []*adminv1.ConfigFinding) []*adminv1.ConfigFinding {
-	return slices.DeleteFunc(slices.Clone(all), func(f *adminv1.ConfigFinding) bool { return !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
+func (c Cell) about(all []*adminv1.Problem) []*adminv1.Problem {
+	return slices.DeleteFunc(slices.Clone(all), func(f *adminv1.Problem) bool { return !IsUnder(f.Path, "/fields/"+string(c.Field.Name)) })
 }

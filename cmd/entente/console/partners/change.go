@@ -72,7 +72,7 @@ func (p *pages) reviewProposal(r *http.Request, c current) (web.Response, error)
 	if answer != nil {
 		data["Questions"] = answer.Questions
 		consequences.Misfits = slices.DeleteFunc(consequences.Misfits, func(m *adminv1.BindingMisfit) bool {
-			return !slices.ContainsFunc(m.Findings, func(f *adminv1.ConfigFinding) bool { return !answer.Corrects(m.System, f.Path) })
+			return !slices.ContainsFunc(m.Findings, func(f *adminv1.Problem) bool { return !answer.Corrects(m.System, f.Path) })
 		})
 	}
 	return p.views.Page("proposal.html", "Proposed change to "+c.Name, data).WithForm(form), nil

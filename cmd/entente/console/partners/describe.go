@@ -160,7 +160,7 @@ func (p *pages) checkBindings(ctx context.Context, r *review, document []byte) {
 		r.Warnings = append(r.Warnings, "Your mappings could not be checked against this version. "+web.ErrorText(err))
 	}
 	for _, m := range r.Misfits { // the page omits the lines, so repeated messages add nothing
-		m.Findings = slices.CompactFunc(m.Findings, func(a, b *adminv1.ConfigFinding) bool { return a.Message == b.Message })
+		m.Findings = slices.CompactFunc(m.Findings, func(a, b *adminv1.Problem) bool { return a.Message == b.Message })
 	}
 }
 

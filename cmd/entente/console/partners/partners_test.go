@@ -235,7 +235,7 @@ func TestViewerSeesNoActions(t *testing.T) {
 func TestAnswerProposal(t *testing.T) {
 	a, c := setUp(t)
 	a.propose()
-	a.misfits = []*adminv1.BindingMisfit{{System: "jira", Findings: []*adminv1.ConfigFinding{{Message: webtest.Hostile}}}}
+	a.misfits = []*adminv1.BindingMisfit{{System: "jira", Findings: []*adminv1.Problem{{Message: webtest.Hostile}}}}
 	const path = "/partners/ops/proposals/hash2"
 	c.Get("/partners/ops").Want("needs your answer", path)
 	c.Get(path).Want("Removes the field labels", "Changes the field status", "<del>", "<ins>", "Existing values of status", "jira stops syncing").WantNot("data-live")

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/connections"
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // A picker's choice is empty, choicePartner, or the name of a connector or a connection after one of these prefixes.
@@ -99,7 +100,7 @@ type picker struct {
 	Connector  *adminv1.ConnectorInfo
 	Auth       *adminv1.ConnectorAuth
 	// Test is the test that has kept a new connection from being saved.
-	Test        *adminv1.ConnectionTest
+	Test        *adminv1.Problem
 	RedirectURL string
 	Focus       bool
 }
@@ -174,19 +175,19 @@ func (p *pages) saveConnection(ctx context.Context, k *picker, form *web.Form) b
 	var resp *adminv1.SaveConnectionResponse
 	for _, req.Name = range k.names(list.Connections, form) {
 		resp, err = p.api.SaveConnection(ctx, req)
-		if !slices.ContainsFunc(resp.GetProblems(), func(problem *adminv1.SettingProblem) bool { return problem.Key == "name" }) {
+		if !slices.ContainsFunc(resp.GetProblems(), func(problem *adminv1.Problem) bool { return problem.Path == "name" }) {
 			break
 		}
 	}
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if k.Has(prefix+problem.Key) || problem.Key == "secret" && k.Auth.SecretLabel != "" {
-			form.Fail(prefix+problem.Key, problem.Message)
+		if k.Has(prefix+problem.Path) || problem.Path == "secret" && k.Auth.SecretLabel != "" {
+			form.Fail(prefix+problem.Path, problem.Message)
 		} else {
 			form.SetError(errors.New(problem.Message))
 		}
 	}
-	if resp.GetTest().GetResult() == adminv1.ConnectionTest_RESULT_FAILED {
+	if resp.GetTest().GetSeverity() == problem.Critical {
 		k.Test = resp.Test
 		form.Fail(k.Name, resp.Test.Message)
 	}

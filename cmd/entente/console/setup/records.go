@@ -75,8 +75,8 @@ func (p *pages) chooseRecords(r *http.Request) (web.Response, error) {
 	resp, err := p.api.CreateSetup(ctx, req)
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if slices.Contains([]string{"template", "label", "name", "public"}, problem.Key) {
-			form.Fail(problem.Key, problem.Message)
+		if slices.Contains([]string{"template", "label", "name", "public"}, problem.Path) {
+			form.Fail(problem.Path, problem.Message)
 		} else {
 			sides[problem.Side].mark(form, problem)
 		}

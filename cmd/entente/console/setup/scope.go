@@ -148,8 +148,8 @@ func (f *scopeForm) selects(req *adminv1.SetupSide, side display.Side) bool {
 }
 
 // mark marks the control of a problem, or else the whole form.
-func (f *scopeForm) mark(form *web.Form, problem *adminv1.SettingProblem) {
-	name := f.control(form, problem.Key)
+func (f *scopeForm) mark(form *web.Form, problem *adminv1.Problem) {
+	name := f.control(form, problem.Path)
 	if f.Has(name) || slices.ContainsFunc(f.Columns, func(c web.Field) bool { return c.Name == name }) {
 		form.Fail(name, problem.Message)
 	} else {

@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 const hostile = webtest.Hostile
@@ -104,7 +105,7 @@ func (f *fake) ListConnectors(context.Context, *adminv1.ListConnectorsRequest) (
 func (f *fake) SaveConnection(_ context.Context, req *adminv1.SaveConnectionRequest) (*adminv1.SaveConnectionResponse, error) {
 	for _, c := range f.list.Connections {
 		if c.Name == req.Name && req.Secret != "secret of "+c.Name {
-			return &adminv1.SaveConnectionResponse{Problems: []*adminv1.SettingProblem{{Key: "name", Message: "taken"}}}, nil
+			return &adminv1.SaveConnectionResponse{Problems: []*adminv1.Problem{{Path: "name", Message: "taken"}}}, nil
 		}
 	}
 	return f.saveResponse, nil
@@ -128,14 +129,14 @@ func (f *fake) PreviewSetup(context.Context, *adminv1.PreviewSetupRequest) (*adm
 }
 
 func (f *fake) CheckSetup(_ context.Context, req *adminv1.CheckSetupRequest) (*adminv1.CheckSetupResponse, error) {
-	check := &adminv1.SetupCheck{System: "jira", Outcome: adminv1.SetupCheck_OUTCOME_WARNING, Message: hostile, Next: "entente doctor"}
+	check := &adminv1.Problem{Subject: "jira", Severity: problem.Warning, Message: hostile, Remedy: "entente doctor"}
 	if req.Trial && !req.Outside {
 		return &adminv1.CheckSetupResponse{Outside: []string{"globex"}}, nil
 	}
 	if req.Trial {
-		check.Trial, check.Outcome = true, adminv1.SetupCheck_OUTCOME_FAILED
+		check.Severity = problem.Critical
 	}
-	return &adminv1.CheckSetupResponse{Checks: []*adminv1.SetupCheck{check}}, nil
+	return &adminv1.CheckSetupResponse{Checks: []*adminv1.Problem{check}}, nil
 }
 
 func (f *fake) StartSetup(_ context.Context, req *adminv1.StartSetupRequest) (*adminv1.StartSetupResponse, error) {
@@ -175,7 +176,7 @@ func TestSystems(t *testing.T) {
 	wantLocation(t, c.Post("/setup", "a", "use:jira", "b", "partner", "partner", "Globex Ltd"), "/setup/records?a=jira&partner=globex-ltd")
 	wantLocation(t, c.Get("/setup?system=jira"), "/syncs/ops/fields?setup=1")
 
-	f.saveResponse.Test = &adminv1.ConnectionTest{Result: adminv1.ConnectionTest_RESULT_FAILED, Message: "it is down", Detail: hostile}
+	f.saveResponse.Test = &adminv1.Problem{Severity: problem.Critical, Message: "it is down", Detail: hostile}
 	c.Post("/setup", "a", "new:jira", "a.secret", "hunter2", "b", "new:zendesk", "b.method", "app", "b.secret", "hunter2").Want("It is down.").WantNot("hunter2")
 	c.Post("/setup/discard", "sync", "ops").Follow().Want("Discarded")
 	if f.removed != "ops" {
@@ -209,7 +210,7 @@ func TestHelpDeskEscalatesByDefault(t *testing.T) {
 	if sides := f.created.Sides; f.created.Builtin != "ticket" || sides[0].Connection != "desk" || sides[0].Template != "escalate-from" || sides[1].Scope["project"] != "OPS" {
 		t.Errorf("sent %v", f.created)
 	}
-	f.createResponse = &adminv1.CreateSetupResponse{Problems: []*adminv1.SettingProblem{{Side: 1, Key: "project", Message: "no such project"}}}
+	f.createResponse = &adminv1.CreateSetupResponse{Problems: []*adminv1.Problem{{Side: 1, Path: "project", Message: "no such project"}}}
 	c.Post(path, append(form, "a.by-name", "NOPE")...).Want("No such project.", `value="NOPE"`, `class="fold" open`)
 	f.createResponse = &adminv1.CreateSetupResponse{Preparations: []*adminv1.Preparation{{Connection: "db", Sql: hostile}}}
 	c.Post(path, form...).Want("Run them and continue")

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // maxColumns limits the fields in the table of sample records.
@@ -96,31 +97,31 @@ func (p *pages) check(r *http.Request) (web.Response, error) {
 		return nil, err
 	}
 	for _, c := range resp.Checks {
-		if i := slices.IndexFunc(d.Sync.Sides, func(side display.Side) bool { return side.Has(c.System) || c.System == "" }); i >= 0 {
+		if i := slices.IndexFunc(d.Sync.Sides, func(side display.Side) bool { return side.Has(c.Subject) || c.Subject == "" }); i >= 0 {
 			d.Sides[i].add(c, len(d.Sync.Sides[i].Mappings) > 1)
 		}
-		d.Failed = d.Failed || c.Outcome == adminv1.SetupCheck_OUTCOME_FAILED
+		d.Failed = d.Failed || c.Severity == problem.Critical
 	}
 	return p.views.Page("check.html", "Check "+d.Sync.Title(), d), nil
 }
 
 // newCheckLine describes a check. named means that the line begins with the name of its system.
-func newCheckLine(c *adminv1.SetupCheck, named bool) checkLine {
-	line := checkLine{Text: web.Sentence(c.Message), Tone: map[adminv1.SetupCheck_Outcome]web.Tone{
-		adminv1.SetupCheck_OUTCOME_PASSED: web.ToneOK, adminv1.SetupCheck_OUTCOME_NOTE: web.ToneInfo, adminv1.SetupCheck_OUTCOME_SKIPPED: web.ToneWait,
-		adminv1.SetupCheck_OUTCOME_WARNING: web.ToneWarn, adminv1.SetupCheck_OUTCOME_FAILED: web.ToneBad,
-	}[c.Outcome]}
+func newCheckLine(c *adminv1.Problem, named bool) checkLine {
+	line := checkLine{Text: web.Sentence(c.Message), Tone: map[adminv1.Problem_Severity]web.Tone{
+		problem.Passed: web.ToneOK, problem.Info: web.ToneInfo, problem.Skipped: web.ToneWait,
+		problem.Warning: web.ToneWarn, problem.Critical: web.ToneBad,
+	}[c.Severity]}
 	if named {
-		line.Text = c.System + ": " + c.Message
+		line.Text = c.Subject + ": " + c.Message
 	}
-	if !strings.Contains(c.Next, "entente ") { // the console has a page for each such command
-		line.Next = web.Sentence(c.Next)
+	if !strings.Contains(c.Remedy, "entente ") { // the console has a page for each such command
+		line.Next = web.Sentence(c.Remedy)
 	}
 	return line
 }
 
 // add lists a check. named means that the side has several systems.
-func (s *sideData) add(c *adminv1.SetupCheck, named bool) {
+func (s *sideData) add(c *adminv1.Problem, named bool) {
 	if line := newCheckLine(c, named); line.Tone == web.ToneWarn || line.Tone == web.ToneBad {
 		s.Problems = append(s.Problems, line)
 	} else {

@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/console/web"
 	"github.com/entente-sync/entente/cmd/entente/display"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/problem"
 )
 
 // trialData is the data of trial.html.
@@ -37,9 +38,9 @@ func (p *pages) trial(r *http.Request) (web.Response, error) {
 		return page, nil
 	}
 	for _, step := range resp.Checks {
-		d.Steps = append(d.Steps, newCheckLine(step, step.System != ""))
-		d.Tried = d.Tried || step.Outcome == adminv1.SetupCheck_OUTCOME_PASSED
-		d.Failed = d.Failed || step.Outcome == adminv1.SetupCheck_OUTCOME_FAILED
+		d.Steps = append(d.Steps, newCheckLine(step, step.Subject != ""))
+		d.Tried = d.Tried || step.Severity == problem.Passed
+		d.Failed = d.Failed || step.Severity == problem.Critical
 	}
 	return page, nil
 }

@@ -163,8 +163,8 @@ func (p *pages) saveSchedule(r *http.Request, form *web.Form, connection *adminv
 	resp, err := p.api.SaveConnection(r.Context(), &adminv1.SaveConnectionRequest{Name: connection.Name, Settings: settings, Revision: list.Revision, SkipTest: true})
 	form.SetError(err)
 	for _, problem := range resp.GetProblems() {
-		if problem.Key == "time_zone" {
-			form.Fail(problem.Key, "choose a time zone such as Europe/Berlin")
+		if problem.Path == "time_zone" {
+			form.Fail(problem.Path, "choose a time zone such as Europe/Berlin")
 		} else {
 			form.SetError(errors.New(problem.Message))
 		}

@@ -73,7 +73,7 @@ func (x WebhookRegistration_State) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use WebhookRegistration_State.Descriptor instead.
 func (WebhookRegistration_State) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20, 0}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19, 0}
 }
 
 type ReloadConfigRequest struct {
@@ -115,7 +115,7 @@ func (*ReloadConfigRequest) Descriptor() ([]byte, []int) {
 type ReloadConfigResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Why the files were rejected. If there are any, the previous configuration keeps running.
-	Findings []*ConfigFinding `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
+	Findings []*Problem `protobuf:"bytes,1,rep,name=findings,proto3" json:"findings,omitempty"`
 	// The systems that have a binding but do not run, such as one that waits for its pact.
 	Stopped       []*Problem `protobuf:"bytes,2,rep,name=stopped,proto3" json:"stopped,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -152,7 +152,7 @@ func (*ReloadConfigResponse) Descriptor() ([]byte, []int) {
 	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{1}
 }
 
-func (x *ReloadConfigResponse) GetFindings() []*ConfigFinding {
+func (x *ReloadConfigResponse) GetFindings() []*Problem {
 	if x != nil {
 		return x.Findings
 	}
@@ -166,101 +166,6 @@ func (x *ReloadConfigResponse) GetStopped() []*Problem {
 	return nil
 }
 
-// ConfigFinding is an error in a configuration file.
-type ConfigFinding struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Code  string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	File  string                 `protobuf:"bytes,2,opt,name=file,proto3" json:"file,omitempty"`
-	// The position, counted from 1. It is 0 if the error has none.
-	Line   uint32 `protobuf:"varint,3,opt,name=line,proto3" json:"line,omitempty"`
-	Column uint32 `protobuf:"varint,4,opt,name=column,proto3" json:"column,omitempty"`
-	// The path of the key, such as "/fields/status".
-	Path          string `protobuf:"bytes,5,opt,name=path,proto3" json:"path,omitempty"`
-	Message       string `protobuf:"bytes,6,opt,name=message,proto3" json:"message,omitempty"`
-	Suggestion    string `protobuf:"bytes,7,opt,name=suggestion,proto3" json:"suggestion,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ConfigFinding) Reset() {
-	*x = ConfigFinding{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[2]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ConfigFinding) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ConfigFinding) ProtoMessage() {}
-
-func (x *ConfigFinding) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[2]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ConfigFinding.ProtoReflect.Descriptor instead.
-func (*ConfigFinding) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{2}
-}
-
-func (x *ConfigFinding) GetCode() string {
-	if x != nil {
-		return x.Code
-	}
-	return ""
-}
-
-func (x *ConfigFinding) GetFile() string {
-	if x != nil {
-		return x.File
-	}
-	return ""
-}
-
-func (x *ConfigFinding) GetLine() uint32 {
-	if x != nil {
-		return x.Line
-	}
-	return 0
-}
-
-func (x *ConfigFinding) GetColumn() uint32 {
-	if x != nil {
-		return x.Column
-	}
-	return 0
-}
-
-func (x *ConfigFinding) GetPath() string {
-	if x != nil {
-		return x.Path
-	}
-	return ""
-}
-
-func (x *ConfigFinding) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *ConfigFinding) GetSuggestion() string {
-	if x != nil {
-		return x.Suggestion
-	}
-	return ""
-}
-
 type GetAgentStatusRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -269,7 +174,7 @@ type GetAgentStatusRequest struct {
 
 func (x *GetAgentStatusRequest) Reset() {
 	*x = GetAgentStatusRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -281,7 +186,7 @@ func (x *GetAgentStatusRequest) String() string {
 func (*GetAgentStatusRequest) ProtoMessage() {}
 
 func (x *GetAgentStatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[3]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -294,7 +199,7 @@ func (x *GetAgentStatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAgentStatusRequest.ProtoReflect.Descriptor instead.
 func (*GetAgentStatusRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{3}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{2}
 }
 
 type GetAgentStatusResponse struct {
@@ -306,7 +211,7 @@ type GetAgentStatusResponse struct {
 
 func (x *GetAgentStatusResponse) Reset() {
 	*x = GetAgentStatusResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +223,7 @@ func (x *GetAgentStatusResponse) String() string {
 func (*GetAgentStatusResponse) ProtoMessage() {}
 
 func (x *GetAgentStatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[4]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +236,7 @@ func (x *GetAgentStatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAgentStatusResponse.ProtoReflect.Descriptor instead.
 func (*GetAgentStatusResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{4}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *GetAgentStatusResponse) GetStatus() *AgentStatus {
@@ -385,7 +290,7 @@ type AgentStatus struct {
 
 func (x *AgentStatus) Reset() {
 	*x = AgentStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -397,7 +302,7 @@ func (x *AgentStatus) String() string {
 func (*AgentStatus) ProtoMessage() {}
 
 func (x *AgentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -410,7 +315,7 @@ func (x *AgentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentStatus.ProtoReflect.Descriptor instead.
 func (*AgentStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{5}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *AgentStatus) GetSite() string {
@@ -576,7 +481,7 @@ type FailoverStatus struct {
 
 func (x *FailoverStatus) Reset() {
 	*x = FailoverStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +493,7 @@ func (x *FailoverStatus) String() string {
 func (*FailoverStatus) ProtoMessage() {}
 
 func (x *FailoverStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +506,7 @@ func (x *FailoverStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FailoverStatus.ProtoReflect.Descriptor instead.
 func (*FailoverStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{6}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *FailoverStatus) GetCopy() string {
@@ -657,7 +562,7 @@ type UplinkStatus struct {
 
 func (x *UplinkStatus) Reset() {
 	*x = UplinkStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -669,7 +574,7 @@ func (x *UplinkStatus) String() string {
 func (*UplinkStatus) ProtoMessage() {}
 
 func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -682,7 +587,7 @@ func (x *UplinkStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UplinkStatus.ProtoReflect.Descriptor instead.
 func (*UplinkStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *UplinkStatus) GetConnected() bool {
@@ -799,7 +704,7 @@ type PactStatus struct {
 
 func (x *PactStatus) Reset() {
 	*x = PactStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +716,7 @@ func (x *PactStatus) String() string {
 func (*PactStatus) ProtoMessage() {}
 
 func (x *PactStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +729,7 @@ func (x *PactStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PactStatus.ProtoReflect.Descriptor instead.
 func (*PactStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PactStatus) GetPact() string {
@@ -984,7 +889,7 @@ type PartnerStatus struct {
 
 func (x *PartnerStatus) Reset() {
 	*x = PartnerStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +901,7 @@ func (x *PartnerStatus) String() string {
 func (*PartnerStatus) ProtoMessage() {}
 
 func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +914,7 @@ func (x *PartnerStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerStatus.ProtoReflect.Descriptor instead.
 func (*PartnerStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PartnerStatus) GetSite() string {
@@ -1065,7 +970,7 @@ type MemberStorage struct {
 
 func (x *MemberStorage) Reset() {
 	*x = MemberStorage{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1077,7 +982,7 @@ func (x *MemberStorage) String() string {
 func (*MemberStorage) ProtoMessage() {}
 
 func (x *MemberStorage) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1090,7 +995,7 @@ func (x *MemberStorage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberStorage.ProtoReflect.Descriptor instead.
 func (*MemberStorage) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *MemberStorage) GetSite() string {
@@ -1144,7 +1049,7 @@ type PartnerHead struct {
 
 func (x *PartnerHead) Reset() {
 	*x = PartnerHead{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1156,7 +1061,7 @@ func (x *PartnerHead) String() string {
 func (*PartnerHead) ProtoMessage() {}
 
 func (x *PartnerHead) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1169,7 +1074,7 @@ func (x *PartnerHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartnerHead.ProtoReflect.Descriptor instead.
 func (*PartnerHead) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PartnerHead) GetPartner() string {
@@ -1211,7 +1116,7 @@ type FeedAlarm struct {
 
 func (x *FeedAlarm) Reset() {
 	*x = FeedAlarm{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1223,7 +1128,7 @@ func (x *FeedAlarm) String() string {
 func (*FeedAlarm) ProtoMessage() {}
 
 func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1236,7 +1141,7 @@ func (x *FeedAlarm) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedAlarm.ProtoReflect.Descriptor instead.
 func (*FeedAlarm) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FeedAlarm) GetCode() string {
@@ -1330,7 +1235,7 @@ type SystemStatus struct {
 
 func (x *SystemStatus) Reset() {
 	*x = SystemStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1247,7 @@ func (x *SystemStatus) String() string {
 func (*SystemStatus) ProtoMessage() {}
 
 func (x *SystemStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1260,7 @@ func (x *SystemStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SystemStatus.ProtoReflect.Descriptor instead.
 func (*SystemStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SystemStatus) GetSystem() string {
@@ -1576,7 +1481,7 @@ type JobProgress struct {
 
 func (x *JobProgress) Reset() {
 	*x = JobProgress{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1493,7 @@ func (x *JobProgress) String() string {
 func (*JobProgress) ProtoMessage() {}
 
 func (x *JobProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +1506,7 @@ func (x *JobProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobProgress.ProtoReflect.Descriptor instead.
 func (*JobProgress) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *JobProgress) GetRunning() bool {
@@ -1647,7 +1552,7 @@ type AmbiguousWrite struct {
 
 func (x *AmbiguousWrite) Reset() {
 	*x = AmbiguousWrite{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +1564,7 @@ func (x *AmbiguousWrite) String() string {
 func (*AmbiguousWrite) ProtoMessage() {}
 
 func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +1577,7 @@ func (x *AmbiguousWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AmbiguousWrite.ProtoReflect.Descriptor instead.
 func (*AmbiguousWrite) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AmbiguousWrite) GetRecord() string {
@@ -1719,7 +1624,7 @@ type ConnectionStatus struct {
 
 func (x *ConnectionStatus) Reset() {
 	*x = ConnectionStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1636,7 @@ func (x *ConnectionStatus) String() string {
 func (*ConnectionStatus) ProtoMessage() {}
 
 func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1649,7 @@ func (x *ConnectionStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionStatus.ProtoReflect.Descriptor instead.
 func (*ConnectionStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ConnectionStatus) GetConnection() string {
@@ -1787,7 +1692,7 @@ type ConnectionQuota struct {
 
 func (x *ConnectionQuota) Reset() {
 	*x = ConnectionQuota{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1704,7 @@ func (x *ConnectionQuota) String() string {
 func (*ConnectionQuota) ProtoMessage() {}
 
 func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1717,7 @@ func (x *ConnectionQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConnectionQuota.ProtoReflect.Descriptor instead.
 func (*ConnectionQuota) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ConnectionQuota) GetLimit() int64 {
@@ -1849,7 +1754,7 @@ type CallFailure struct {
 
 func (x *CallFailure) Reset() {
 	*x = CallFailure{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1861,7 +1766,7 @@ func (x *CallFailure) String() string {
 func (*CallFailure) ProtoMessage() {}
 
 func (x *CallFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1874,7 +1779,7 @@ func (x *CallFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallFailure.ProtoReflect.Descriptor instead.
 func (*CallFailure) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CallFailure) GetAt() *timestamppb.Timestamp {
@@ -1919,7 +1824,7 @@ type WebhookStatus struct {
 
 func (x *WebhookStatus) Reset() {
 	*x = WebhookStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1931,7 +1836,7 @@ func (x *WebhookStatus) String() string {
 func (*WebhookStatus) ProtoMessage() {}
 
 func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1944,7 +1849,7 @@ func (x *WebhookStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookStatus.ProtoReflect.Descriptor instead.
 func (*WebhookStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WebhookStatus) GetUrl() string {
@@ -2010,7 +1915,7 @@ type WebhookRegistration struct {
 
 func (x *WebhookRegistration) Reset() {
 	*x = WebhookRegistration{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2022,7 +1927,7 @@ func (x *WebhookRegistration) String() string {
 func (*WebhookRegistration) ProtoMessage() {}
 
 func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2035,7 +1940,7 @@ func (x *WebhookRegistration) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRegistration.ProtoReflect.Descriptor instead.
 func (*WebhookRegistration) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WebhookRegistration) GetSystem() string {
@@ -2080,7 +1985,7 @@ type WebhookRelayStatus struct {
 
 func (x *WebhookRelayStatus) Reset() {
 	*x = WebhookRelayStatus{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2092,7 +1997,7 @@ func (x *WebhookRelayStatus) String() string {
 func (*WebhookRelayStatus) ProtoMessage() {}
 
 func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2105,7 +2010,7 @@ func (x *WebhookRelayStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WebhookRelayStatus.ProtoReflect.Descriptor instead.
 func (*WebhookRelayStatus) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *WebhookRelayStatus) GetConnected() uint32 {
@@ -2137,7 +2042,7 @@ type PollSystemsRequest struct {
 
 func (x *PollSystemsRequest) Reset() {
 	*x = PollSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2149,7 +2054,7 @@ func (x *PollSystemsRequest) String() string {
 func (*PollSystemsRequest) ProtoMessage() {}
 
 func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2162,7 +2067,7 @@ func (x *PollSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PollSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{21}
 }
 
 type PollSystemsResponse struct {
@@ -2173,7 +2078,7 @@ type PollSystemsResponse struct {
 
 func (x *PollSystemsResponse) Reset() {
 	*x = PollSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2185,7 +2090,7 @@ func (x *PollSystemsResponse) String() string {
 func (*PollSystemsResponse) ProtoMessage() {}
 
 func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2198,7 +2103,7 @@ func (x *PollSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PollSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PollSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{22}
 }
 
 // Pause describes a paused system.
@@ -2221,7 +2126,7 @@ type Pause struct {
 
 func (x *Pause) Reset() {
 	*x = Pause{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2233,7 +2138,7 @@ func (x *Pause) String() string {
 func (*Pause) ProtoMessage() {}
 
 func (x *Pause) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2246,7 +2151,7 @@ func (x *Pause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pause.ProtoReflect.Descriptor instead.
 func (*Pause) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Pause) GetSite() string {
@@ -2319,7 +2224,7 @@ type PauseSystemsRequest struct {
 
 func (x *PauseSystemsRequest) Reset() {
 	*x = PauseSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2331,7 +2236,7 @@ func (x *PauseSystemsRequest) String() string {
 func (*PauseSystemsRequest) ProtoMessage() {}
 
 func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2344,7 +2249,7 @@ func (x *PauseSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsRequest.ProtoReflect.Descriptor instead.
 func (*PauseSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PauseSystemsRequest) GetName() string {
@@ -2385,7 +2290,7 @@ type PauseSystemsResponse struct {
 
 func (x *PauseSystemsResponse) Reset() {
 	*x = PauseSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2397,7 +2302,7 @@ func (x *PauseSystemsResponse) String() string {
 func (*PauseSystemsResponse) ProtoMessage() {}
 
 func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2410,7 +2315,7 @@ func (x *PauseSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseSystemsResponse.ProtoReflect.Descriptor instead.
 func (*PauseSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PauseSystemsResponse) GetPauses() []*Pause {
@@ -2431,7 +2336,7 @@ type ResumeSystemsRequest struct {
 
 func (x *ResumeSystemsRequest) Reset() {
 	*x = ResumeSystemsRequest{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2348,7 @@ func (x *ResumeSystemsRequest) String() string {
 func (*ResumeSystemsRequest) ProtoMessage() {}
 
 func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2361,7 @@ func (x *ResumeSystemsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsRequest.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ResumeSystemsRequest) GetName() string {
@@ -2483,7 +2388,7 @@ type ResumeSystemsResponse struct {
 
 func (x *ResumeSystemsResponse) Reset() {
 	*x = ResumeSystemsResponse{}
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2495,7 +2400,7 @@ func (x *ResumeSystemsResponse) String() string {
 func (*ResumeSystemsResponse) ProtoMessage() {}
 
 func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2508,7 +2413,7 @@ func (x *ResumeSystemsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeSystemsResponse.ProtoReflect.Descriptor instead.
 func (*ResumeSystemsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ResumeSystemsResponse) GetPauses() []*Pause {
@@ -2523,20 +2428,10 @@ var File_entente_admin_v1_agent_proto protoreflect.FileDescriptor
 const file_entente_admin_v1_agent_proto_rawDesc = "" +
 	"\n" +
 	"\x1centente/admin/v1/agent.proto\x12\x10entente.admin.v1\x1a$entente/admin/v1/agent_summary.proto\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x15\n" +
-	"\x13ReloadConfigRequest\"\x88\x01\n" +
-	"\x14ReloadConfigResponse\x12;\n" +
-	"\bfindings\x18\x01 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings\x123\n" +
-	"\astopped\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\astopped\"\xb1\x01\n" +
-	"\rConfigFinding\x12\x12\n" +
-	"\x04code\x18\x01 \x01(\tR\x04code\x12\x12\n" +
-	"\x04file\x18\x02 \x01(\tR\x04file\x12\x12\n" +
-	"\x04line\x18\x03 \x01(\rR\x04line\x12\x16\n" +
-	"\x06column\x18\x04 \x01(\rR\x06column\x12\x12\n" +
-	"\x04path\x18\x05 \x01(\tR\x04path\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\x12\x1e\n" +
-	"\n" +
-	"suggestion\x18\a \x01(\tR\n" +
-	"suggestion\"\x17\n" +
+	"\x13ReloadConfigRequest\"\x82\x01\n" +
+	"\x14ReloadConfigResponse\x125\n" +
+	"\bfindings\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bfindings\x123\n" +
+	"\astopped\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\astopped\"\x17\n" +
 	"\x15GetAgentStatusRequest\"O\n" +
 	"\x16GetAgentStatusResponse\x125\n" +
 	"\x06status\x18\x01 \x01(\v2\x1d.entente.admin.v1.AgentStatusR\x06status\"\x9d\b\n" +
@@ -2768,107 +2663,106 @@ func file_entente_admin_v1_agent_proto_rawDescGZIP() []byte {
 }
 
 var file_entente_admin_v1_agent_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
+var file_entente_admin_v1_agent_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_entente_admin_v1_agent_proto_goTypes = []any{
 	(WebhookRegistration_State)(0), // 0: entente.admin.v1.WebhookRegistration.State
 	(*ReloadConfigRequest)(nil),    // 1: entente.admin.v1.ReloadConfigRequest
 	(*ReloadConfigResponse)(nil),   // 2: entente.admin.v1.ReloadConfigResponse
-	(*ConfigFinding)(nil),          // 3: entente.admin.v1.ConfigFinding
-	(*GetAgentStatusRequest)(nil),  // 4: entente.admin.v1.GetAgentStatusRequest
-	(*GetAgentStatusResponse)(nil), // 5: entente.admin.v1.GetAgentStatusResponse
-	(*AgentStatus)(nil),            // 6: entente.admin.v1.AgentStatus
-	(*FailoverStatus)(nil),         // 7: entente.admin.v1.FailoverStatus
-	(*UplinkStatus)(nil),           // 8: entente.admin.v1.UplinkStatus
-	(*PactStatus)(nil),             // 9: entente.admin.v1.PactStatus
-	(*PartnerStatus)(nil),          // 10: entente.admin.v1.PartnerStatus
-	(*MemberStorage)(nil),          // 11: entente.admin.v1.MemberStorage
-	(*PartnerHead)(nil),            // 12: entente.admin.v1.PartnerHead
-	(*FeedAlarm)(nil),              // 13: entente.admin.v1.FeedAlarm
-	(*SystemStatus)(nil),           // 14: entente.admin.v1.SystemStatus
-	(*JobProgress)(nil),            // 15: entente.admin.v1.JobProgress
-	(*AmbiguousWrite)(nil),         // 16: entente.admin.v1.AmbiguousWrite
-	(*ConnectionStatus)(nil),       // 17: entente.admin.v1.ConnectionStatus
-	(*ConnectionQuota)(nil),        // 18: entente.admin.v1.ConnectionQuota
-	(*CallFailure)(nil),            // 19: entente.admin.v1.CallFailure
-	(*WebhookStatus)(nil),          // 20: entente.admin.v1.WebhookStatus
-	(*WebhookRegistration)(nil),    // 21: entente.admin.v1.WebhookRegistration
-	(*WebhookRelayStatus)(nil),     // 22: entente.admin.v1.WebhookRelayStatus
-	(*PollSystemsRequest)(nil),     // 23: entente.admin.v1.PollSystemsRequest
-	(*PollSystemsResponse)(nil),    // 24: entente.admin.v1.PollSystemsResponse
-	(*Pause)(nil),                  // 25: entente.admin.v1.Pause
-	(*PauseSystemsRequest)(nil),    // 26: entente.admin.v1.PauseSystemsRequest
-	(*PauseSystemsResponse)(nil),   // 27: entente.admin.v1.PauseSystemsResponse
-	(*ResumeSystemsRequest)(nil),   // 28: entente.admin.v1.ResumeSystemsRequest
-	(*ResumeSystemsResponse)(nil),  // 29: entente.admin.v1.ResumeSystemsResponse
-	nil,                            // 30: entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	nil,                            // 31: entente.admin.v1.WebhookStatus.RejectedEntry
-	(*Problem)(nil),                // 32: entente.admin.v1.Problem
-	(*timestamppb.Timestamp)(nil),  // 33: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),    // 34: google.protobuf.Duration
-	(*PartnerSummary)(nil),         // 35: entente.admin.v1.PartnerSummary
+	(*GetAgentStatusRequest)(nil),  // 3: entente.admin.v1.GetAgentStatusRequest
+	(*GetAgentStatusResponse)(nil), // 4: entente.admin.v1.GetAgentStatusResponse
+	(*AgentStatus)(nil),            // 5: entente.admin.v1.AgentStatus
+	(*FailoverStatus)(nil),         // 6: entente.admin.v1.FailoverStatus
+	(*UplinkStatus)(nil),           // 7: entente.admin.v1.UplinkStatus
+	(*PactStatus)(nil),             // 8: entente.admin.v1.PactStatus
+	(*PartnerStatus)(nil),          // 9: entente.admin.v1.PartnerStatus
+	(*MemberStorage)(nil),          // 10: entente.admin.v1.MemberStorage
+	(*PartnerHead)(nil),            // 11: entente.admin.v1.PartnerHead
+	(*FeedAlarm)(nil),              // 12: entente.admin.v1.FeedAlarm
+	(*SystemStatus)(nil),           // 13: entente.admin.v1.SystemStatus
+	(*JobProgress)(nil),            // 14: entente.admin.v1.JobProgress
+	(*AmbiguousWrite)(nil),         // 15: entente.admin.v1.AmbiguousWrite
+	(*ConnectionStatus)(nil),       // 16: entente.admin.v1.ConnectionStatus
+	(*ConnectionQuota)(nil),        // 17: entente.admin.v1.ConnectionQuota
+	(*CallFailure)(nil),            // 18: entente.admin.v1.CallFailure
+	(*WebhookStatus)(nil),          // 19: entente.admin.v1.WebhookStatus
+	(*WebhookRegistration)(nil),    // 20: entente.admin.v1.WebhookRegistration
+	(*WebhookRelayStatus)(nil),     // 21: entente.admin.v1.WebhookRelayStatus
+	(*PollSystemsRequest)(nil),     // 22: entente.admin.v1.PollSystemsRequest
+	(*PollSystemsResponse)(nil),    // 23: entente.admin.v1.PollSystemsResponse
+	(*Pause)(nil),                  // 24: entente.admin.v1.Pause
+	(*PauseSystemsRequest)(nil),    // 25: entente.admin.v1.PauseSystemsRequest
+	(*PauseSystemsResponse)(nil),   // 26: entente.admin.v1.PauseSystemsResponse
+	(*ResumeSystemsRequest)(nil),   // 27: entente.admin.v1.ResumeSystemsRequest
+	(*ResumeSystemsResponse)(nil),  // 28: entente.admin.v1.ResumeSystemsResponse
+	nil,                            // 29: entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	nil,                            // 30: entente.admin.v1.WebhookStatus.RejectedEntry
+	(*Problem)(nil),                // 31: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil),  // 32: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),    // 33: google.protobuf.Duration
+	(*PartnerSummary)(nil),         // 34: entente.admin.v1.PartnerSummary
 }
 var file_entente_admin_v1_agent_proto_depIdxs = []int32{
-	3,  // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.ConfigFinding
-	32, // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.Problem
-	6,  // 2: entente.admin.v1.GetAgentStatusResponse.status:type_name -> entente.admin.v1.AgentStatus
-	32, // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.Problem
-	8,  // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
-	9,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
-	14, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
-	17, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
-	30, // 8: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
-	14, // 9: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
-	7,  // 10: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
-	33, // 11: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
-	33, // 12: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
-	8,  // 13: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
-	33, // 14: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
-	34, // 15: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
-	25, // 16: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
-	12, // 17: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
-	13, // 18: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
-	35, // 19: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
-	11, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
-	10, // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
-	33, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
-	33, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
-	33, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
-	33, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
-	33, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
-	25, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
-	19, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
-	16, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
-	33, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
-	34, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
-	15, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
-	33, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
-	19, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
-	18, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
-	20, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
-	33, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
-	33, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
-	31, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
-	33, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
-	19, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
-	21, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
-	22, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
+	31, // 0: entente.admin.v1.ReloadConfigResponse.findings:type_name -> entente.admin.v1.Problem
+	31, // 1: entente.admin.v1.ReloadConfigResponse.stopped:type_name -> entente.admin.v1.Problem
+	5,  // 2: entente.admin.v1.GetAgentStatusResponse.status:type_name -> entente.admin.v1.AgentStatus
+	31, // 3: entente.admin.v1.AgentStatus.problems:type_name -> entente.admin.v1.Problem
+	7,  // 4: entente.admin.v1.AgentStatus.hub:type_name -> entente.admin.v1.UplinkStatus
+	8,  // 5: entente.admin.v1.AgentStatus.pacts:type_name -> entente.admin.v1.PactStatus
+	13, // 6: entente.admin.v1.AgentStatus.systems:type_name -> entente.admin.v1.SystemStatus
+	16, // 7: entente.admin.v1.AgentStatus.connections:type_name -> entente.admin.v1.ConnectionStatus
+	29, // 8: entente.admin.v1.AgentStatus.holds_by_code:type_name -> entente.admin.v1.AgentStatus.HoldsByCodeEntry
+	13, // 9: entente.admin.v1.AgentStatus.stopped_systems:type_name -> entente.admin.v1.SystemStatus
+	6,  // 10: entente.admin.v1.AgentStatus.failover:type_name -> entente.admin.v1.FailoverStatus
+	32, // 11: entente.admin.v1.AgentStatus.certificate_expires:type_name -> google.protobuf.Timestamp
+	32, // 12: entente.admin.v1.AgentStatus.root_expires:type_name -> google.protobuf.Timestamp
+	7,  // 13: entente.admin.v1.AgentStatus.further_hubs:type_name -> entente.admin.v1.UplinkStatus
+	32, // 14: entente.admin.v1.UplinkStatus.last_contact:type_name -> google.protobuf.Timestamp
+	33, // 15: entente.admin.v1.PactStatus.lag:type_name -> google.protobuf.Duration
+	24, // 16: entente.admin.v1.PactStatus.partner_pauses:type_name -> entente.admin.v1.Pause
+	11, // 17: entente.admin.v1.PactStatus.partner_heads:type_name -> entente.admin.v1.PartnerHead
+	12, // 18: entente.admin.v1.PactStatus.alarms:type_name -> entente.admin.v1.FeedAlarm
+	34, // 19: entente.admin.v1.PactStatus.partner_summaries:type_name -> entente.admin.v1.PartnerSummary
+	10, // 20: entente.admin.v1.PactStatus.storage:type_name -> entente.admin.v1.MemberStorage
+	9,  // 21: entente.admin.v1.PactStatus.partners:type_name -> entente.admin.v1.PartnerStatus
+	32, // 22: entente.admin.v1.PartnerStatus.last_seen:type_name -> google.protobuf.Timestamp
+	32, // 23: entente.admin.v1.PartnerStatus.last_syncing:type_name -> google.protobuf.Timestamp
+	32, // 24: entente.admin.v1.PartnerHead.matched:type_name -> google.protobuf.Timestamp
+	32, // 25: entente.admin.v1.FeedAlarm.since:type_name -> google.protobuf.Timestamp
+	32, // 26: entente.admin.v1.SystemStatus.last_poll:type_name -> google.protobuf.Timestamp
+	24, // 27: entente.admin.v1.SystemStatus.pause:type_name -> entente.admin.v1.Pause
+	18, // 28: entente.admin.v1.SystemStatus.last_failure:type_name -> entente.admin.v1.CallFailure
+	15, // 29: entente.admin.v1.SystemStatus.ambiguous_writes:type_name -> entente.admin.v1.AmbiguousWrite
+	32, // 30: entente.admin.v1.SystemStatus.last_write:type_name -> google.protobuf.Timestamp
+	33, // 31: entente.admin.v1.SystemStatus.pending_age:type_name -> google.protobuf.Duration
+	14, // 32: entente.admin.v1.SystemStatus.job:type_name -> entente.admin.v1.JobProgress
+	32, // 33: entente.admin.v1.AmbiguousWrite.retry_at:type_name -> google.protobuf.Timestamp
+	18, // 34: entente.admin.v1.ConnectionStatus.auth_failure:type_name -> entente.admin.v1.CallFailure
+	17, // 35: entente.admin.v1.ConnectionStatus.quota:type_name -> entente.admin.v1.ConnectionQuota
+	19, // 36: entente.admin.v1.ConnectionStatus.webhooks:type_name -> entente.admin.v1.WebhookStatus
+	32, // 37: entente.admin.v1.ConnectionQuota.reset_at:type_name -> google.protobuf.Timestamp
+	32, // 38: entente.admin.v1.CallFailure.at:type_name -> google.protobuf.Timestamp
+	30, // 39: entente.admin.v1.WebhookStatus.rejected:type_name -> entente.admin.v1.WebhookStatus.RejectedEntry
+	32, // 40: entente.admin.v1.WebhookStatus.last_accepted:type_name -> google.protobuf.Timestamp
+	18, // 41: entente.admin.v1.WebhookStatus.last_rejection:type_name -> entente.admin.v1.CallFailure
+	20, // 42: entente.admin.v1.WebhookStatus.registrations:type_name -> entente.admin.v1.WebhookRegistration
+	21, // 43: entente.admin.v1.WebhookStatus.relay:type_name -> entente.admin.v1.WebhookRelayStatus
 	0,  // 44: entente.admin.v1.WebhookRegistration.state:type_name -> entente.admin.v1.WebhookRegistration.State
-	33, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
-	19, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
-	33, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
-	33, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
-	33, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
-	25, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	25, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
-	4,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
-	23, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
-	26, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
-	28, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
+	32, // 45: entente.admin.v1.WebhookRegistration.expires:type_name -> google.protobuf.Timestamp
+	18, // 46: entente.admin.v1.WebhookRegistration.failure:type_name -> entente.admin.v1.CallFailure
+	32, // 47: entente.admin.v1.Pause.since:type_name -> google.protobuf.Timestamp
+	32, // 48: entente.admin.v1.Pause.until:type_name -> google.protobuf.Timestamp
+	32, // 49: entente.admin.v1.PauseSystemsRequest.until:type_name -> google.protobuf.Timestamp
+	24, // 50: entente.admin.v1.PauseSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	24, // 51: entente.admin.v1.ResumeSystemsResponse.pauses:type_name -> entente.admin.v1.Pause
+	3,  // 52: entente.admin.v1.AgentService.GetAgentStatus:input_type -> entente.admin.v1.GetAgentStatusRequest
+	22, // 53: entente.admin.v1.AgentService.PollSystems:input_type -> entente.admin.v1.PollSystemsRequest
+	25, // 54: entente.admin.v1.AgentService.PauseSystems:input_type -> entente.admin.v1.PauseSystemsRequest
+	27, // 55: entente.admin.v1.AgentService.ResumeSystems:input_type -> entente.admin.v1.ResumeSystemsRequest
 	1,  // 56: entente.admin.v1.ConfigService.ReloadConfig:input_type -> entente.admin.v1.ReloadConfigRequest
-	5,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
-	24, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
-	27, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
-	29, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
+	4,  // 57: entente.admin.v1.AgentService.GetAgentStatus:output_type -> entente.admin.v1.GetAgentStatusResponse
+	23, // 58: entente.admin.v1.AgentService.PollSystems:output_type -> entente.admin.v1.PollSystemsResponse
+	26, // 59: entente.admin.v1.AgentService.PauseSystems:output_type -> entente.admin.v1.PauseSystemsResponse
+	28, // 60: entente.admin.v1.AgentService.ResumeSystems:output_type -> entente.admin.v1.ResumeSystemsResponse
 	2,  // 61: entente.admin.v1.ConfigService.ReloadConfig:output_type -> entente.admin.v1.ReloadConfigResponse
 	57, // [57:62] is the sub-list for method output_type
 	52, // [52:57] is the sub-list for method input_type
@@ -2890,7 +2784,7 @@ func file_entente_admin_v1_agent_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_proto_rawDesc), len(file_entente_admin_v1_agent_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   31,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

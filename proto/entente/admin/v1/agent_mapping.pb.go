@@ -562,10 +562,10 @@ type EditDraftResponse struct {
 	// True if the file has changes that the agent has not loaded.
 	FileDiffers bool `protobuf:"varint,5,opt,name=file_differs,json=fileDiffers,proto3" json:"file_differs,omitempty"`
 	// Why some edits were left out. Only path, code and message are set.
-	RejectedEdits []*ConfigFinding `protobuf:"bytes,6,rep,name=rejected_edits,json=rejectedEdits,proto3" json:"rejected_edits,omitempty"`
+	RejectedEdits []*Problem `protobuf:"bytes,6,rep,name=rejected_edits,json=rejectedEdits,proto3" json:"rejected_edits,omitempty"`
 	// Lines count from the start of source. A draft with errors cannot be saved.
-	Errors   []*ConfigFinding `protobuf:"bytes,7,rep,name=errors,proto3" json:"errors,omitempty"`
-	Warnings []*ConfigFinding `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Errors   []*Problem `protobuf:"bytes,7,rep,name=errors,proto3" json:"errors,omitempty"`
+	Warnings []*Problem `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	// True if source is not valid YAML. The trigger and the rules are then empty.
 	Malformed bool     `protobuf:"varint,9,opt,name=malformed,proto3" json:"malformed,omitempty"`
 	Trigger   *Trigger `protobuf:"bytes,10,opt,name=trigger,proto3" json:"trigger,omitempty"`
@@ -661,21 +661,21 @@ func (x *EditDraftResponse) GetFileDiffers() bool {
 	return false
 }
 
-func (x *EditDraftResponse) GetRejectedEdits() []*ConfigFinding {
+func (x *EditDraftResponse) GetRejectedEdits() []*Problem {
 	if x != nil {
 		return x.RejectedEdits
 	}
 	return nil
 }
 
-func (x *EditDraftResponse) GetErrors() []*ConfigFinding {
+func (x *EditDraftResponse) GetErrors() []*Problem {
 	if x != nil {
 		return x.Errors
 	}
 	return nil
 }
 
-func (x *EditDraftResponse) GetWarnings() []*ConfigFinding {
+func (x *EditDraftResponse) GetWarnings() []*Problem {
 	if x != nil {
 		return x.Warnings
 	}
@@ -2442,7 +2442,7 @@ var File_entente_admin_v1_agent_mapping_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\n" +
-	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\"\xee\x03\n" +
+	"$entente/admin/v1/agent_mapping.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\"\xee\x03\n" +
 	"\aMapping\x12\x16\n" +
 	"\x06system\x18\x01 \x01(\tR\x06system\x12\x1e\n" +
 	"\n" +
@@ -2476,7 +2476,7 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\x05edits\x18\x03 \x03(\v2\x1b.entente.admin.v1.DraftEditR\x05edits\x12\x14\n" +
 	"\x05terms\x18\x04 \x01(\fR\x05terms\x12*\n" +
 	"\x11last_known_fields\x18\x05 \x01(\bR\x0flastKnownFieldsB\t\n" +
-	"\a_source\"\x93\n" +
+	"\a_source\"\x81\n" +
 	"\n" +
 	"\x11EditDraftResponse\x123\n" +
 	"\amapping\x18\x01 \x01(\v2\x19.entente.admin.v1.MappingR\amapping\x12\x16\n" +
@@ -2484,10 +2484,10 @@ const file_entente_admin_v1_agent_mapping_proto_rawDesc = "" +
 	"\vfile_source\x18\x03 \x01(\tR\n" +
 	"fileSource\x12\x1b\n" +
 	"\tfile_hash\x18\x04 \x01(\tR\bfileHash\x12!\n" +
-	"\ffile_differs\x18\x05 \x01(\bR\vfileDiffers\x12F\n" +
-	"\x0erejected_edits\x18\x06 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\rrejectedEdits\x127\n" +
-	"\x06errors\x18\a \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\x06errors\x12;\n" +
-	"\bwarnings\x18\b \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bwarnings\x12\x1c\n" +
+	"\ffile_differs\x18\x05 \x01(\bR\vfileDiffers\x12@\n" +
+	"\x0erejected_edits\x18\x06 \x03(\v2\x19.entente.admin.v1.ProblemR\rrejectedEdits\x121\n" +
+	"\x06errors\x18\a \x03(\v2\x19.entente.admin.v1.ProblemR\x06errors\x125\n" +
+	"\bwarnings\x18\b \x03(\v2\x19.entente.admin.v1.ProblemR\bwarnings\x12\x1c\n" +
 	"\tmalformed\x18\t \x01(\bR\tmalformed\x123\n" +
 	"\atrigger\x18\n" +
 	" \x01(\v2\x19.entente.admin.v1.TriggerR\atrigger\x121\n" +
@@ -2765,16 +2765,16 @@ var file_entente_admin_v1_agent_mapping_proto_goTypes = []any{
 	nil,                               // 34: entente.admin.v1.FieldRule.KeysEntry
 	nil,                               // 35: entente.admin.v1.PreviewDraftRequest.ReceivedEntry
 	nil,                               // 36: entente.admin.v1.PreviewDraftResponse.TitlesEntry
-	(*ConfigFinding)(nil),             // 37: entente.admin.v1.ConfigFinding
+	(*Problem)(nil),                   // 37: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_mapping_proto_depIdxs = []int32{
 	29, // 0: entente.admin.v1.Mapping.scope:type_name -> entente.admin.v1.Mapping.ScopeEntry
 	3,  // 1: entente.admin.v1.ListMappingsResponse.mappings:type_name -> entente.admin.v1.Mapping
 	11, // 2: entente.admin.v1.EditDraftRequest.edits:type_name -> entente.admin.v1.DraftEdit
 	3,  // 3: entente.admin.v1.EditDraftResponse.mapping:type_name -> entente.admin.v1.Mapping
-	37, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.ConfigFinding
-	37, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.ConfigFinding
-	37, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.ConfigFinding
+	37, // 4: entente.admin.v1.EditDraftResponse.rejected_edits:type_name -> entente.admin.v1.Problem
+	37, // 5: entente.admin.v1.EditDraftResponse.errors:type_name -> entente.admin.v1.Problem
+	37, // 6: entente.admin.v1.EditDraftResponse.warnings:type_name -> entente.admin.v1.Problem
 	12, // 7: entente.admin.v1.EditDraftResponse.trigger:type_name -> entente.admin.v1.Trigger
 	14, // 8: entente.admin.v1.EditDraftResponse.rules:type_name -> entente.admin.v1.FieldRule
 	17, // 9: entente.admin.v1.EditDraftResponse.local_fields:type_name -> entente.admin.v1.LocalField
@@ -2833,7 +2833,7 @@ func file_entente_admin_v1_agent_mapping_proto_init() {
 	if File_entente_admin_v1_agent_mapping_proto != nil {
 		return
 	}
-	file_entente_admin_v1_agent_proto_init()
+	file_entente_admin_v1_common_proto_init()
 	file_entente_admin_v1_agent_mapping_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -2668,7 +2668,7 @@ func (x *CheckPactBindingsResponse) GetMisfits() []*BindingMisfit {
 type BindingMisfit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	System        string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Findings      []*ConfigFinding       `protobuf:"bytes,2,rep,name=findings,proto3" json:"findings,omitempty"`
+	Findings      []*Problem             `protobuf:"bytes,2,rep,name=findings,proto3" json:"findings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2710,7 +2710,7 @@ func (x *BindingMisfit) GetSystem() string {
 	return ""
 }
 
-func (x *BindingMisfit) GetFindings() []*ConfigFinding {
+func (x *BindingMisfit) GetFindings() []*Problem {
 	if x != nil {
 		return x.Findings
 	}
@@ -2721,7 +2721,7 @@ var File_entente_admin_v1_agent_pacts_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1centente/admin/v1/agent.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x04\n" +
+	"\"entente/admin/v1/agent_pacts.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x82\x04\n" +
 	"\bPactInfo\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x121\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x1b.entente.admin.v1.PactStateR\x05state\x125\n" +
@@ -2906,10 +2906,10 @@ const file_entente_admin_v1_agent_pacts_proto_rawDesc = "" +
 	"\x18CheckPactBindingsRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\"V\n" +
 	"\x19CheckPactBindingsResponse\x129\n" +
-	"\amisfits\x18\x01 \x03(\v2\x1f.entente.admin.v1.BindingMisfitR\amisfits\"d\n" +
+	"\amisfits\x18\x01 \x03(\v2\x1f.entente.admin.v1.BindingMisfitR\amisfits\"^\n" +
 	"\rBindingMisfit\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12;\n" +
-	"\bfindings\x18\x02 \x03(\v2\x1f.entente.admin.v1.ConfigFindingR\bfindings*\x9e\x02\n" +
+	"\x06system\x18\x01 \x01(\tR\x06system\x125\n" +
+	"\bfindings\x18\x02 \x03(\v2\x19.entente.admin.v1.ProblemR\bfindings*\x9e\x02\n" +
 	"\tPactState\x12\x1a\n" +
 	"\x16PACT_STATE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12PACT_STATE_INVITED\x10\x01\x12\x16\n" +
@@ -3004,7 +3004,7 @@ var file_entente_admin_v1_agent_pacts_proto_goTypes = []any{
 	(*BindingMisfit)(nil),             // 43: entente.admin.v1.BindingMisfit
 	(*timestamppb.Timestamp)(nil),     // 44: google.protobuf.Timestamp
 	(*durationpb.Duration)(nil),       // 45: google.protobuf.Duration
-	(*ConfigFinding)(nil),             // 46: entente.admin.v1.ConfigFinding
+	(*Problem)(nil),                   // 46: entente.admin.v1.Problem
 }
 var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	0,  // 0: entente.admin.v1.PactInfo.state:type_name -> entente.admin.v1.PactState
@@ -3048,7 +3048,7 @@ var file_entente_admin_v1_agent_pacts_proto_depIdxs = []int32{
 	1,  // 38: entente.admin.v1.ErasePactResponse.pact:type_name -> entente.admin.v1.PactInfo
 	1,  // 39: entente.admin.v1.CreatePactResponse.pact:type_name -> entente.admin.v1.PactInfo
 	43, // 40: entente.admin.v1.CheckPactBindingsResponse.misfits:type_name -> entente.admin.v1.BindingMisfit
-	46, // 41: entente.admin.v1.BindingMisfit.findings:type_name -> entente.admin.v1.ConfigFinding
+	46, // 41: entente.admin.v1.BindingMisfit.findings:type_name -> entente.admin.v1.Problem
 	9,  // 42: entente.admin.v1.PactService.ListPacts:input_type -> entente.admin.v1.ListPactsRequest
 	11, // 43: entente.admin.v1.PactService.GetPact:input_type -> entente.admin.v1.GetPactRequest
 	13, // 44: entente.admin.v1.PactService.CreateInvitation:input_type -> entente.admin.v1.CreateInvitationRequest
@@ -3095,7 +3095,7 @@ func file_entente_admin_v1_agent_pacts_proto_init() {
 	if File_entente_admin_v1_agent_pacts_proto != nil {
 		return
 	}
-	file_entente_admin_v1_agent_proto_init()
+	file_entente_admin_v1_common_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

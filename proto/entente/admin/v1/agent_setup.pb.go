@@ -22,59 +22,6 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-type ConnectionTest_Result int32
-
-const (
-	ConnectionTest_RESULT_UNSPECIFIED ConnectionTest_Result = 0
-	ConnectionTest_RESULT_PASSED      ConnectionTest_Result = 1
-	ConnectionTest_RESULT_FAILED      ConnectionTest_Result = 2
-	// The connector needs a scope or a login first.
-	ConnectionTest_RESULT_SKIPPED ConnectionTest_Result = 3
-)
-
-// Enum value maps for ConnectionTest_Result.
-var (
-	ConnectionTest_Result_name = map[int32]string{
-		0: "RESULT_UNSPECIFIED",
-		1: "RESULT_PASSED",
-		2: "RESULT_FAILED",
-		3: "RESULT_SKIPPED",
-	}
-	ConnectionTest_Result_value = map[string]int32{
-		"RESULT_UNSPECIFIED": 0,
-		"RESULT_PASSED":      1,
-		"RESULT_FAILED":      2,
-		"RESULT_SKIPPED":     3,
-	}
-)
-
-func (x ConnectionTest_Result) Enum() *ConnectionTest_Result {
-	p := new(ConnectionTest_Result)
-	*p = x
-	return p
-}
-
-func (x ConnectionTest_Result) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (ConnectionTest_Result) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_setup_proto_enumTypes[0].Descriptor()
-}
-
-func (ConnectionTest_Result) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_setup_proto_enumTypes[0]
-}
-
-func (x ConnectionTest_Result) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use ConnectionTest_Result.Descriptor instead.
-func (ConnectionTest_Result) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{9, 0}
-}
-
 // Prepare selects what happens if a database lacks tables, grants or ranges for its ids.
 type CreateSetupRequest_Prepare int32
 
@@ -111,11 +58,11 @@ func (x CreateSetupRequest_Prepare) String() string {
 }
 
 func (CreateSetupRequest_Prepare) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_setup_proto_enumTypes[1].Descriptor()
+	return file_entente_admin_v1_agent_setup_proto_enumTypes[0].Descriptor()
 }
 
 func (CreateSetupRequest_Prepare) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_setup_proto_enumTypes[1]
+	return &file_entente_admin_v1_agent_setup_proto_enumTypes[0]
 }
 
 func (x CreateSetupRequest_Prepare) Number() protoreflect.EnumNumber {
@@ -124,66 +71,7 @@ func (x CreateSetupRequest_Prepare) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use CreateSetupRequest_Prepare.Descriptor instead.
 func (CreateSetupRequest_Prepare) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28, 0}
-}
-
-type SetupCheck_Outcome int32
-
-const (
-	SetupCheck_OUTCOME_UNSPECIFIED SetupCheck_Outcome = 0
-	SetupCheck_OUTCOME_PASSED      SetupCheck_Outcome = 1
-	// A limitation, which needs no action.
-	SetupCheck_OUTCOME_NOTE    SetupCheck_Outcome = 2
-	SetupCheck_OUTCOME_SKIPPED SetupCheck_Outcome = 3
-	SetupCheck_OUTCOME_WARNING SetupCheck_Outcome = 4
-	SetupCheck_OUTCOME_FAILED  SetupCheck_Outcome = 5
-)
-
-// Enum value maps for SetupCheck_Outcome.
-var (
-	SetupCheck_Outcome_name = map[int32]string{
-		0: "OUTCOME_UNSPECIFIED",
-		1: "OUTCOME_PASSED",
-		2: "OUTCOME_NOTE",
-		3: "OUTCOME_SKIPPED",
-		4: "OUTCOME_WARNING",
-		5: "OUTCOME_FAILED",
-	}
-	SetupCheck_Outcome_value = map[string]int32{
-		"OUTCOME_UNSPECIFIED": 0,
-		"OUTCOME_PASSED":      1,
-		"OUTCOME_NOTE":        2,
-		"OUTCOME_SKIPPED":     3,
-		"OUTCOME_WARNING":     4,
-		"OUTCOME_FAILED":      5,
-	}
-)
-
-func (x SetupCheck_Outcome) Enum() *SetupCheck_Outcome {
-	p := new(SetupCheck_Outcome)
-	*p = x
-	return p
-}
-
-func (x SetupCheck_Outcome) String() string {
-	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
-}
-
-func (SetupCheck_Outcome) Descriptor() protoreflect.EnumDescriptor {
-	return file_entente_admin_v1_agent_setup_proto_enumTypes[2].Descriptor()
-}
-
-func (SetupCheck_Outcome) Type() protoreflect.EnumType {
-	return &file_entente_admin_v1_agent_setup_proto_enumTypes[2]
-}
-
-func (x SetupCheck_Outcome) Number() protoreflect.EnumNumber {
-	return protoreflect.EnumNumber(x)
-}
-
-// Deprecated: Use SetupCheck_Outcome.Descriptor instead.
-func (SetupCheck_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39, 0}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26, 0}
 }
 
 // ConnectorSetting describes one setting of a connection or scope.
@@ -840,131 +728,6 @@ func (x *ListConnectionsResponse) GetHasStandby() bool {
 	return false
 }
 
-// SettingProblem is a reason why a request was not applied.
-type SettingProblem struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// A ConnectorSetting.key, the name of a request's field such as "secret", or empty.
-	Key     string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
-	Message string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	// For CreateSetup: the index of the side.
-	Side          uint32 `protobuf:"varint,3,opt,name=side,proto3" json:"side,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SettingProblem) Reset() {
-	*x = SettingProblem{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SettingProblem) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SettingProblem) ProtoMessage() {}
-
-func (x *SettingProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SettingProblem.ProtoReflect.Descriptor instead.
-func (*SettingProblem) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{8}
-}
-
-func (x *SettingProblem) GetKey() string {
-	if x != nil {
-		return x.Key
-	}
-	return ""
-}
-
-func (x *SettingProblem) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *SettingProblem) GetSide() uint32 {
-	if x != nil {
-		return x.Side
-	}
-	return 0
-}
-
-// ConnectionTest is the result of calling a system.
-type ConnectionTest struct {
-	state  protoimpl.MessageState `protogen:"open.v1"`
-	Result ConnectionTest_Result  `protobuf:"varint,1,opt,name=result,proto3,enum=entente.admin.v1.ConnectionTest_Result" json:"result,omitempty"`
-	// What is wrong and what to do, and the connector's error.
-	Message       string `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ConnectionTest) Reset() {
-	*x = ConnectionTest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ConnectionTest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ConnectionTest) ProtoMessage() {}
-
-func (x *ConnectionTest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ConnectionTest.ProtoReflect.Descriptor instead.
-func (*ConnectionTest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{9}
-}
-
-func (x *ConnectionTest) GetResult() ConnectionTest_Result {
-	if x != nil {
-		return x.Result
-	}
-	return ConnectionTest_RESULT_UNSPECIFIED
-}
-
-func (x *ConnectionTest) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *ConnectionTest) GetDetail() string {
-	if x != nil {
-		return x.Detail
-	}
-	return ""
-}
-
 type SaveConnectionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -988,7 +751,7 @@ type SaveConnectionRequest struct {
 
 func (x *SaveConnectionRequest) Reset() {
 	*x = SaveConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +763,7 @@ func (x *SaveConnectionRequest) String() string {
 func (*SaveConnectionRequest) ProtoMessage() {}
 
 func (x *SaveConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +776,7 @@ func (x *SaveConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveConnectionRequest.ProtoReflect.Descriptor instead.
 func (*SaveConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{10}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SaveConnectionRequest) GetName() string {
@@ -1068,15 +831,15 @@ func (x *SaveConnectionRequest) GetSameSystem() bool {
 // SaveConnectionResponse means that nothing was saved if it has problems or a failed test.
 type SaveConnectionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Problems      []*SettingProblem      `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
-	Test          *ConnectionTest        `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
+	Problems      []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	Test          *Problem               `protobuf:"bytes,2,opt,name=test,proto3" json:"test,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SaveConnectionResponse) Reset() {
 	*x = SaveConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +851,7 @@ func (x *SaveConnectionResponse) String() string {
 func (*SaveConnectionResponse) ProtoMessage() {}
 
 func (x *SaveConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,17 +864,17 @@ func (x *SaveConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SaveConnectionResponse.ProtoReflect.Descriptor instead.
 func (*SaveConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{11}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *SaveConnectionResponse) GetProblems() []*SettingProblem {
+func (x *SaveConnectionResponse) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
 	return nil
 }
 
-func (x *SaveConnectionResponse) GetTest() *ConnectionTest {
+func (x *SaveConnectionResponse) GetTest() *Problem {
 	if x != nil {
 		return x.Test
 	}
@@ -1127,7 +890,7 @@ type TestConnectionRequest struct {
 
 func (x *TestConnectionRequest) Reset() {
 	*x = TestConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1139,7 +902,7 @@ func (x *TestConnectionRequest) String() string {
 func (*TestConnectionRequest) ProtoMessage() {}
 
 func (x *TestConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1152,7 +915,7 @@ func (x *TestConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestConnectionRequest.ProtoReflect.Descriptor instead.
 func (*TestConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{12}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TestConnectionRequest) GetName() string {
@@ -1164,14 +927,14 @@ func (x *TestConnectionRequest) GetName() string {
 
 type TestConnectionResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Test          *ConnectionTest        `protobuf:"bytes,1,opt,name=test,proto3" json:"test,omitempty"`
+	Test          *Problem               `protobuf:"bytes,1,opt,name=test,proto3" json:"test,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TestConnectionResponse) Reset() {
 	*x = TestConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +946,7 @@ func (x *TestConnectionResponse) String() string {
 func (*TestConnectionResponse) ProtoMessage() {}
 
 func (x *TestConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,10 +959,10 @@ func (x *TestConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TestConnectionResponse.ProtoReflect.Descriptor instead.
 func (*TestConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{13}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{11}
 }
 
-func (x *TestConnectionResponse) GetTest() *ConnectionTest {
+func (x *TestConnectionResponse) GetTest() *Problem {
 	if x != nil {
 		return x.Test
 	}
@@ -1217,7 +980,7 @@ type RemoveConnectionRequest struct {
 
 func (x *RemoveConnectionRequest) Reset() {
 	*x = RemoveConnectionRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +992,7 @@ func (x *RemoveConnectionRequest) String() string {
 func (*RemoveConnectionRequest) ProtoMessage() {}
 
 func (x *RemoveConnectionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1005,7 @@ func (x *RemoveConnectionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveConnectionRequest.ProtoReflect.Descriptor instead.
 func (*RemoveConnectionRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{14}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RemoveConnectionRequest) GetName() string {
@@ -1267,7 +1030,7 @@ type RemoveConnectionResponse struct {
 
 func (x *RemoveConnectionResponse) Reset() {
 	*x = RemoveConnectionResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1279,7 +1042,7 @@ func (x *RemoveConnectionResponse) String() string {
 func (*RemoveConnectionResponse) ProtoMessage() {}
 
 func (x *RemoveConnectionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1292,7 +1055,7 @@ func (x *RemoveConnectionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveConnectionResponse.ProtoReflect.Descriptor instead.
 func (*RemoveConnectionResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{15}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{13}
 }
 
 type BeginConnectionLoginRequest struct {
@@ -1306,7 +1069,7 @@ type BeginConnectionLoginRequest struct {
 
 func (x *BeginConnectionLoginRequest) Reset() {
 	*x = BeginConnectionLoginRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1318,7 +1081,7 @@ func (x *BeginConnectionLoginRequest) String() string {
 func (*BeginConnectionLoginRequest) ProtoMessage() {}
 
 func (x *BeginConnectionLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1331,7 +1094,7 @@ func (x *BeginConnectionLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginConnectionLoginRequest.ProtoReflect.Descriptor instead.
 func (*BeginConnectionLoginRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{16}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *BeginConnectionLoginRequest) GetName() string {
@@ -1358,7 +1121,7 @@ type BeginConnectionLoginResponse struct {
 
 func (x *BeginConnectionLoginResponse) Reset() {
 	*x = BeginConnectionLoginResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1370,7 +1133,7 @@ func (x *BeginConnectionLoginResponse) String() string {
 func (*BeginConnectionLoginResponse) ProtoMessage() {}
 
 func (x *BeginConnectionLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1383,7 +1146,7 @@ func (x *BeginConnectionLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BeginConnectionLoginResponse.ProtoReflect.Descriptor instead.
 func (*BeginConnectionLoginResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{17}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *BeginConnectionLoginResponse) GetUrl() string {
@@ -1403,7 +1166,7 @@ type FinishConnectionLoginRequest struct {
 
 func (x *FinishConnectionLoginRequest) Reset() {
 	*x = FinishConnectionLoginRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1415,7 +1178,7 @@ func (x *FinishConnectionLoginRequest) String() string {
 func (*FinishConnectionLoginRequest) ProtoMessage() {}
 
 func (x *FinishConnectionLoginRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1428,7 +1191,7 @@ func (x *FinishConnectionLoginRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishConnectionLoginRequest.ProtoReflect.Descriptor instead.
 func (*FinishConnectionLoginRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{18}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *FinishConnectionLoginRequest) GetQuery() string {
@@ -1447,7 +1210,7 @@ type FinishConnectionLoginResponse struct {
 
 func (x *FinishConnectionLoginResponse) Reset() {
 	*x = FinishConnectionLoginResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1222,7 @@ func (x *FinishConnectionLoginResponse) String() string {
 func (*FinishConnectionLoginResponse) ProtoMessage() {}
 
 func (x *FinishConnectionLoginResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1235,7 @@ func (x *FinishConnectionLoginResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishConnectionLoginResponse.ProtoReflect.Descriptor instead.
 func (*FinishConnectionLoginResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{19}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *FinishConnectionLoginResponse) GetName() string {
@@ -1491,7 +1254,7 @@ type ListScopesRequest struct {
 
 func (x *ListScopesRequest) Reset() {
 	*x = ListScopesRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1503,7 +1266,7 @@ func (x *ListScopesRequest) String() string {
 func (*ListScopesRequest) ProtoMessage() {}
 
 func (x *ListScopesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1516,7 +1279,7 @@ func (x *ListScopesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScopesRequest.ProtoReflect.Descriptor instead.
 func (*ListScopesRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{20}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListScopesRequest) GetConnection() string {
@@ -1536,7 +1299,7 @@ type ListScopesResponse struct {
 
 func (x *ListScopesResponse) Reset() {
 	*x = ListScopesResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1311,7 @@ func (x *ListScopesResponse) String() string {
 func (*ListScopesResponse) ProtoMessage() {}
 
 func (x *ListScopesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1324,7 @@ func (x *ListScopesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListScopesResponse.ProtoReflect.Descriptor instead.
 func (*ListScopesResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{21}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListScopesResponse) GetScopes() []*ScopeChoice {
@@ -1581,7 +1344,7 @@ type ScopeChoice struct {
 
 func (x *ScopeChoice) Reset() {
 	*x = ScopeChoice{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1593,7 +1356,7 @@ func (x *ScopeChoice) String() string {
 func (*ScopeChoice) ProtoMessage() {}
 
 func (x *ScopeChoice) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1606,7 +1369,7 @@ func (x *ScopeChoice) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScopeChoice.ProtoReflect.Descriptor instead.
 func (*ScopeChoice) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{22}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ScopeChoice) GetValue() string {
@@ -1635,7 +1398,7 @@ type ListColumnsRequest struct {
 
 func (x *ListColumnsRequest) Reset() {
 	*x = ListColumnsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1410,7 @@ func (x *ListColumnsRequest) String() string {
 func (*ListColumnsRequest) ProtoMessage() {}
 
 func (x *ListColumnsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1423,7 @@ func (x *ListColumnsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListColumnsRequest.ProtoReflect.Descriptor instead.
 func (*ListColumnsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListColumnsRequest) GetConnection() string {
@@ -1679,7 +1442,7 @@ func (x *ListColumnsRequest) GetScope() map[string]string {
 
 type ListColumnsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
-	Problems []*SettingProblem      `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
 	// They are also set if the problem is the key.
 	Columns       []*SourceColumn `protobuf:"bytes,2,rep,name=columns,proto3" json:"columns,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1688,7 +1451,7 @@ type ListColumnsResponse struct {
 
 func (x *ListColumnsResponse) Reset() {
 	*x = ListColumnsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1463,7 @@ func (x *ListColumnsResponse) String() string {
 func (*ListColumnsResponse) ProtoMessage() {}
 
 func (x *ListColumnsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,10 +1476,10 @@ func (x *ListColumnsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListColumnsResponse.ProtoReflect.Descriptor instead.
 func (*ListColumnsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *ListColumnsResponse) GetProblems() []*SettingProblem {
+func (x *ListColumnsResponse) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
@@ -1741,7 +1504,7 @@ type SourceColumn struct {
 
 func (x *SourceColumn) Reset() {
 	*x = SourceColumn{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1753,7 +1516,7 @@ func (x *SourceColumn) String() string {
 func (*SourceColumn) ProtoMessage() {}
 
 func (x *SourceColumn) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1766,7 +1529,7 @@ func (x *SourceColumn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceColumn.ProtoReflect.Descriptor instead.
 func (*SourceColumn) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SourceColumn) GetName() string {
@@ -1796,7 +1559,7 @@ type PendingSetup struct {
 
 func (x *PendingSetup) Reset() {
 	*x = PendingSetup{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1808,7 +1571,7 @@ func (x *PendingSetup) String() string {
 func (*PendingSetup) ProtoMessage() {}
 
 func (x *PendingSetup) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1821,7 +1584,7 @@ func (x *PendingSetup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSetup.ProtoReflect.Descriptor instead.
 func (*PendingSetup) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *PendingSetup) GetSystems() []string {
@@ -1867,7 +1630,7 @@ type SetupSide struct {
 
 func (x *SetupSide) Reset() {
 	*x = SetupSide{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +1642,7 @@ func (x *SetupSide) String() string {
 func (*SetupSide) ProtoMessage() {}
 
 func (x *SetupSide) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +1655,7 @@ func (x *SetupSide) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupSide.ProtoReflect.Descriptor instead.
 func (*SetupSide) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *SetupSide) GetConnection() string {
@@ -1973,7 +1736,7 @@ type CreateSetupRequest struct {
 
 func (x *CreateSetupRequest) Reset() {
 	*x = CreateSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1985,7 +1748,7 @@ func (x *CreateSetupRequest) String() string {
 func (*CreateSetupRequest) ProtoMessage() {}
 
 func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1998,7 +1761,7 @@ func (x *CreateSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSetupRequest.ProtoReflect.Descriptor instead.
 func (*CreateSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *CreateSetupRequest) GetSides() []*SetupSide {
@@ -2053,7 +1816,7 @@ func (x *CreateSetupRequest) GetRenumber() bool {
 // CreateSetupResponse has problems, preparations or a pact.
 type CreateSetupResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
-	Problems     []*SettingProblem      `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
+	Problems     []*Problem             `protobuf:"bytes,1,rep,name=problems,proto3" json:"problems,omitempty"`
 	Preparations []*Preparation         `protobuf:"bytes,2,rep,name=preparations,proto3" json:"preparations,omitempty"`
 	Pact         string                 `protobuf:"bytes,3,opt,name=pact,proto3" json:"pact,omitempty"`
 	// What the user should know before the start, such as tables that are left out.
@@ -2064,7 +1827,7 @@ type CreateSetupResponse struct {
 
 func (x *CreateSetupResponse) Reset() {
 	*x = CreateSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +1839,7 @@ func (x *CreateSetupResponse) String() string {
 func (*CreateSetupResponse) ProtoMessage() {}
 
 func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,10 +1852,10 @@ func (x *CreateSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateSetupResponse.ProtoReflect.Descriptor instead.
 func (*CreateSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *CreateSetupResponse) GetProblems() []*SettingProblem {
+func (x *CreateSetupResponse) GetProblems() []*Problem {
 	if x != nil {
 		return x.Problems
 	}
@@ -2132,7 +1895,7 @@ type Preparation struct {
 
 func (x *Preparation) Reset() {
 	*x = Preparation{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +1907,7 @@ func (x *Preparation) String() string {
 func (*Preparation) ProtoMessage() {}
 
 func (x *Preparation) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +1920,7 @@ func (x *Preparation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Preparation.ProtoReflect.Descriptor instead.
 func (*Preparation) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Preparation) GetConnection() string {
@@ -2182,7 +1945,7 @@ type ListSetupsRequest struct {
 
 func (x *ListSetupsRequest) Reset() {
 	*x = ListSetupsRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2194,7 +1957,7 @@ func (x *ListSetupsRequest) String() string {
 func (*ListSetupsRequest) ProtoMessage() {}
 
 func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2207,7 +1970,7 @@ func (x *ListSetupsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsRequest.ProtoReflect.Descriptor instead.
 func (*ListSetupsRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{29}
 }
 
 type ListSetupsResponse struct {
@@ -2219,7 +1982,7 @@ type ListSetupsResponse struct {
 
 func (x *ListSetupsResponse) Reset() {
 	*x = ListSetupsResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +1994,7 @@ func (x *ListSetupsResponse) String() string {
 func (*ListSetupsResponse) ProtoMessage() {}
 
 func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2007,7 @@ func (x *ListSetupsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSetupsResponse.ProtoReflect.Descriptor instead.
 func (*ListSetupsResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListSetupsResponse) GetSetups() []*PendingSetup {
@@ -2263,7 +2026,7 @@ type PreviewSetupRequest struct {
 
 func (x *PreviewSetupRequest) Reset() {
 	*x = PreviewSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2275,7 +2038,7 @@ func (x *PreviewSetupRequest) String() string {
 func (*PreviewSetupRequest) ProtoMessage() {}
 
 func (x *PreviewSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2288,7 +2051,7 @@ func (x *PreviewSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSetupRequest.ProtoReflect.Descriptor instead.
 func (*PreviewSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PreviewSetupRequest) GetPact() string {
@@ -2314,7 +2077,7 @@ type PreviewSetupResponse struct {
 
 func (x *PreviewSetupResponse) Reset() {
 	*x = PreviewSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2089,7 @@ func (x *PreviewSetupResponse) String() string {
 func (*PreviewSetupResponse) ProtoMessage() {}
 
 func (x *PreviewSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2102,7 @@ func (x *PreviewSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewSetupResponse.ProtoReflect.Descriptor instead.
 func (*PreviewSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PreviewSetupResponse) GetPreviews() []*SetupPreview {
@@ -2405,7 +2168,7 @@ type SetupPreview struct {
 
 func (x *SetupPreview) Reset() {
 	*x = SetupPreview{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2417,7 +2180,7 @@ func (x *SetupPreview) String() string {
 func (*SetupPreview) ProtoMessage() {}
 
 func (x *SetupPreview) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2430,7 +2193,7 @@ func (x *SetupPreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupPreview.ProtoReflect.Descriptor instead.
 func (*SetupPreview) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SetupPreview) GetSystem() string {
@@ -2546,7 +2309,7 @@ type SetupSample struct {
 
 func (x *SetupSample) Reset() {
 	*x = SetupSample{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2558,7 +2321,7 @@ func (x *SetupSample) String() string {
 func (*SetupSample) ProtoMessage() {}
 
 func (x *SetupSample) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,7 +2334,7 @@ func (x *SetupSample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetupSample.ProtoReflect.Descriptor instead.
 func (*SetupSample) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SetupSample) GetNumber() string {
@@ -2617,7 +2380,7 @@ type CheckSetupRequest struct {
 
 func (x *CheckSetupRequest) Reset() {
 	*x = CheckSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2629,7 +2392,7 @@ func (x *CheckSetupRequest) String() string {
 func (*CheckSetupRequest) ProtoMessage() {}
 
 func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2642,7 +2405,7 @@ func (x *CheckSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupRequest.ProtoReflect.Descriptor instead.
 func (*CheckSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CheckSetupRequest) GetPact() string {
@@ -2675,7 +2438,7 @@ func (x *CheckSetupRequest) GetOutside() bool {
 
 type CheckSetupResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
-	Checks []*SetupCheck          `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
+	Checks []*Problem             `protobuf:"bytes,1,rep,name=checks,proto3" json:"checks,omitempty"`
 	// The partners and public places that a trial would reach. If there are any, it has written nothing.
 	Outside       []string `protobuf:"bytes,2,rep,name=outside,proto3" json:"outside,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2684,7 +2447,7 @@ type CheckSetupResponse struct {
 
 func (x *CheckSetupResponse) Reset() {
 	*x = CheckSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2459,7 @@ func (x *CheckSetupResponse) String() string {
 func (*CheckSetupResponse) ProtoMessage() {}
 
 func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,10 +2472,10 @@ func (x *CheckSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckSetupResponse.ProtoReflect.Descriptor instead.
 func (*CheckSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{36}
 }
 
-func (x *CheckSetupResponse) GetChecks() []*SetupCheck {
+func (x *CheckSetupResponse) GetChecks() []*Problem {
 	if x != nil {
 		return x.Checks
 	}
@@ -2724,85 +2487,6 @@ func (x *CheckSetupResponse) GetOutside() []string {
 		return x.Outside
 	}
 	return nil
-}
-
-// SetupCheck is one statement about a system. It may quote a field's value.
-type SetupCheck struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	System  string                 `protobuf:"bytes,1,opt,name=system,proto3" json:"system,omitempty"`
-	Outcome SetupCheck_Outcome     `protobuf:"varint,2,opt,name=outcome,proto3,enum=entente.admin.v1.SetupCheck_Outcome" json:"outcome,omitempty"`
-	Message string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// The remedy. It may be a command.
-	Next string `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
-	// True for a step of the trial.
-	Trial         bool `protobuf:"varint,5,opt,name=trial,proto3" json:"trial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *SetupCheck) Reset() {
-	*x = SetupCheck{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *SetupCheck) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*SetupCheck) ProtoMessage() {}
-
-func (x *SetupCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use SetupCheck.ProtoReflect.Descriptor instead.
-func (*SetupCheck) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
-}
-
-func (x *SetupCheck) GetSystem() string {
-	if x != nil {
-		return x.System
-	}
-	return ""
-}
-
-func (x *SetupCheck) GetOutcome() SetupCheck_Outcome {
-	if x != nil {
-		return x.Outcome
-	}
-	return SetupCheck_OUTCOME_UNSPECIFIED
-}
-
-func (x *SetupCheck) GetMessage() string {
-	if x != nil {
-		return x.Message
-	}
-	return ""
-}
-
-func (x *SetupCheck) GetNext() string {
-	if x != nil {
-		return x.Next
-	}
-	return ""
-}
-
-func (x *SetupCheck) GetTrial() bool {
-	if x != nil {
-		return x.Trial
-	}
-	return false
 }
 
 type StartSetupRequest struct {
@@ -2822,7 +2506,7 @@ type StartSetupRequest struct {
 
 func (x *StartSetupRequest) Reset() {
 	*x = StartSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2834,7 +2518,7 @@ func (x *StartSetupRequest) String() string {
 func (*StartSetupRequest) ProtoMessage() {}
 
 func (x *StartSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2847,7 +2531,7 @@ func (x *StartSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSetupRequest.ProtoReflect.Descriptor instead.
 func (*StartSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StartSetupRequest) GetPact() string {
@@ -2889,7 +2573,7 @@ type StartSetupResponse struct {
 
 func (x *StartSetupResponse) Reset() {
 	*x = StartSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +2585,7 @@ func (x *StartSetupResponse) String() string {
 func (*StartSetupResponse) ProtoMessage() {}
 
 func (x *StartSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +2598,7 @@ func (x *StartSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartSetupResponse.ProtoReflect.Descriptor instead.
 func (*StartSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *StartSetupResponse) GetSystems() []string {
@@ -2940,7 +2624,7 @@ type DiscardSetupRequest struct {
 
 func (x *DiscardSetupRequest) Reset() {
 	*x = DiscardSetupRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2952,7 +2636,7 @@ func (x *DiscardSetupRequest) String() string {
 func (*DiscardSetupRequest) ProtoMessage() {}
 
 func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2965,7 +2649,7 @@ func (x *DiscardSetupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSetupRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DiscardSetupRequest) GetPact() string {
@@ -2983,7 +2667,7 @@ type DiscardSetupResponse struct {
 
 func (x *DiscardSetupResponse) Reset() {
 	*x = DiscardSetupResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2995,7 +2679,7 @@ func (x *DiscardSetupResponse) String() string {
 func (*DiscardSetupResponse) ProtoMessage() {}
 
 func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[43]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3008,7 +2692,7 @@ func (x *DiscardSetupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSetupResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSetupResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{43}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{40}
 }
 
 type RemoveSyncRequest struct {
@@ -3022,7 +2706,7 @@ type RemoveSyncRequest struct {
 
 func (x *RemoveSyncRequest) Reset() {
 	*x = RemoveSyncRequest{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +2718,7 @@ func (x *RemoveSyncRequest) String() string {
 func (*RemoveSyncRequest) ProtoMessage() {}
 
 func (x *RemoveSyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[44]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +2731,7 @@ func (x *RemoveSyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSyncRequest.ProtoReflect.Descriptor instead.
 func (*RemoveSyncRequest) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{44}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RemoveSyncRequest) GetPact() string {
@@ -3072,7 +2756,7 @@ type RemoveSyncResponse struct {
 
 func (x *RemoveSyncResponse) Reset() {
 	*x = RemoveSyncResponse{}
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3084,7 +2768,7 @@ func (x *RemoveSyncResponse) String() string {
 func (*RemoveSyncResponse) ProtoMessage() {}
 
 func (x *RemoveSyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[45]
+	mi := &file_entente_admin_v1_agent_setup_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3097,14 +2781,14 @@ func (x *RemoveSyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveSyncResponse.ProtoReflect.Descriptor instead.
 func (*RemoveSyncResponse) Descriptor() ([]byte, []int) {
-	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{45}
+	return file_entente_admin_v1_agent_setup_proto_rawDescGZIP(), []int{42}
 }
 
 var File_entente_admin_v1_agent_setup_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
-	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x01\n" +
+	"\"entente/admin/v1/agent_setup.proto\x12\x10entente.admin.v1\x1a\x1dentente/admin/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb2\x01\n" +
 	"\x10ConnectorSetting\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05label\x18\x02 \x01(\tR\x05label\x12\x12\n" +
@@ -3163,20 +2847,7 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\brevision\x18\x03 \x01(\tR\brevision\x12\x1b\n" +
 	"\tread_only\x18\x04 \x01(\bR\breadOnly\x12\x1f\n" +
 	"\vhas_standby\x18\x05 \x01(\bR\n" +
-	"hasStandby\"P\n" +
-	"\x0eSettingProblem\x12\x10\n" +
-	"\x03key\x18\x01 \x01(\tR\x03key\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04side\x18\x03 \x01(\rR\x04side\"\xdf\x01\n" +
-	"\x0eConnectionTest\x12?\n" +
-	"\x06result\x18\x01 \x01(\x0e2'.entente.admin.v1.ConnectionTest.ResultR\x06result\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\x12\x16\n" +
-	"\x06detail\x18\x03 \x01(\tR\x06detail\"Z\n" +
-	"\x06Result\x12\x16\n" +
-	"\x12RESULT_UNSPECIFIED\x10\x00\x12\x11\n" +
-	"\rRESULT_PASSED\x10\x01\x12\x11\n" +
-	"\rRESULT_FAILED\x10\x02\x12\x12\n" +
-	"\x0eRESULT_SKIPPED\x10\x03\"\xd0\x02\n" +
+	"hasStandby\"\xd0\x02\n" +
 	"\x15SaveConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1c\n" +
 	"\tconnector\x18\x02 \x01(\tR\tconnector\x12Q\n" +
@@ -3188,14 +2859,14 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"sameSystem\x1a;\n" +
 	"\rSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8c\x01\n" +
-	"\x16SaveConnectionResponse\x12<\n" +
-	"\bproblems\x18\x01 \x03(\v2 .entente.admin.v1.SettingProblemR\bproblems\x124\n" +
-	"\x04test\x18\x02 \x01(\v2 .entente.admin.v1.ConnectionTestR\x04test\"+\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"~\n" +
+	"\x16SaveConnectionResponse\x125\n" +
+	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12-\n" +
+	"\x04test\x18\x02 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\"+\n" +
 	"\x15TestConnectionRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"N\n" +
-	"\x16TestConnectionResponse\x124\n" +
-	"\x04test\x18\x01 \x01(\v2 .entente.admin.v1.ConnectionTestR\x04test\"I\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"G\n" +
+	"\x16TestConnectionResponse\x12-\n" +
+	"\x04test\x18\x01 \x01(\v2\x19.entente.admin.v1.ProblemR\x04test\"I\n" +
 	"\x17RemoveConnectionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\tR\brevision\"\x1a\n" +
@@ -3226,9 +2897,9 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\n" +
 	"ScopeEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +
-	"\x13ListColumnsResponse\x12<\n" +
-	"\bproblems\x18\x01 \x03(\v2 .entente.admin.v1.SettingProblemR\bproblems\x128\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x86\x01\n" +
+	"\x13ListColumnsResponse\x125\n" +
+	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x128\n" +
 	"\acolumns\x18\x02 \x03(\v2\x1e.entente.admin.v1.SourceColumnR\acolumns\"8\n" +
 	"\fSourceColumn\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
@@ -3265,9 +2936,9 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\aPrepare\x12\x17\n" +
 	"\x13PREPARE_UNSPECIFIED\x10\x00\x12\x0f\n" +
 	"\vPREPARE_RUN\x10\x01\x12\x10\n" +
-	"\fPREPARE_SKIP\x10\x02\"\xc0\x01\n" +
-	"\x13CreateSetupResponse\x12<\n" +
-	"\bproblems\x18\x01 \x03(\v2 .entente.admin.v1.SettingProblemR\bproblems\x12A\n" +
+	"\fPREPARE_SKIP\x10\x02\"\xb9\x01\n" +
+	"\x13CreateSetupResponse\x125\n" +
+	"\bproblems\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\bproblems\x12A\n" +
 	"\fpreparations\x18\x02 \x03(\v2\x1d.entente.admin.v1.PreparationR\fpreparations\x12\x12\n" +
 	"\x04pact\x18\x03 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05notes\x18\x04 \x03(\tR\x05notes\"?\n" +
@@ -3322,24 +2993,10 @@ const file_entente_admin_v1_agent_setup_proto_rawDesc = "" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x14\n" +
 	"\x05trial\x18\x02 \x01(\bR\x05trial\x12\x16\n" +
 	"\x06system\x18\x03 \x01(\tR\x06system\x12\x18\n" +
-	"\aoutside\x18\x04 \x01(\bR\aoutside\"d\n" +
-	"\x12CheckSetupResponse\x124\n" +
-	"\x06checks\x18\x01 \x03(\v2\x1c.entente.admin.v1.SetupCheckR\x06checks\x12\x18\n" +
-	"\aoutside\x18\x02 \x03(\tR\aoutside\"\xb1\x02\n" +
-	"\n" +
-	"SetupCheck\x12\x16\n" +
-	"\x06system\x18\x01 \x01(\tR\x06system\x12>\n" +
-	"\aoutcome\x18\x02 \x01(\x0e2$.entente.admin.v1.SetupCheck.OutcomeR\aoutcome\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\x12\x12\n" +
-	"\x04next\x18\x04 \x01(\tR\x04next\x12\x14\n" +
-	"\x05trial\x18\x05 \x01(\bR\x05trial\"\x86\x01\n" +
-	"\aOutcome\x12\x17\n" +
-	"\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x12\n" +
-	"\x0eOUTCOME_PASSED\x10\x01\x12\x10\n" +
-	"\fOUTCOME_NOTE\x10\x02\x12\x13\n" +
-	"\x0fOUTCOME_SKIPPED\x10\x03\x12\x13\n" +
-	"\x0fOUTCOME_WARNING\x10\x04\x12\x12\n" +
-	"\x0eOUTCOME_FAILED\x10\x05\"{\n" +
+	"\aoutside\x18\x04 \x01(\bR\aoutside\"a\n" +
+	"\x12CheckSetupResponse\x121\n" +
+	"\x06checks\x18\x01 \x03(\v2\x19.entente.admin.v1.ProblemR\x06checks\x12\x18\n" +
+	"\aoutside\x18\x02 \x03(\tR\aoutside\"{\n" +
 	"\x11StartSetupRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x1a\n" +
 	"\bexisting\x18\x02 \x01(\bR\bexisting\x12\x1a\n" +
@@ -3390,133 +3047,127 @@ func file_entente_admin_v1_agent_setup_proto_rawDescGZIP() []byte {
 	return file_entente_admin_v1_agent_setup_proto_rawDescData
 }
 
-var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_entente_admin_v1_agent_setup_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
+var file_entente_admin_v1_agent_setup_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_entente_admin_v1_agent_setup_proto_goTypes = []any{
-	(ConnectionTest_Result)(0),            // 0: entente.admin.v1.ConnectionTest.Result
-	(CreateSetupRequest_Prepare)(0),       // 1: entente.admin.v1.CreateSetupRequest.Prepare
-	(SetupCheck_Outcome)(0),               // 2: entente.admin.v1.SetupCheck.Outcome
-	(*ConnectorSetting)(nil),              // 3: entente.admin.v1.ConnectorSetting
-	(*ConnectorAuth)(nil),                 // 4: entente.admin.v1.ConnectorAuth
-	(*ConnectorInfo)(nil),                 // 5: entente.admin.v1.ConnectorInfo
-	(*ListConnectorsRequest)(nil),         // 6: entente.admin.v1.ListConnectorsRequest
-	(*ListConnectorsResponse)(nil),        // 7: entente.admin.v1.ListConnectorsResponse
-	(*ConnectionInfo)(nil),                // 8: entente.admin.v1.ConnectionInfo
-	(*ListConnectionsRequest)(nil),        // 9: entente.admin.v1.ListConnectionsRequest
-	(*ListConnectionsResponse)(nil),       // 10: entente.admin.v1.ListConnectionsResponse
-	(*SettingProblem)(nil),                // 11: entente.admin.v1.SettingProblem
-	(*ConnectionTest)(nil),                // 12: entente.admin.v1.ConnectionTest
-	(*SaveConnectionRequest)(nil),         // 13: entente.admin.v1.SaveConnectionRequest
-	(*SaveConnectionResponse)(nil),        // 14: entente.admin.v1.SaveConnectionResponse
-	(*TestConnectionRequest)(nil),         // 15: entente.admin.v1.TestConnectionRequest
-	(*TestConnectionResponse)(nil),        // 16: entente.admin.v1.TestConnectionResponse
-	(*RemoveConnectionRequest)(nil),       // 17: entente.admin.v1.RemoveConnectionRequest
-	(*RemoveConnectionResponse)(nil),      // 18: entente.admin.v1.RemoveConnectionResponse
-	(*BeginConnectionLoginRequest)(nil),   // 19: entente.admin.v1.BeginConnectionLoginRequest
-	(*BeginConnectionLoginResponse)(nil),  // 20: entente.admin.v1.BeginConnectionLoginResponse
-	(*FinishConnectionLoginRequest)(nil),  // 21: entente.admin.v1.FinishConnectionLoginRequest
-	(*FinishConnectionLoginResponse)(nil), // 22: entente.admin.v1.FinishConnectionLoginResponse
-	(*ListScopesRequest)(nil),             // 23: entente.admin.v1.ListScopesRequest
-	(*ListScopesResponse)(nil),            // 24: entente.admin.v1.ListScopesResponse
-	(*ScopeChoice)(nil),                   // 25: entente.admin.v1.ScopeChoice
-	(*ListColumnsRequest)(nil),            // 26: entente.admin.v1.ListColumnsRequest
-	(*ListColumnsResponse)(nil),           // 27: entente.admin.v1.ListColumnsResponse
-	(*SourceColumn)(nil),                  // 28: entente.admin.v1.SourceColumn
-	(*PendingSetup)(nil),                  // 29: entente.admin.v1.PendingSetup
-	(*SetupSide)(nil),                     // 30: entente.admin.v1.SetupSide
-	(*CreateSetupRequest)(nil),            // 31: entente.admin.v1.CreateSetupRequest
-	(*CreateSetupResponse)(nil),           // 32: entente.admin.v1.CreateSetupResponse
-	(*Preparation)(nil),                   // 33: entente.admin.v1.Preparation
-	(*ListSetupsRequest)(nil),             // 34: entente.admin.v1.ListSetupsRequest
-	(*ListSetupsResponse)(nil),            // 35: entente.admin.v1.ListSetupsResponse
-	(*PreviewSetupRequest)(nil),           // 36: entente.admin.v1.PreviewSetupRequest
-	(*PreviewSetupResponse)(nil),          // 37: entente.admin.v1.PreviewSetupResponse
-	(*SetupPreview)(nil),                  // 38: entente.admin.v1.SetupPreview
-	(*SetupSample)(nil),                   // 39: entente.admin.v1.SetupSample
-	(*CheckSetupRequest)(nil),             // 40: entente.admin.v1.CheckSetupRequest
-	(*CheckSetupResponse)(nil),            // 41: entente.admin.v1.CheckSetupResponse
-	(*SetupCheck)(nil),                    // 42: entente.admin.v1.SetupCheck
-	(*StartSetupRequest)(nil),             // 43: entente.admin.v1.StartSetupRequest
-	(*StartSetupResponse)(nil),            // 44: entente.admin.v1.StartSetupResponse
-	(*DiscardSetupRequest)(nil),           // 45: entente.admin.v1.DiscardSetupRequest
-	(*DiscardSetupResponse)(nil),          // 46: entente.admin.v1.DiscardSetupResponse
-	(*RemoveSyncRequest)(nil),             // 47: entente.admin.v1.RemoveSyncRequest
-	(*RemoveSyncResponse)(nil),            // 48: entente.admin.v1.RemoveSyncResponse
-	nil,                                   // 49: entente.admin.v1.ConnectionInfo.SettingsEntry
-	nil,                                   // 50: entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	nil,                                   // 51: entente.admin.v1.ListColumnsRequest.ScopeEntry
-	nil,                                   // 52: entente.admin.v1.SetupSide.ScopeEntry
-	nil,                                   // 53: entente.admin.v1.SetupSample.ValuesEntry
-	nil,                                   // 54: entente.admin.v1.SetupSample.ProblemsEntry
-	(*timestamppb.Timestamp)(nil),         // 55: google.protobuf.Timestamp
+	(CreateSetupRequest_Prepare)(0),       // 0: entente.admin.v1.CreateSetupRequest.Prepare
+	(*ConnectorSetting)(nil),              // 1: entente.admin.v1.ConnectorSetting
+	(*ConnectorAuth)(nil),                 // 2: entente.admin.v1.ConnectorAuth
+	(*ConnectorInfo)(nil),                 // 3: entente.admin.v1.ConnectorInfo
+	(*ListConnectorsRequest)(nil),         // 4: entente.admin.v1.ListConnectorsRequest
+	(*ListConnectorsResponse)(nil),        // 5: entente.admin.v1.ListConnectorsResponse
+	(*ConnectionInfo)(nil),                // 6: entente.admin.v1.ConnectionInfo
+	(*ListConnectionsRequest)(nil),        // 7: entente.admin.v1.ListConnectionsRequest
+	(*ListConnectionsResponse)(nil),       // 8: entente.admin.v1.ListConnectionsResponse
+	(*SaveConnectionRequest)(nil),         // 9: entente.admin.v1.SaveConnectionRequest
+	(*SaveConnectionResponse)(nil),        // 10: entente.admin.v1.SaveConnectionResponse
+	(*TestConnectionRequest)(nil),         // 11: entente.admin.v1.TestConnectionRequest
+	(*TestConnectionResponse)(nil),        // 12: entente.admin.v1.TestConnectionResponse
+	(*RemoveConnectionRequest)(nil),       // 13: entente.admin.v1.RemoveConnectionRequest
+	(*RemoveConnectionResponse)(nil),      // 14: entente.admin.v1.RemoveConnectionResponse
+	(*BeginConnectionLoginRequest)(nil),   // 15: entente.admin.v1.BeginConnectionLoginRequest
+	(*BeginConnectionLoginResponse)(nil),  // 16: entente.admin.v1.BeginConnectionLoginResponse
+	(*FinishConnectionLoginRequest)(nil),  // 17: entente.admin.v1.FinishConnectionLoginRequest
+	(*FinishConnectionLoginResponse)(nil), // 18: entente.admin.v1.FinishConnectionLoginResponse
+	(*ListScopesRequest)(nil),             // 19: entente.admin.v1.ListScopesRequest
+	(*ListScopesResponse)(nil),            // 20: entente.admin.v1.ListScopesResponse
+	(*ScopeChoice)(nil),                   // 21: entente.admin.v1.ScopeChoice
+	(*ListColumnsRequest)(nil),            // 22: entente.admin.v1.ListColumnsRequest
+	(*ListColumnsResponse)(nil),           // 23: entente.admin.v1.ListColumnsResponse
+	(*SourceColumn)(nil),                  // 24: entente.admin.v1.SourceColumn
+	(*PendingSetup)(nil),                  // 25: entente.admin.v1.PendingSetup
+	(*SetupSide)(nil),                     // 26: entente.admin.v1.SetupSide
+	(*CreateSetupRequest)(nil),            // 27: entente.admin.v1.CreateSetupRequest
+	(*CreateSetupResponse)(nil),           // 28: entente.admin.v1.CreateSetupResponse
+	(*Preparation)(nil),                   // 29: entente.admin.v1.Preparation
+	(*ListSetupsRequest)(nil),             // 30: entente.admin.v1.ListSetupsRequest
+	(*ListSetupsResponse)(nil),            // 31: entente.admin.v1.ListSetupsResponse
+	(*PreviewSetupRequest)(nil),           // 32: entente.admin.v1.PreviewSetupRequest
+	(*PreviewSetupResponse)(nil),          // 33: entente.admin.v1.PreviewSetupResponse
+	(*SetupPreview)(nil),                  // 34: entente.admin.v1.SetupPreview
+	(*SetupSample)(nil),                   // 35: entente.admin.v1.SetupSample
+	(*CheckSetupRequest)(nil),             // 36: entente.admin.v1.CheckSetupRequest
+	(*CheckSetupResponse)(nil),            // 37: entente.admin.v1.CheckSetupResponse
+	(*StartSetupRequest)(nil),             // 38: entente.admin.v1.StartSetupRequest
+	(*StartSetupResponse)(nil),            // 39: entente.admin.v1.StartSetupResponse
+	(*DiscardSetupRequest)(nil),           // 40: entente.admin.v1.DiscardSetupRequest
+	(*DiscardSetupResponse)(nil),          // 41: entente.admin.v1.DiscardSetupResponse
+	(*RemoveSyncRequest)(nil),             // 42: entente.admin.v1.RemoveSyncRequest
+	(*RemoveSyncResponse)(nil),            // 43: entente.admin.v1.RemoveSyncResponse
+	nil,                                   // 44: entente.admin.v1.ConnectionInfo.SettingsEntry
+	nil,                                   // 45: entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	nil,                                   // 46: entente.admin.v1.ListColumnsRequest.ScopeEntry
+	nil,                                   // 47: entente.admin.v1.SetupSide.ScopeEntry
+	nil,                                   // 48: entente.admin.v1.SetupSample.ValuesEntry
+	nil,                                   // 49: entente.admin.v1.SetupSample.ProblemsEntry
+	(*Problem)(nil),                       // 50: entente.admin.v1.Problem
+	(*timestamppb.Timestamp)(nil),         // 51: google.protobuf.Timestamp
 }
 var file_entente_admin_v1_agent_setup_proto_depIdxs = []int32{
-	3,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
-	3,  // 1: entente.admin.v1.ConnectorInfo.settings:type_name -> entente.admin.v1.ConnectorSetting
-	4,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
-	3,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
-	5,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
-	49, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
-	8,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
-	0,  // 7: entente.admin.v1.ConnectionTest.result:type_name -> entente.admin.v1.ConnectionTest.Result
-	50, // 8: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
-	11, // 9: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.SettingProblem
-	12, // 10: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.ConnectionTest
-	12, // 11: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.ConnectionTest
-	25, // 12: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
-	51, // 13: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
-	11, // 14: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.SettingProblem
-	28, // 15: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
-	52, // 16: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
-	30, // 17: entente.admin.v1.CreateSetupRequest.sides:type_name -> entente.admin.v1.SetupSide
-	1,  // 18: entente.admin.v1.CreateSetupRequest.prepare:type_name -> entente.admin.v1.CreateSetupRequest.Prepare
-	11, // 19: entente.admin.v1.CreateSetupResponse.problems:type_name -> entente.admin.v1.SettingProblem
-	33, // 20: entente.admin.v1.CreateSetupResponse.preparations:type_name -> entente.admin.v1.Preparation
-	29, // 21: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
-	38, // 22: entente.admin.v1.PreviewSetupResponse.previews:type_name -> entente.admin.v1.SetupPreview
-	39, // 23: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
-	53, // 24: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
-	54, // 25: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
-	55, // 26: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
-	42, // 27: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.SetupCheck
-	2,  // 28: entente.admin.v1.SetupCheck.outcome:type_name -> entente.admin.v1.SetupCheck.Outcome
-	6,  // 29: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
-	9,  // 30: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
-	13, // 31: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
-	15, // 32: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
-	17, // 33: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
-	19, // 34: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
-	21, // 35: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
-	23, // 36: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
-	26, // 37: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
-	31, // 38: entente.admin.v1.SetupService.CreateSetup:input_type -> entente.admin.v1.CreateSetupRequest
-	34, // 39: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
-	36, // 40: entente.admin.v1.SetupService.PreviewSetup:input_type -> entente.admin.v1.PreviewSetupRequest
-	40, // 41: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
-	43, // 42: entente.admin.v1.SetupService.StartSetup:input_type -> entente.admin.v1.StartSetupRequest
-	45, // 43: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
-	47, // 44: entente.admin.v1.SetupService.RemoveSync:input_type -> entente.admin.v1.RemoveSyncRequest
-	7,  // 45: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
-	10, // 46: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
-	14, // 47: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
-	16, // 48: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
-	18, // 49: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
-	20, // 50: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
-	22, // 51: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
-	24, // 52: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
-	27, // 53: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
-	32, // 54: entente.admin.v1.SetupService.CreateSetup:output_type -> entente.admin.v1.CreateSetupResponse
-	35, // 55: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
-	37, // 56: entente.admin.v1.SetupService.PreviewSetup:output_type -> entente.admin.v1.PreviewSetupResponse
-	41, // 57: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
-	44, // 58: entente.admin.v1.SetupService.StartSetup:output_type -> entente.admin.v1.StartSetupResponse
-	46, // 59: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
-	48, // 60: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
-	45, // [45:61] is the sub-list for method output_type
-	29, // [29:45] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	1,  // 0: entente.admin.v1.ConnectorAuth.settings:type_name -> entente.admin.v1.ConnectorSetting
+	1,  // 1: entente.admin.v1.ConnectorInfo.settings:type_name -> entente.admin.v1.ConnectorSetting
+	2,  // 2: entente.admin.v1.ConnectorInfo.auth:type_name -> entente.admin.v1.ConnectorAuth
+	1,  // 3: entente.admin.v1.ConnectorInfo.scope:type_name -> entente.admin.v1.ConnectorSetting
+	3,  // 4: entente.admin.v1.ListConnectorsResponse.connectors:type_name -> entente.admin.v1.ConnectorInfo
+	44, // 5: entente.admin.v1.ConnectionInfo.settings:type_name -> entente.admin.v1.ConnectionInfo.SettingsEntry
+	6,  // 6: entente.admin.v1.ListConnectionsResponse.connections:type_name -> entente.admin.v1.ConnectionInfo
+	45, // 7: entente.admin.v1.SaveConnectionRequest.settings:type_name -> entente.admin.v1.SaveConnectionRequest.SettingsEntry
+	50, // 8: entente.admin.v1.SaveConnectionResponse.problems:type_name -> entente.admin.v1.Problem
+	50, // 9: entente.admin.v1.SaveConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	50, // 10: entente.admin.v1.TestConnectionResponse.test:type_name -> entente.admin.v1.Problem
+	21, // 11: entente.admin.v1.ListScopesResponse.scopes:type_name -> entente.admin.v1.ScopeChoice
+	46, // 12: entente.admin.v1.ListColumnsRequest.scope:type_name -> entente.admin.v1.ListColumnsRequest.ScopeEntry
+	50, // 13: entente.admin.v1.ListColumnsResponse.problems:type_name -> entente.admin.v1.Problem
+	24, // 14: entente.admin.v1.ListColumnsResponse.columns:type_name -> entente.admin.v1.SourceColumn
+	47, // 15: entente.admin.v1.SetupSide.scope:type_name -> entente.admin.v1.SetupSide.ScopeEntry
+	26, // 16: entente.admin.v1.CreateSetupRequest.sides:type_name -> entente.admin.v1.SetupSide
+	0,  // 17: entente.admin.v1.CreateSetupRequest.prepare:type_name -> entente.admin.v1.CreateSetupRequest.Prepare
+	50, // 18: entente.admin.v1.CreateSetupResponse.problems:type_name -> entente.admin.v1.Problem
+	29, // 19: entente.admin.v1.CreateSetupResponse.preparations:type_name -> entente.admin.v1.Preparation
+	25, // 20: entente.admin.v1.ListSetupsResponse.setups:type_name -> entente.admin.v1.PendingSetup
+	34, // 21: entente.admin.v1.PreviewSetupResponse.previews:type_name -> entente.admin.v1.SetupPreview
+	35, // 22: entente.admin.v1.SetupPreview.samples:type_name -> entente.admin.v1.SetupSample
+	48, // 23: entente.admin.v1.SetupSample.values:type_name -> entente.admin.v1.SetupSample.ValuesEntry
+	49, // 24: entente.admin.v1.SetupSample.problems:type_name -> entente.admin.v1.SetupSample.ProblemsEntry
+	51, // 25: entente.admin.v1.SetupSample.updated:type_name -> google.protobuf.Timestamp
+	50, // 26: entente.admin.v1.CheckSetupResponse.checks:type_name -> entente.admin.v1.Problem
+	4,  // 27: entente.admin.v1.SetupService.ListConnectors:input_type -> entente.admin.v1.ListConnectorsRequest
+	7,  // 28: entente.admin.v1.SetupService.ListConnections:input_type -> entente.admin.v1.ListConnectionsRequest
+	9,  // 29: entente.admin.v1.SetupService.SaveConnection:input_type -> entente.admin.v1.SaveConnectionRequest
+	11, // 30: entente.admin.v1.SetupService.TestConnection:input_type -> entente.admin.v1.TestConnectionRequest
+	13, // 31: entente.admin.v1.SetupService.RemoveConnection:input_type -> entente.admin.v1.RemoveConnectionRequest
+	15, // 32: entente.admin.v1.SetupService.BeginConnectionLogin:input_type -> entente.admin.v1.BeginConnectionLoginRequest
+	17, // 33: entente.admin.v1.SetupService.FinishConnectionLogin:input_type -> entente.admin.v1.FinishConnectionLoginRequest
+	19, // 34: entente.admin.v1.SetupService.ListScopes:input_type -> entente.admin.v1.ListScopesRequest
+	22, // 35: entente.admin.v1.SetupService.ListColumns:input_type -> entente.admin.v1.ListColumnsRequest
+	27, // 36: entente.admin.v1.SetupService.CreateSetup:input_type -> entente.admin.v1.CreateSetupRequest
+	30, // 37: entente.admin.v1.SetupService.ListSetups:input_type -> entente.admin.v1.ListSetupsRequest
+	32, // 38: entente.admin.v1.SetupService.PreviewSetup:input_type -> entente.admin.v1.PreviewSetupRequest
+	36, // 39: entente.admin.v1.SetupService.CheckSetup:input_type -> entente.admin.v1.CheckSetupRequest
+	38, // 40: entente.admin.v1.SetupService.StartSetup:input_type -> entente.admin.v1.StartSetupRequest
+	40, // 41: entente.admin.v1.SetupService.DiscardSetup:input_type -> entente.admin.v1.DiscardSetupRequest
+	42, // 42: entente.admin.v1.SetupService.RemoveSync:input_type -> entente.admin.v1.RemoveSyncRequest
+	5,  // 43: entente.admin.v1.SetupService.ListConnectors:output_type -> entente.admin.v1.ListConnectorsResponse
+	8,  // 44: entente.admin.v1.SetupService.ListConnections:output_type -> entente.admin.v1.ListConnectionsResponse
+	10, // 45: entente.admin.v1.SetupService.SaveConnection:output_type -> entente.admin.v1.SaveConnectionResponse
+	12, // 46: entente.admin.v1.SetupService.TestConnection:output_type -> entente.admin.v1.TestConnectionResponse
+	14, // 47: entente.admin.v1.SetupService.RemoveConnection:output_type -> entente.admin.v1.RemoveConnectionResponse
+	16, // 48: entente.admin.v1.SetupService.BeginConnectionLogin:output_type -> entente.admin.v1.BeginConnectionLoginResponse
+	18, // 49: entente.admin.v1.SetupService.FinishConnectionLogin:output_type -> entente.admin.v1.FinishConnectionLoginResponse
+	20, // 50: entente.admin.v1.SetupService.ListScopes:output_type -> entente.admin.v1.ListScopesResponse
+	23, // 51: entente.admin.v1.SetupService.ListColumns:output_type -> entente.admin.v1.ListColumnsResponse
+	28, // 52: entente.admin.v1.SetupService.CreateSetup:output_type -> entente.admin.v1.CreateSetupResponse
+	31, // 53: entente.admin.v1.SetupService.ListSetups:output_type -> entente.admin.v1.ListSetupsResponse
+	33, // 54: entente.admin.v1.SetupService.PreviewSetup:output_type -> entente.admin.v1.PreviewSetupResponse
+	37, // 55: entente.admin.v1.SetupService.CheckSetup:output_type -> entente.admin.v1.CheckSetupResponse
+	39, // 56: entente.admin.v1.SetupService.StartSetup:output_type -> entente.admin.v1.StartSetupResponse
+	41, // 57: entente.admin.v1.SetupService.DiscardSetup:output_type -> entente.admin.v1.DiscardSetupResponse
+	43, // 58: entente.admin.v1.SetupService.RemoveSync:output_type -> entente.admin.v1.RemoveSyncResponse
+	43, // [43:59] is the sub-list for method output_type
+	27, // [27:43] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_entente_admin_v1_agent_setup_proto_init() }
@@ -3524,14 +3175,15 @@ func file_entente_admin_v1_agent_setup_proto_init() {
 	if File_entente_admin_v1_agent_setup_proto != nil {
 		return
 	}
-	file_entente_admin_v1_agent_setup_proto_msgTypes[35].OneofWrappers = []any{}
+	file_entente_admin_v1_common_proto_init()
+	file_entente_admin_v1_agent_setup_proto_msgTypes[33].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_entente_admin_v1_agent_setup_proto_rawDesc), len(file_entente_admin_v1_agent_setup_proto_rawDesc)),
-			NumEnums:      3,
-			NumMessages:   52,
+			NumEnums:      1,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -34,27 +34,35 @@ type Problem_Severity int32
 
 const (
 	Problem_SEVERITY_UNSPECIFIED Problem_Severity = 0
-	// An ordinary wait, or a fact. Nobody needs to act, and checks stay green.
-	Problem_SEVERITY_INFO Problem_Severity = 1
+	// A check has found nothing wrong. Only checks report this and the next.
+	Problem_SEVERITY_PASSED Problem_Severity = 1
+	// Something could not be checked.
+	Problem_SEVERITY_SKIPPED Problem_Severity = 2
+	// An ordinary wait, a limitation, or a fact. Nobody needs to act, and checks stay green.
+	Problem_SEVERITY_INFO Problem_Severity = 3
 	// Somebody should act. Changes sync late or only in part, or soon will.
-	Problem_SEVERITY_WARNING Problem_Severity = 2
+	Problem_SEVERITY_WARNING Problem_Severity = 4
 	// Changes do not sync.
-	Problem_SEVERITY_CRITICAL Problem_Severity = 3
+	Problem_SEVERITY_CRITICAL Problem_Severity = 5
 )
 
 // Enum value maps for Problem_Severity.
 var (
 	Problem_Severity_name = map[int32]string{
 		0: "SEVERITY_UNSPECIFIED",
-		1: "SEVERITY_INFO",
-		2: "SEVERITY_WARNING",
-		3: "SEVERITY_CRITICAL",
+		1: "SEVERITY_PASSED",
+		2: "SEVERITY_SKIPPED",
+		3: "SEVERITY_INFO",
+		4: "SEVERITY_WARNING",
+		5: "SEVERITY_CRITICAL",
 	}
 	Problem_Severity_value = map[string]int32{
 		"SEVERITY_UNSPECIFIED": 0,
-		"SEVERITY_INFO":        1,
-		"SEVERITY_WARNING":     2,
-		"SEVERITY_CRITICAL":    3,
+		"SEVERITY_PASSED":      1,
+		"SEVERITY_SKIPPED":     2,
+		"SEVERITY_INFO":        3,
+		"SEVERITY_WARNING":     4,
+		"SEVERITY_CRITICAL":    5,
 	}
 )
 
@@ -181,7 +189,18 @@ type Problem struct {
 	// value. Notifications and the console's viewers do not get it.
 	Detail string `protobuf:"bytes,12,opt,name=detail,proto3" json:"detail,omitempty"`
 	// True for information that notifications report nevertheless, such as a partner's new agent.
-	Announce      bool `protobuf:"varint,13,opt,name=announce,proto3" json:"announce,omitempty"`
+	Announce bool `protobuf:"varint,13,opt,name=announce,proto3" json:"announce,omitempty"`
+	// The check that has found it, as in `entente doctor --check`, and who must act, such as "the hub's operator".
+	Check string `protobuf:"bytes,14,opt,name=check,proto3" json:"check,omitempty"`
+	Party string `protobuf:"bytes,15,opt,name=party,proto3" json:"party,omitempty"`
+	// Where it is in a file. line and column count from 1, and are 0 if it has no position.
+	File   string `protobuf:"bytes,16,opt,name=file,proto3" json:"file,omitempty"`
+	Line   uint32 `protobuf:"varint,17,opt,name=line,proto3" json:"line,omitempty"`
+	Column uint32 `protobuf:"varint,18,opt,name=column,proto3" json:"column,omitempty"`
+	// The key that is wrong: in a file, such as "/fields/status", or in a request, such as "secret" or a ConnectorSetting.key.
+	Path string `protobuf:"bytes,19,opt,name=path,proto3" json:"path,omitempty"`
+	// In a request with several sides, the index of the one that has the key.
+	Side          uint32 `protobuf:"varint,20,opt,name=side,proto3" json:"side,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +326,55 @@ func (x *Problem) GetAnnounce() bool {
 	return false
 }
 
+func (x *Problem) GetCheck() string {
+	if x != nil {
+		return x.Check
+	}
+	return ""
+}
+
+func (x *Problem) GetParty() string {
+	if x != nil {
+		return x.Party
+	}
+	return ""
+}
+
+func (x *Problem) GetFile() string {
+	if x != nil {
+		return x.File
+	}
+	return ""
+}
+
+func (x *Problem) GetLine() uint32 {
+	if x != nil {
+		return x.Line
+	}
+	return 0
+}
+
+func (x *Problem) GetColumn() uint32 {
+	if x != nil {
+		return x.Column
+	}
+	return 0
+}
+
+func (x *Problem) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *Problem) GetSide() uint32 {
+	if x != nil {
+		return x.Side
+	}
+	return 0
+}
+
 var File_entente_admin_v1_common_proto protoreflect.FileDescriptor
 
 const file_entente_admin_v1_common_proto_rawDesc = "" +
@@ -315,7 +383,7 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xf3\x03\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xb3\x05\n" +
 	"\aProblem\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
@@ -330,12 +398,21 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	" \x01(\tR\binstance\x12\x14\n" +
 	"\x05count\x18\v \x01(\rR\x05count\x12\x16\n" +
 	"\x06detail\x18\f \x01(\tR\x06detail\x12\x1a\n" +
-	"\bannounce\x18\r \x01(\bR\bannounce\"d\n" +
+	"\bannounce\x18\r \x01(\bR\bannounce\x12\x14\n" +
+	"\x05check\x18\x0e \x01(\tR\x05check\x12\x14\n" +
+	"\x05party\x18\x0f \x01(\tR\x05party\x12\x12\n" +
+	"\x04file\x18\x10 \x01(\tR\x04file\x12\x12\n" +
+	"\x04line\x18\x11 \x01(\rR\x04line\x12\x16\n" +
+	"\x06column\x18\x12 \x01(\rR\x06column\x12\x12\n" +
+	"\x04path\x18\x13 \x01(\tR\x04path\x12\x12\n" +
+	"\x04side\x18\x14 \x01(\rR\x04side\"\x8f\x01\n" +
 	"\bSeverity\x12\x18\n" +
-	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x11\n" +
-	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
-	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x03B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x13\n" +
+	"\x0fSEVERITY_PASSED\x10\x01\x12\x14\n" +
+	"\x10SEVERITY_SKIPPED\x10\x02\x12\x11\n" +
+	"\rSEVERITY_INFO\x10\x03\x12\x14\n" +
+	"\x10SEVERITY_WARNING\x10\x04\x12\x15\n" +
+	"\x11SEVERITY_CRITICAL\x10\x05B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_common_proto_rawDescOnce sync.Once
