@@ -97,6 +97,14 @@ type Page struct {
 	UnlistedDeletes bool
 }
 
+// PageSize returns the number of items to ask a system for that returns at most so many in a page.
+func (q Query) PageSize(most int) int {
+	if q.Limit <= 0 {
+		return most
+	}
+	return min(q.Limit, most)
+}
+
 // Item is a record in a listing.
 type Item struct {
 	Key Key

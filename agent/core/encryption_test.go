@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // receiveKeys gives the agent the keys of the given number of rotations, as Agent.SetKeyring does.
@@ -28,7 +29,7 @@ func (s *site) receiveKeys(rotations int) {
 	s.step(event.Woken{NowMillis: s.clock()})
 }
 
-func (s *site) keyWaits() (c inbox.KeyWaitCounts) {
+func (s *site) keyWaits() (c *agentv1.KeyWaitCounts) {
 	s.view(func(tx store.Tx) (err error) { c, err = inbox.CountKeyWaits(tx, "ops"); return err })
 	return c
 }

@@ -217,7 +217,7 @@ func (o *object) destroy(ctx context.Context, key connectors.Key, id string) err
 		shown = shown || strings.Contains(strings.ToLower(v.String()), id)
 	}
 	if shown {
-		return o.invalid(string(connectors.Attachments), "the account cannot delete the file permanently, and a comment or field displays it")
+		return o.client.Invalid(string(connectors.Attachments), "the account cannot delete the file permanently, and a comment or field displays it")
 	}
 	return nil
 }

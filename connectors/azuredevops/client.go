@@ -62,10 +62,6 @@ func (c *connection) incomplete(r httpx.Request, member string) error {
 	return c.client.Unexpected(r, fmt.Sprintf("it has no valid %q", member))
 }
 
-func (c *connection) invalid(field, message string) *connectors.Error {
-	return &connectors.Error{Class: connectors.ClassInvalid, System: c.env.Name, Op: "write", Field: field, Message: message}
-}
-
 func (c *connection) notFound(what string) error {
 	return &connectors.Error{Class: connectors.ClassNotFound, System: c.env.Name, Op: "read", Message: what + " is not visible in this scope"}
 }

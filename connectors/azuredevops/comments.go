@@ -96,7 +96,7 @@ func (o *object) fetchComments(ctx context.Context, key connectors.Key) ([]comme
 func (o *object) writeComment(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	switch {
 	case w.Kind != connectors.WriteDeleteEntry && strings.TrimSpace(w.Entry.Body) == "":
-		return connectors.WriteResult{Err: o.invalid(string(connectors.Comments), "a comment cannot be empty")}
+		return connectors.WriteResult{Err: o.client.Invalid(string(connectors.Comments), "a comment cannot be empty")}
 	case w.Kind == connectors.WriteAddEntry:
 		return o.addComment(ctx, w)
 	case !schema.IsID(w.Entry.Key):

@@ -66,7 +66,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	}
 	for _, name := range needs.Fields {
 		if f, ok := m.fields.Lookup(name); ok && f.ReadOnly {
-			return connectors.WriteCheck{Err: o.invalid(name, "the field is read-only")}
+			return connectors.WriteCheck{Err: o.client.Invalid(name, "the field is read-only")}
 		}
 	}
 	// A broken rule, such as a missing required field, shows that the permission exists.

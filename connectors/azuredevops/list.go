@@ -18,8 +18,6 @@ const (
 	changesCursorVersion = 2
 )
 
-func pageLimit(q connectors.Query) int { return min(cmp.Or(q.Limit, pageSize), pageSize) }
-
 // Scan implements connectors.Source. It pages by ID. A query returns only IDs, so a batch
 // read adds the revisions, which save a sweep from reading histories and comments.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
@@ -45,7 +43,7 @@ func (o *object) scan(ctx context.Context, q connectors.Query) (connectors.Page,
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	ids, err := o.queryIDs(ctx, o.scope.condition()+inRange(q), position.After, pageLimit(q))
+	ids, err := o.queryIDs(ctx, o.scope.condition()+inRange(q), position.After, q.PageSize(pageSize))
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -54,7 +52,7 @@ func (o *object) scan(ctx context.Context, q connectors.Query) (connectors.Page,
 		return connectors.Page{}, err
 	}
 	position.After = slices.Max(append(ids, position.After))
-	page := connectors.Page{Next: cursor.Encode(scanCursorVersion, position), More: len(ids) >= pageLimit(q)}
+	page := connectors.Page{Next: cursor.Encode(scanCursorVersion, position), More: len(ids) >= q.PageSize(pageSize)}
 	items = slices.DeleteFunc(items, func(w *workItem) bool { return !q.InRange(w.time(fieldChangedDate)) })
 	if page.Items, err = o.itemsOf(ctx, q, items); err != nil {
 		return connectors.Page{}, err
@@ -164,7 +162,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	}
 	var page connectors.Page
 	if position.InLinks {
-		page.Items, position, err = o.changedLinks(ctx, position, pageLimit(q))
+		page.Items, position, err = o.changedLinks(ctx, position, q.PageSize(pageSize))
 		page.More = position.InLinks
 	} else {
 		page.Items, position.Revisions, page.More, err = o.changedRevisions(ctx, q, position)
@@ -183,7 +181,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 func (o *object) changedRevisions(ctx context.Context, q connectors.Query, from feedPosition) (items []connectors.Item, next string, more bool, err error) {
 	r := o.request("list revisions", http.MethodGet, o.wit("reporting", "workitemrevisions"), "types", o.scope.Type,
 		"continuationToken", from.Revisions, "startDateTime", from.start(from.Revisions),
-		"includeDeleted", "true", "includeIdentityRef", "true", "$expand", "fields", "$maxPageSize", strconv.Itoa(pageLimit(q)))
+		"includeDeleted", "true", "includeIdentityRef", "true", "$expand", "fields", "$maxPageSize", strconv.Itoa(q.PageSize(pageSize)))
 	b, err := readFeed[httpx.Partial[*workItem]](ctx, o.connection, r)
 	if err != nil {
 		return nil, "", false, err

@@ -46,7 +46,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operation, ready bool, err error) {
 	if w.Kind == connectors.WriteCreate {
 		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
-			return nil, false, o.invalid("", "the correlation key must be 32 hex digits")
+			return nil, false, o.client.Invalid("", "the correlation key must be 32 hex digits")
 		}
 		if w.Fields, err = o.withScope(ctx, w.Fields); err != nil {
 			return nil, false, connectors.NotWritten(err)
@@ -58,7 +58,7 @@ func (o *object) prepare(ctx context.Context, w connectors.Write) (ops []operati
 			ops = append(ops, o.correlationOperation(w.Correlation))
 		}
 		if len(ops) == 0 {
-			return nil, false, o.invalid(fieldTitle, "a work item needs a title")
+			return nil, false, o.client.Invalid(fieldTitle, "a work item needs a title")
 		}
 		return ops, true, nil
 	}
@@ -82,7 +82,7 @@ func (o *object) writeOne(ctx context.Context, w connectors.Write) connectors.Wr
 	case w.Kind == connectors.WriteDelete:
 		return o.sendInScope(ctx, w.Key, o.request("delete work item "+string(w.Key), http.MethodDelete, o.wit("workitems", string(w.Key))))
 	case w.Entry.Internal:
-		return connectors.WriteResult{Err: o.invalid(string(w.Collection), "work items have no internal comments or attachments")}
+		return connectors.WriteResult{Err: o.client.Invalid(string(w.Collection), "work items have no internal comments or attachments")}
 	case w.Collection == connectors.Comments:
 		return o.writeComment(ctx, w)
 	case w.Collection == connectors.Attachments && w.Kind == connectors.WriteAddEntry:
@@ -90,7 +90,7 @@ func (o *object) writeOne(ctx context.Context, w connectors.Write) connectors.Wr
 	case w.Collection == connectors.Attachments && w.Kind == connectors.WriteDeleteEntry:
 		return o.detach(ctx, w)
 	}
-	return connectors.WriteResult{Err: o.invalid(string(w.Collection), "Azure DevOps does not support this operation")}
+	return connectors.WriteResult{Err: o.client.Invalid(string(w.Collection), "Azure DevOps does not support this operation")}
 }
 
 // sendInScope sends a call without a useful response, if the work item is in the scope.
@@ -223,5 +223,5 @@ func (o *object) dryRunOperations(ctx context.Context, w connectors.Write) ([]op
 		}
 		return o.operations(ctx, w, stateOf(item), item.Relations)
 	}
-	return nil, o.invalid("", "only a create or an update can be validated")
+	return nil, o.client.Invalid("", "only a create or an update can be validated")
 }

@@ -121,10 +121,6 @@ func digest(parts ...string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
-func (c *connection) fail(op string, class connectors.Class, field, message string) error {
-	return c.http.Fail(httpx.Request{Op: op}, class, field, message)
-}
-
 // url returns the address of an unescaped path on the server.
 func (c *connection) url(path string) string {
 	return (&url.URL{Scheme: c.base.Scheme, Host: c.base.Host, Path: path}).String()

@@ -109,12 +109,12 @@ func (c *calendar) get(ctx context.Context, path string, key connectors.Key) res
 }
 
 func (c *calendar) notFound(key connectors.Key) error {
-	return c.conn.fail("read "+string(key), connectors.ClassNotFound, "", "the event is not in the calendar")
+	return c.conn.http.Failure("read "+string(key), connectors.ClassNotFound, "", "the event is not in the calendar")
 }
 
 // invalid returns the error that makes the agent hold one malformed entry.
 func (c *calendar) invalid(key connectors.Key, reason string) error {
-	return c.conn.fail("read "+string(key), connectors.ClassInvalid, "calendar-data",
+	return c.conn.http.Failure("read "+string(key), connectors.ClassInvalid, "calendar-data",
 		"the calendar entry "+string(key)+" is malformed: "+reason+"; correct or delete it")
 }
 
@@ -125,7 +125,7 @@ func (c *calendar) parse(key connectors.Key, res resource) (*event.Event, map[st
 	e, fields, err := event.Parse(res.Data)
 	switch {
 	case errors.Is(err, event.ErrNotEvent):
-		return nil, nil, c.conn.fail("read "+string(key), connectors.ClassNotFound, "", "the calendar entry is not an event")
+		return nil, nil, c.conn.http.Failure("read "+string(key), connectors.ClassNotFound, "", "the calendar entry is not an event")
 	case err != nil:
 		return nil, nil, c.invalid(key, err.Error())
 	}

@@ -50,7 +50,7 @@ func (c *connection) self(ctx context.Context) (string, error) {
 // appRequest returns a request that is authenticated as the app itself. See
 // "Generating a JSON Web Token (JWT) for a GitHub App" in GitHub's documentation.
 func (c *connection) appRequest(op, path string) (httpx.Request, error) {
-	badKey := c.fail(op, connectors.ClassUnauthenticated, "auth.secret", "the secret is not the app's RSA private key in PEM format")
+	badKey := c.client.Failure(op, connectors.ClassUnauthenticated, "auth.secret", "the secret is not the app's RSA private key in PEM format")
 	key, err := jwt.ParseRSAPrivateKeyFromPEM([]byte(c.env.Auth.Secret.Reveal()))
 	if err != nil {
 		return httpx.Request{}, badKey
@@ -101,9 +101,9 @@ func (c *connection) installationID(ctx context.Context) (int64, error) {
 	case err != nil:
 		return 0, appError(err)
 	case len(p.items) == 0:
-		return 0, c.fail(r.Op, connectors.ClassUnauthenticated, "", "the app is not installed; install it on the account that owns the repository")
+		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "", "the app is not installed; install it on the account that owns the repository")
 	case len(p.items) > 1:
-		return 0, c.fail(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; set installation_id")
+		return 0, c.client.Failure(r.Op, connectors.ClassUnauthenticated, "options.installation_id", "the app has several installations; set installation_id")
 	}
 	return p.items[0].ID, nil
 }

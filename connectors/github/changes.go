@@ -93,6 +93,11 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if err != nil {
 		return connectors.Page{}, err
 	}
+	for i, item := range items {
+		if is, ok := pos.listed[numberOf(item.Key)]; ok && !is.damaged && item.Deleted == nil {
+			items[i].Revision = o.revision(is, q.Select)
+		}
+	}
 	return connectors.Page{Items: items, Next: cursor.Encode(changesVersion, pos), More: !pos.empty() || pos.Issues.CatchUp != nil}, nil
 }
 
@@ -280,8 +285,12 @@ func (o *object) pollEvents(ctx context.Context, pos *position, size int) error 
 		return err
 	}
 	for _, e := range events {
-		if eventFields[e.Event] != "" && e.Issue != nil && o.inScope(e.Issue.Value) {
+		switch {
+		case eventFields[e.Event] == "" || e.Issue == nil || !o.inScope(e.Issue.Value):
+		case e.Issue.Damaged || eventFields[e.Event] == fieldParent || e.Issue.Value.UpdatedAt.Before(e.CreatedAt): // it may not show the event
 			pos.add(e.Issue.Value.Number)
+		default:
+			pos.addListed(e.Issue.Value)
 		}
 	}
 	pos.Events = next
@@ -303,13 +312,17 @@ func (o *object) pollComments(ctx context.Context, pos *position, size int) erro
 		if number == 0 || strings.Contains(c.HTMLURL, "/pull/"+string(keyOf(number))+"#") {
 			continue
 		}
-		if len(o.scope.Labels) == 0 {
-			pos.add(number)
+		self, err := o.self(ctx)
+		if err != nil {
+			return err
+		}
+		// A new comment also updates the issue, which is then listed with its revision. That saves reading the agent's own comment again, and
+		// the call for the issue's labels, which a comment does not show.
+		if _, seen := pos.Comments.Head[c.ID]; !seen && !c.UpdatedAt.After(c.CreatedAt) && (c.User.is(self) || len(o.scope.Labels) > 0) {
 			continue
 		}
-		// A comment does not show its issue's labels. A new one also updates the
-		// issue, so only an edit is worth a call.
-		if _, seen := pos.Comments.Head[c.ID]; !seen && !c.UpdatedAt.After(c.CreatedAt) {
+		if len(o.scope.Labels) == 0 {
+			pos.add(number)
 			continue
 		}
 		switch _, err := o.getIssue(ctx, number); {

@@ -16,7 +16,7 @@ import (
 func (o *object) writeEntry(ctx context.Context, w connectors.Write) (string, error) {
 	op := fmt.Sprintf("%s in the %s of issue %s", w.Kind, w.Collection, w.Key)
 	if problem := o.checkEntry(w); problem != "" {
-		return "", o.fail(op, connectors.ClassInvalid, string(w.Collection), problem)
+		return "", o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), problem)
 	}
 	t, err := o.target(ctx, numberOf(w.Key))
 	if err != nil {
@@ -68,7 +68,7 @@ func (o *object) changeComment(ctx context.Context, op string, t target, w conne
 	}
 	isFile := m.file != nil && o.storesFiles()
 	if isFile != (w.Collection == connectors.Attachments) {
-		return o.fail(op, connectors.ClassNotFound, "", "the entry is in another collection")
+		return o.client.Failure(op, connectors.ClassNotFound, "", "the entry is in another collection")
 	}
 	if isFile && m.file.asset != 0 { // first, because only the comment leads to the asset
 		_, err := o.client.Do(ctx, httpx.Request{Op: op, Method: http.MethodDelete, Path: o.path("releases", "assets", m.file.asset)})
@@ -92,7 +92,7 @@ func (o *object) changeComment(ctx context.Context, op string, t target, w conne
 // ownComment returns the marker of a comment that the account wrote on the issue.
 // Comment ids are valid across the repository, so the issue has to be checked.
 func (o *object) ownComment(ctx context.Context, op string, t target, key string) (marker, error) {
-	noComment := o.fail(op, connectors.ClassNotFound, "", "the issue has no such comment")
+	noComment := o.client.Failure(op, connectors.ClassNotFound, "", "the issue has no such comment")
 	id, err := strconv.ParseUint(key, 10, 63)
 	if err != nil {
 		return marker{}, noComment
@@ -108,7 +108,7 @@ func (o *object) ownComment(ctx context.Context, op string, t target, key string
 	case o.numberIn(c.IssueURL) != t.number:
 		return marker{}, noComment
 	case !c.User.is(self):
-		return marker{}, o.fail(op, connectors.ClassDenied, "", "the comment belongs to another account")
+		return marker{}, o.client.Failure(op, connectors.ClassDenied, "", "the comment belongs to another account")
 	}
 	_, m := cutMarker(c.Body, c.User, self)
 	return m, nil

@@ -95,10 +95,6 @@ func (c *connection) usesGraphQL() bool { return c.options.API != "rest" }
 
 func (c *connection) storesFiles() bool { return c.options.AttachmentRelease != "" }
 
-func (c *connection) fail(op string, class connectors.Class, field, message string) error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}
-
 // malformed returns the error for valid JSON that lacks a required member.
 func (c *connection) malformed(r httpx.Request) error {
 	return c.client.Unexpected(r, "it lacks a member or a header of GitHub's API; check the url and the proxy")

@@ -84,7 +84,7 @@ func (o *object) attach(ctx context.Context, op string, t target, w connectors.W
 
 func (o *object) upload(ctx context.Context, op string, t target, e connectors.EntryInput) (asset, error) {
 	if e.Content == nil || e.Bytes < 0 {
-		return asset{}, o.fail(op, connectors.ClassInvalid, string(connectors.Attachments), "the file has no content")
+		return asset{}, o.client.Failure(op, connectors.ClassInvalid, string(connectors.Attachments), "the file has no content")
 	}
 	rel, err := o.release.Get(ctx, o.loadRelease)
 	if err != nil {
@@ -125,7 +125,7 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 	case err != nil:
 		return nil, err
 	case m.file == nil:
-		return nil, o.fail(op, connectors.ClassNotFound, "", "the issue has no such attachment")
+		return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the issue has no such attachment")
 	case m.file.asset == 0:
 		return http.NoBody, nil
 	}

@@ -38,7 +38,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 		case errors.Is(err, errDeleted):
 		case connectors.ClassOf(err) == connectors.ClassNotFound:
 			// An empty result would let the caller create a duplicate.
-			return nil, o.fail("find an issue", connectors.ClassDenied, "",
+			return nil, o.client.Failure("find an issue", connectors.ClassDenied, "",
 				fmt.Sprintf("issue %d was created for this record and has left the scope; bring it back or delete it", number))
 		default:
 			return nil, err
@@ -73,7 +73,7 @@ func (o *object) lookUpCreated(ctx context.Context, correlation string) ([]int, 
 		}
 		for _, is := range issues {
 			if is.damaged && (is.Body == "" || !is.User.is(self)) { // it may have the marker
-				return nil, o.fail("find an issue", connectors.ClassMalformed, "", "issue "+string(keyOf(is.Number))+" cannot be decoded")
+				return nil, o.client.Failure("find an issue", connectors.ClassMalformed, "", "issue "+string(keyOf(is.Number))+" cannot be decoded")
 			}
 			if _, m := cutMarker(is.Body, is.User, self); m.correlation != "" && !slices.Contains(x.numbers[m.correlation], is.Number) {
 				x.numbers[m.correlation] = append(x.numbers[m.correlation], is.Number)

@@ -114,19 +114,21 @@ func (c *connection) Object(config connectors.ObjectConfig) (connectors.Object, 
 
 // Capabilities implements connectors.Object.
 //
-// Issues have no revision: updated_at has whole seconds and does not cover
-// parents, renamed labels or edited comments.
+// The revision of an issue is a digest; see object.revision.
 func (o *object) Capabilities() connectors.Capabilities {
 	c := connectors.Capabilities{
-		History:        true,
-		HistoryFields:  slices.DeleteFunc(historyFields(), func(name string) bool { return !o.selects(connectors.Selection{}, name) }),
-		KeepsOldTexts:  true,
-		Correlation:    true,
-		Deletes:        o.usesGraphQL(),
-		DeleteEvidence: true,
-		Deltas:         []string{fieldAssignees, fieldLabels},
-		Normalizes:     []string{fieldLabels, fieldTitle},
-		Audience:       connectors.AudienceCustomer, // whoever opens an issue reads all of it
+		Revisions:          true,
+		ExactRevisions:     true,
+		SelectionRevisions: true,
+		History:            true,
+		HistoryFields:      slices.DeleteFunc(historyFields(), func(name string) bool { return !o.selects(connectors.Selection{}, name) }),
+		KeepsOldTexts:      true,
+		Correlation:        true,
+		Deletes:            o.usesGraphQL(),
+		DeleteEvidence:     true,
+		Deltas:             []string{fieldAssignees, fieldLabels},
+		Normalizes:         []string{fieldLabels, fieldTitle},
+		Audience:           connectors.AudienceCustomer, // whoever opens an issue reads all of it
 		Collections: map[connectors.Collection]connectors.CollectionCapabilities{
 			connectors.Comments: {Add: true, Update: true, Delete: true, Complete: true, KeepsVersions: true, Format: connectors.FormatMarkdown, MaxLength: maxText},
 		},

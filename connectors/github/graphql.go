@@ -42,7 +42,7 @@ func (o *object) issueFragment(sel connectors.Selection) string {
 		b.WriteString("\n " + parentField)
 	}
 	if o.selectsComments(sel) {
-		b.WriteString("\n comments(first: 100) { pageInfo { hasNextPage } nodes { fullDatabaseId body isMinimized createdAt updatedAt author " + actorFields + " } }")
+		b.WriteString("\n comments(first: 100) { totalCount pageInfo { hasNextPage } nodes { fullDatabaseId body isMinimized createdAt updatedAt author " + actorFields + " } }")
 	}
 	if o.selectsHistory(sel) {
 		var types, fragments []string
@@ -73,8 +73,9 @@ func (a graphActor) user() user {
 }
 
 type graphList[T any] struct {
-	Nodes    []T
-	PageInfo struct{ HasNextPage bool }
+	Nodes      []T
+	PageInfo   struct{ HasNextPage bool }
+	TotalCount int // only of comments
 }
 
 // complete reports whether the list was requested and fit one page.
@@ -130,7 +131,7 @@ func (g graphIssue) snapshot() snapshot {
 			ID: g.FullDatabaseID, NodeID: g.ID, Number: g.Number, HTMLURL: g.URL, RepositoryURL: "/repos/" + g.Repository.NameWithOwner,
 			ParentURL: fmt.Sprint("/repos/", g.Parent.Repository.NameWithOwner, "/issues/", g.Parent.Number),
 			Title:     g.Title, Body: *g.Body, State: strings.ToLower(g.State), StateReason: strings.ToLower(g.StateReason),
-			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone,
+			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone, Comments: g.Comments.TotalCount,
 			CreatedAt: g.CreatedAt, UpdatedAt: g.UpdatedAt, ClosedAt: g.ClosedAt,
 		},
 		hasComments: g.Comments.complete(), hasEvents: g.TimelineItems.complete(),
@@ -270,7 +271,7 @@ func (o *object) mutateIssue(ctx context.Context, op string, input map[string]an
 func (o *object) deleteIssue(ctx context.Context, key connectors.Key) error {
 	op := "delete issue " + string(key)
 	if !o.usesGraphQL() {
-		return o.fail(op, connectors.ClassInvalid, "", "only GraphQL can delete issues, and the option api is rest")
+		return o.client.Failure(op, connectors.ClassInvalid, "", "only GraphQL can delete issues, and the option api is rest")
 	}
 	is, err := o.getIssue(ctx, numberOf(key))
 	if err != nil {

@@ -32,16 +32,18 @@ type backlog struct {
 func (b *backlog) empty() bool { return len(b.Changed)+len(b.Deleted) == 0 }
 
 func (b *backlog) add(number int) {
-	if !slices.Contains(b.Changed, number) {
+	if delete(b.listed, number); !slices.Contains(b.Changed, number) {
 		b.Changed = append(b.Changed, number)
 	}
 }
 
-// addListed is add for an issue from a list of issues. One that an event or a comment has added already gets no
-// summary, because the list may lag behind those.
+// addListed is add for an issue from a list of issues. One that was added already in another or an unknown state gets
+// neither a summary nor a revision, because a list may lag behind the others.
 func (b *backlog) addListed(is issue) {
 	if slices.Contains(b.Changed, is.Number) {
-		delete(b.listed, is.Number)
+		if versionOf(b.listed[is.Number]) != versionOf(is) {
+			delete(b.listed, is.Number)
+		}
 		return
 	}
 	if b.listed == nil {
@@ -81,10 +83,7 @@ func (o *object) popItems(ctx context.Context, b *backlog, q connectors.Query) (
 // maxPages, so the pages do not get very small.
 func pageSize(q connectors.Query, usual int) int {
 	const least = 10
-	if q.Limit <= 0 {
-		return usual
-	}
-	return min(max(q.Limit, least), usual)
+	return max(q.PageSize(usual), least)
 }
 
 // pop removes and returns up to limit items. Zero means all.
@@ -194,7 +193,7 @@ func (o *object) checkNotRenamed(op string, issues []issue) error {
 }
 
 func (o *object) renamed(op string) error {
-	return o.fail(op, connectors.ClassUnavailable, "scope.repository",
+	return o.client.Failure(op, connectors.ClassUnavailable, "scope.repository",
 		"repository "+o.scope.Repository+" was renamed or moved; put its new name in the binding")
 }
 

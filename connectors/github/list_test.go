@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/githubsim"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 func TestFirstLoadCost(t *testing.T) {
@@ -243,4 +244,38 @@ func TestCatchUpListsAnIssueWithAnEventOnce(t *testing.T) {
 	if items := w.changes(); len(items) != 61 {
 		t.Errorf("%d items for 61 issues", len(items))
 	}
+}
+
+func TestOwnWritesAreListedWithTheRevisionOfTheirRead(t *testing.T) {
+	bothAPIs(t, func(t *testing.T, w *world) {
+		key := w.userCreates("Printer jams")
+		w.changes()
+		listed := func() string {
+			t.Helper()
+			items := w.changes()
+			if len(items) != 1 || items[0].Key != key {
+				t.Fatalf("listed %+v", items)
+			}
+			return items[0].Revision
+		}
+		before, entry := w.read(key).Revision, ""
+		for _, write := range []connectors.Write{ // all within one second
+			update(key, fields{"title": value.Text("Scanner jams")}),
+			{Kind: connectors.WriteUpdate, Key: key, Deltas: map[string]connectors.Delta{"labels": {Add: []string{"bug"}}}},
+			commentWrite(connectors.WriteAddEntry, key, "", "Try again"),
+		} {
+			entry = w.write(write).Entry
+			read := w.read(key).Revision
+			if got := listed(); got != read || read == before {
+				t.Errorf("%s: listed with the revision %q, read with %q, and before with %q", write.Kind, got, read, before)
+			}
+			before = read
+		}
+
+		w.advance(time.Minute)
+		w.write(commentWrite(connectors.WriteUpdateEntry, key, entry, "Try once more"))
+		if got := listed(); got != "" {
+			t.Errorf("an edited comment is listed with the revision %q, which need not have changed", got)
+		}
+	})
 }

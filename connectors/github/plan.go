@@ -37,7 +37,9 @@ func (p *plan) sets(field string) bool {
 // anything is sent.
 func (o *object) plan(ctx context.Context, op string, w connectors.Write) (*plan, error) {
 	p := &plan{op: op, w: w, members: map[string]any{}}
-	invalid := func(field, problem string) error { return o.fail(op, connectors.ClassInvalid, field, problem) }
+	invalid := func(field, problem string) error {
+		return o.client.Failure(op, connectors.ClassInvalid, field, problem)
+	}
 	for _, name := range slices.Sorted(maps.Keys(w.Deltas)) {
 		if problem := o.checkDelta(p, name); problem != "" {
 			return nil, invalid(name, problem)
@@ -126,7 +128,7 @@ func (o *object) encode(ctx context.Context, p *plan, name string, v value.Value
 	case name == fieldParent:
 		p.parent = numberOf(connectors.Key(text))
 		if _, err := o.target(ctx, p.parent); connectors.ClassOf(err) == connectors.ClassNotFound {
-			return o.fail(p.op, connectors.ClassInvalid, name, "the parent is not an issue in this scope")
+			return o.client.Failure(p.op, connectors.ClassInvalid, name, "the parent is not an issue in this scope")
 		} else if err != nil {
 			return err
 		}

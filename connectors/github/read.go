@@ -2,6 +2,9 @@ package github
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -68,7 +71,7 @@ func (o *object) readREST(ctx context.Context, key connectors.Key, sel connector
 func (o *object) getIssue(ctx context.Context, number int) (issue, error) {
 	r := httpx.Request{Op: fmt.Sprint("read issue ", number), Path: o.path("issues", number)}
 	if number == 0 {
-		return issue{}, o.fail("read an issue", connectors.ClassNotFound, "", "the key is not an issue number")
+		return issue{}, o.client.Failure("read an issue", connectors.ClassNotFound, "", "the key is not an issue number")
 	}
 	is, err := fetch[issue](ctx, o.connection, r)
 	if err != nil {
@@ -114,7 +117,7 @@ func (o *object) record(ctx context.Context, s snapshot, sel connectors.Selectio
 
 	body, m := cutMarker(s.Body, s.User, self)
 	rec := connectors.Record{
-		Key: keyOf(s.Number), Number: "#" + strconv.Itoa(s.Number), URL: s.HTMLURL, Correlation: m.correlation,
+		Key: keyOf(s.Number), Number: "#" + strconv.Itoa(s.Number), URL: s.HTMLURL, Correlation: m.correlation, Revision: o.revision(s.issue, sel),
 		Fields: o.values(s.issue, inline.Unshield(body)), People: map[string]connectors.Person{},
 		Created: s.CreatedAt, Updated: s.UpdatedAt, CreatedBy: s.User.actor(self),
 	}
@@ -135,6 +138,19 @@ func (o *object) record(ctx context.Context, s snapshot, sel connectors.Selectio
 		return connectors.Record{}, err
 	}
 	return rec, nil
+}
+
+// revision returns a digest of what a list of issues and a read both show. updated_at alone has whole seconds, and does not cover parents
+// or renamed labels. The digest does not cover the edit of a comment, for which Changes lists the issue without a revision.
+func (o *object) revision(is issue, sel connectors.Selection) string {
+	state := binary.AppendVarint(nil, is.UpdatedAt.Unix())
+	if o.selectsComments(sel) {
+		state = binary.AppendVarint(state, int64(is.Comments))
+	}
+	values := o.values(is, is.Body)
+	maps.DeleteFunc(values, func(name string, _ value.Value) bool { return !o.selects(sel, name) })
+	sum := sha256.Sum256(value.Map(values).Append(state))
+	return hex.EncodeToString(sum[:12])
 }
 
 // eventID is 0 for the entries of a timeline that change no field. Comments are
@@ -196,7 +212,7 @@ func (o *object) Check(ctx context.Context) error {
 		return err
 	}
 	if !repo.HasIssues {
-		return o.fail("check", connectors.ClassDenied, "", "issues are turned off in the settings of "+o.scope.Repository)
+		return o.client.Failure("check", connectors.ClassDenied, "", "issues are turned off in the settings of "+o.scope.Repository)
 	}
 	if _, err := fetchPage[issue](ctx, o.connection, o.listIssues(nil, "desc", 1)); err != nil {
 		return o.repositoryError(err)
@@ -238,7 +254,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		missing = append(missing, "the token needs the scope repo")
 	}
 	if len(missing) > 0 {
-		result.Err = o.fail(op, connectors.ClassDenied, "", strings.Join(missing, "; "))
+		result.Err = o.client.Failure(op, connectors.ClassDenied, "", strings.Join(missing, "; "))
 	}
 	return result
 }

@@ -247,7 +247,7 @@ func fetchPages[T resource](ctx context.Context, c *connection, r httpx.Request,
 			break
 		}
 		if earlier = append(earlier, r); len(earlier) >= maxPages {
-			return nil, false, c.fail(r.Op, connectors.ClassMalformed, "", fmt.Sprintf("the list has more than %d pages", maxPages))
+			return nil, false, c.client.Failure(r.Op, connectors.ClassMalformed, "", fmt.Sprintf("the list has more than %d pages", maxPages))
 		}
 		r = httpx.Request{Op: r.Op, Path: p.next}
 	}

@@ -48,7 +48,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if httpx.DecodeJSON(body, &payload) != nil || payload.Repository.FullName == "" {
-		return nil, c.fail("parse a webhook", connectors.ClassMalformed, "", "the body is not an event of a GitHub repository")
+		return nil, c.client.Failure("parse a webhook", connectors.ClassMalformed, "", "the body is not an event of a GitHub repository")
 	}
 	if payload.Issue.PullRequest != nil {
 		return nil, nil
@@ -78,7 +78,7 @@ func (o *object) listHooks(ctx context.Context, op string) ([]hook, error) {
 func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register a webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, o.fail(op, connectors.ClassInvalid, "", "the webhook secret is empty")
+		return time.Time{}, o.client.Failure(op, connectors.ClassInvalid, "", "the webhook secret is empty")
 	}
 	explain := func(err error) error {
 		return reclassifyNotFound(err, connectors.ClassDenied, "the account may not manage the webhooks of "+o.scope.Repository+"; grant that, or add the webhook by hand")

@@ -48,7 +48,7 @@ func (o *object) target(ctx context.Context, number int) (target, error) {
 func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.WriteResult {
 	return batch.WriteEach(ctx, ws, func(ctx context.Context, w connectors.Write) connectors.WriteResult {
 		if w.Correlation != "" && !correlationPattern.MatchString(w.Correlation) {
-			return connectors.WriteResult{Err: o.fail(w.Kind.String(), connectors.ClassInvalid, "", "the correlation key must be 32 hex digits")}
+			return connectors.WriteResult{Err: o.client.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the correlation key must be 32 hex digits")}
 		}
 		result := connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}}
 		switch w.Kind {
@@ -71,7 +71,7 @@ func (o *object) create(ctx context.Context, w connectors.Write) (connectors.Key
 		return "", err
 	}
 	if !p.sets(fieldTitle) {
-		return "", o.fail(p.op, connectors.ClassInvalid, fieldTitle, "a new issue needs a title")
+		return "", o.client.Failure(p.op, connectors.ClassInvalid, fieldTitle, "a new issue needs a title")
 	}
 	members := maps.Clone(p.members)
 	if !p.sets(fieldLabels) {
@@ -120,7 +120,7 @@ func (o *object) checkPushAccess(ctx context.Context, p *plan, members map[strin
 		}
 		if o.lacksPushAccess(repo) {
 			o.repository.Invalidate()
-			return o.fail(p.op, connectors.ClassDenied, p.fieldOf(name), "the account needs write access to the repository to set this field")
+			return o.client.Failure(p.op, connectors.ClassDenied, p.fieldOf(name), "the account needs write access to the repository to set this field")
 		}
 	}
 	return nil
@@ -207,7 +207,7 @@ func (o *object) ignored(p *plan, field string) error {
 	case fieldAssignee, fieldAssignees:
 		reason = "the account needs write access, and assignees need access to the repository"
 	}
-	return o.fail(p.op, connectors.ClassInvalid, field, "GitHub ignored the field: "+reason)
+	return o.client.Failure(p.op, connectors.ClassInvalid, field, "GitHub ignored the field: "+reason)
 }
 
 func (o *object) patchAction(p *plan, t target, members map[string]any) action {

@@ -85,7 +85,7 @@ func (o *object) readLinks(ctx context.Context, keys []connectors.Key, plural st
 			}
 		}
 	}
-	return nil, o.fail(connectors.ClassMalformed, op, "", "the list does not end")
+	return nil, o.client.Failure(op, connectors.ClassMalformed, "", "the list does not end")
 }
 
 // readAssociations adds the selected association fields to the records.

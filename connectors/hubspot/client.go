@@ -129,10 +129,6 @@ func isID(s string) bool {
 	return err == nil && n > 0 && strconv.FormatInt(n, 10) == s
 }
 
-func (c *connection) fail(class connectors.Class, op, field, message string) *connectors.Error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}
-
 // amend returns a copy of the *connectors.Error in err, changed by edit.
 func amend(err error, edit func(*connectors.Error)) error {
 	e, ok := errors.AsType[*connectors.Error](err)

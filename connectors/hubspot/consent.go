@@ -62,7 +62,7 @@ func (c *connection) loadSubscription(ctx context.Context) (int64, error) {
 		}
 		names = append(names, d.Name)
 	}
-	return 0, c.fail(connectors.ClassInvalid, op, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
+	return 0, c.client.Failure(op, connectors.ClassInvalid, "options.subscription", "no subscription type has this name or id; the account has "+strings.Join(names, ", "))
 }
 
 // readConsent adds fieldConsent to contacts. It is left out if HubSpot rejects the address.
@@ -148,7 +148,7 @@ func (c *connection) consent(ctx context.Context, address string) (string, error
 	}
 	for _, e := range l.Errors {
 		if e.Category != "OBJECT_NOT_FOUND" {
-			return "", c.fail(connectors.ClassUnavailable, op, "", "HubSpot reported the error "+e.Category)
+			return "", c.client.Failure(op, connectors.ClassUnavailable, "", "HubSpot reported the error "+e.Category)
 		}
 	}
 	return consentOf(l.Results, subscription), nil
@@ -173,7 +173,7 @@ type consentWrite struct{ address, consent string }
 // conditional write. So the connector overrides only an unsubscribe that a Read has reported.
 func (o *object) planConsent(ctx context.Context, c *change, stored row) (*consentWrite, error) {
 	refuse := func(class connectors.Class, message string) (*consentWrite, error) {
-		return nil, o.fail(class, "write consent", fieldConsent, message)
+		return nil, o.client.Failure("write consent", class, fieldConsent, message)
 	}
 	old := strings.ToLower(stored.Properties[propertyEmail])
 	address := old
@@ -233,7 +233,7 @@ func (c *connection) setConsent(ctx context.Context, w consentWrite) error {
 	r := httpx.Request{Op: "write consent", Method: http.MethodPost, Path: preferencesPath + httpx.Path("statuses", w.address), Body: request}
 	l, err := fetch[status](ctx, c, r)
 	if err == nil && (len(l.Errors) > 0 || consentOf(l.Results, subscription) != w.consent) {
-		err = c.fail(connectors.ClassInvalid, r.Op, fieldConsent, "HubSpot did not apply the subscription status")
+		err = c.client.Failure(r.Op, connectors.ClassInvalid, fieldConsent, "HubSpot did not apply the subscription status")
 	}
 	return blame(amend(err, func(e *connectors.Error) { e.Message = strings.ReplaceAll(e.Message, w.address, "…") }), fieldConsent)
 }

@@ -211,7 +211,7 @@ func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors
 	needed := "crm.objects." + o.plural + ".write"
 	// The legacy scope "tickets" covers reads and writes.
 	if !slices.Contains(info.Scopes, needed) && (o.name != typeTicket || !slices.Contains(info.Scopes, "tickets")) {
-		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the app lacks the scope "+needed)}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the app lacks the scope "+needed)}
 	}
 	return connectors.WriteCheck{Unchecked: "the scopes for properties, notes and consent; the app has the scope to write records"}
 }

@@ -40,8 +40,6 @@ type position struct {
 	Relisted cursor.Relisting `json:"relisted,omitempty"`
 }
 
-func pageSize(q connectors.Query, most int) int { return min(cmp.Or(max(q.Limit, 0), most), most) }
-
 func (o *object) inScope(r row) bool {
 	return o.scope.Pipeline == "" || r.Properties[o.pipeline] == o.scope.Pipeline
 }
@@ -114,7 +112,7 @@ func (o *object) summarize(ctx context.Context, q connectors.Query, rows []row) 
 func (o *object) list(ctx context.Context, q connectors.Query, after string, archived bool) (list[row], error) {
 	properties := append([]string{cmp.Or(o.pipeline, propertyID)}, summaryProperties(q)...)
 	query := url.Values{
-		"limit": {strconv.Itoa(pageSize(q, listPage))}, "properties": {strings.Join(properties, ",")}, "archived": {strconv.FormatBool(archived)},
+		"limit": {strconv.Itoa(q.PageSize(listPage))}, "properties": {strings.Join(properties, ",")}, "archived": {strconv.FormatBool(archived)},
 	}
 	if after != "" {
 		query.Set("after", after)
@@ -145,7 +143,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if q.ListsPast() {
 		filters = append(filters, filter(o.modified, "LT", strconv.FormatInt(q.Until.UnixMilli(), 10)))
 	}
-	limit := pageSize(q, searchPage)
+	limit := q.PageSize(searchPage)
 	l, err := fetchListing(ctx, o.connection, httpx.Request{
 		Op: "search " + o.plural, Method: http.MethodPost, Safe: true, Bucket: "search", Path: objectsPath + o.plural + "/search",
 		Body: body{

@@ -186,7 +186,7 @@ func (c *connection) loadApp(ctx context.Context) (string, error) {
 		}
 	}
 	if info.AppID <= 0 {
-		return "", c.fail(connectors.ClassInvalid, op, "options.app_id", "HubSpot does not name the app of this token; set the app's id")
+		return "", c.client.Failure(op, connectors.ClassInvalid, "options.app_id", "HubSpot does not name the app of this token; set the app's id")
 	}
 	return strconv.FormatInt(info.AppID, 10), nil
 }
@@ -203,7 +203,7 @@ func (c *connection) loadOwners(ctx context.Context) (all owners, err error) {
 		}
 		r.Query.Set("after", page.Paging.Next.After)
 	}
-	return nil, c.fail(connectors.ClassMalformed, r.Op, "", "the list does not end")
+	return nil, c.client.Failure(r.Op, connectors.ClassMalformed, "", "the list does not end")
 }
 
 const opListPipelines = "list pipelines"
@@ -232,7 +232,7 @@ func (o *object) loadPipelines(ctx context.Context) ([]pipeline, error) {
 		choices = append(choices, p.ID+" ("+p.Label+")")
 	}
 	if inScope == nil {
-		e := o.fail(connectors.ClassInvalid, opListPipelines, "scope.pipeline", "no pipeline has this id; the account has "+strings.Join(choices, ", "))
+		e := o.client.Failure(opListPipelines, connectors.ClassInvalid, "scope.pipeline", "no pipeline has this id; the account has "+strings.Join(choices, ", "))
 		if o.name == typeTicket {
 			e.Hint = "These are the pipelines of tickets. For one of deals, set the kind of records (object) to deal."
 		}
@@ -256,12 +256,12 @@ func (o *object) ensureCorrelation(ctx context.Context, m *metadata) error {
 			return err
 		}
 		if m.correlation == nil {
-			return cmp.Or(createErr, error(o.fail(connectors.ClassUnavailable, op, "", "HubSpot does not list the new property yet")))
+			return cmp.Or(createErr, error(o.client.Failure(op, connectors.ClassUnavailable, "", "HubSpot does not list the new property yet")))
 		}
 	}
 	if !m.correlation.HasUniqueValue {
 		o.meta.Invalidate()
-		return o.fail(connectors.ClassInvalid, op, "", "the property exists but does not require unique values; delete it in HubSpot")
+		return o.client.Failure(op, connectors.ClassInvalid, "", "the property exists but does not require unique values; delete it in HubSpot")
 	}
 	return nil
 }

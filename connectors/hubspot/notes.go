@@ -67,7 +67,7 @@ func (o *object) readNotes(ctx context.Context, m *metadata, found records, sel 
 func (o *object) addNote(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	const op = "add note"
 	if o.name != typeTicket || w.Collection != connectors.Comments || w.Entry.Internal {
-		return connectors.Receipt{}, o.fail(connectors.ClassInvalid, op, string(w.Collection), "only comments that are not internal can be added, and only to tickets")
+		return connectors.Receipt{}, o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), "only comments that are not internal can be added, and only to tickets")
 	}
 	if _, err := o.current(ctx, w.Key); err != nil {
 		return connectors.Receipt{}, err
@@ -84,14 +84,14 @@ func (o *object) addNote(ctx context.Context, w connectors.Write) (connectors.Re
 func (o *object) changeNote(ctx context.Context, w connectors.Write) error {
 	op, deletes := "change a note of ticket "+string(w.Key), w.Kind == connectors.WriteDeleteEntry
 	if o.name != typeTicket || w.Collection != connectors.Comments || w.Entry.Internal && !deletes {
-		return o.fail(connectors.ClassInvalid, op, string(w.Collection), "only comments of tickets can be changed, and they cannot be made internal")
+		return o.client.Failure(op, connectors.ClassInvalid, string(w.Collection), "only comments of tickets can be changed, and they cannot be made internal")
 	}
 	rec, err := connectors.ReadOne(ctx, o, w.Key, connectors.Selection{Fields: []string{}})
 	if err != nil {
 		return connectors.NotWritten(err)
 	}
 	if !slices.ContainsFunc(rec.Comments(), func(e connectors.Entry) bool { return e.Key == w.Entry.Key }) {
-		return o.fail(connectors.ClassNotFound, op, "", "the ticket has no such note")
+		return o.client.Failure(op, connectors.ClassNotFound, "", "the ticket has no such note")
 	}
 	text, path := w.Entry.Body, objectsPath+httpx.Path("notes", w.Entry.Key)
 	if deletes {
@@ -113,7 +113,7 @@ func (c *connection) post(ctx context.Context, op, plural string, input body) (s
 		return "", err
 	}
 	if !isID(created.ID) {
-		return "", c.fail(connectors.ClassAmbiguous, op, "", "the response lacks the id")
+		return "", c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the id")
 	}
 	return created.ID, nil
 }

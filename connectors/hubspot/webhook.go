@@ -26,7 +26,7 @@ var signedURL = strings.NewReplacer(
 // https://developers.hubspot.com/docs/guides/apps/authentication/validating-requests
 func (c *connection) verify(header http.Header, payload []byte, secret connectors.Secret) error {
 	reject := func(field, message string) error {
-		return c.fail(connectors.ClassUnauthenticated, "verify webhook", field, message)
+		return c.client.Failure("verify webhook", connectors.ClassUnauthenticated, field, message)
 	}
 	if c.opts.WebhookURL == "" {
 		return reject("options.webhook_url", "HubSpot signs the target URL, so this option must be set")
@@ -57,7 +57,7 @@ func (c *connection) ParseWebhook(header http.Header, payload []byte, secret con
 		MergedObjectIDs                                                          []int64
 	}
 	if err := httpx.DecodeJSON(payload, &events); err != nil {
-		return nil, c.fail(connectors.ClassMalformed, "parse webhook", "", err.Error())
+		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
 	}
 	var hints []connectors.Hint
 	for _, e := range events {

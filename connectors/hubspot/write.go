@@ -50,7 +50,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 		case connectors.WriteUpdateEntry, connectors.WriteDeleteEntry:
 			results[i] = batch.Result(connectors.Receipt{Key: w.Key}, o.changeNote(ctx, w))
 		default:
-			results[i].Err = o.fail(connectors.ClassInvalid, w.Kind.String(), "", "the connector does not support this operation")
+			results[i].Err = o.client.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the connector does not support this operation")
 		}
 	}
 	for chunk := range slices.Chunk(creates, writeBatch) {
@@ -76,7 +76,7 @@ func (o *object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 // encode validates and converts the fields of a change. It returns the metadata that it used.
 func (o *object) encode(ctx context.Context, c *change) (*metadata, error) {
 	invalid := func(field, message string) (*metadata, error) {
-		return nil, o.fail(connectors.ClassInvalid, c.Kind.String(), field, message)
+		return nil, o.client.Failure(c.Kind.String(), connectors.ClassInvalid, field, message)
 	}
 	for name := range c.Deltas {
 		return invalid(name, "HubSpot cannot apply a delta")

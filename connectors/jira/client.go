@@ -2,7 +2,6 @@ package jira
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -106,20 +105,8 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	}
 }
 
-func (c *connection) fail(class connectors.Class, op, field, message string) error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}
-
-func (c *connection) invalid(field, format string, args ...any) error {
-	return c.fail(connectors.ClassInvalid, "write", field, fmt.Sprintf(format, args...))
-}
-
-func (c *connection) malformed(op, field, message string) error {
-	return c.fail(connectors.ClassMalformed, op, field, message)
-}
-
 func (c *connection) notFound(id string) error {
-	return c.fail(connectors.ClassNotFound, "read issue "+id, "", "the issue does not exist, is outside the scope, or is hidden from this account")
+	return c.client.Failure("read issue "+id, connectors.ClassNotFound, "", "the issue does not exist, is outside the scope, or is hidden from this account")
 }
 
 func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.ClassNotFound }
@@ -127,5 +114,5 @@ func isNotFound(err error) bool { return connectors.ClassOf(err) == connectors.C
 // noAPI replaces a 404 for an endpoint that every Jira has, which must not be
 // mistaken for an issue that was not found.
 func (c *connection) noAPI(op string) error {
-	return c.fail(connectors.ClassUnavailable, op, "", "no Jira API at this address; check url, deployment and cloud_id")
+	return c.client.Failure(op, connectors.ClassUnavailable, "", "no Jira API at this address; check url, deployment and cloud_id")
 }

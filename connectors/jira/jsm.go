@@ -3,6 +3,7 @@ package jira
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -98,7 +99,7 @@ func listDesk[T any](ctx context.Context, c *connection, op, path string, query 
 			return all, nil
 		}
 		if len(page.Values) == 0 {
-			return nil, c.malformed(op, "", "an empty page is not the last one")
+			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "an empty page is not the last one")
 		}
 	}
 }
@@ -115,7 +116,7 @@ func (o *object) deskID(ctx context.Context) (string, error) {
 				return d.ID, nil
 			}
 		}
-		return "", o.fail(connectors.ClassInvalid, op, "scope.project",
+		return "", o.client.Failure(op, connectors.ClassInvalid, "scope.project",
 			o.project+" is not a service project that the account can access; use the jira connector for other projects")
 	})
 }
@@ -144,7 +145,7 @@ func (o *object) requestType(ctx context.Context, choice string) (deskItem, erro
 			return matches[0], nil
 		}
 	}
-	return deskItem{}, o.invalid(fieldRequestType, "project %s has %d values with this name, want 1; add or rename it in the project's settings", o.project, len(matches))
+	return deskItem{}, o.client.Invalid(fieldRequestType, fmt.Sprintf("project %s has %d values with this name, want 1; add or rename it in the project's settings", o.project, len(matches)))
 }
 
 // configuredRequestType returns ServiceScope.RequestType, or an error that lists the choices.
@@ -173,7 +174,7 @@ func deskNames(items []deskItem) []string {
 func (o *object) checkAgent(ctx context.Context) error {
 	_, err := o.listOrganizations(ctx)
 	if connectors.ClassOf(err) == connectors.ClassDenied {
-		return o.fail(connectors.ClassDenied, "check", "",
+		return o.client.Failure("check", connectors.ClassDenied, "",
 			"the account is not an agent of "+o.project+"; give it a Jira Service Management license and the role Service Desk Team")
 	}
 	return err

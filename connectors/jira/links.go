@@ -92,7 +92,7 @@ func (c *connection) linkSteps(iss *issue, f field, change func(value.Value) val
 		steps = append(steps, step{f.Name, func(ctx context.Context) error {
 			err := c.send(ctx, "link issue "+iss.ID, http.MethodPost, "issueLink", body, nil)
 			if isNotFound(err) {
-				return c.invalid(f.Name, "the issue to link to is not visible, or the account lacks the Link issues permission")
+				return c.client.Invalid(f.Name, "the issue to link to is not visible, or the account lacks the Link issues permission")
 			}
 			return err
 		}})

@@ -3,6 +3,7 @@ package jira
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"slices"
 
@@ -100,7 +101,7 @@ func (o *object) createProjectItem(ctx context.Context, noun, name string) (stri
 			return "", connectors.NotWritten(err)
 		}
 		if !isID(project.ID) {
-			return "", connectors.NotWritten(o.malformed("read project", "", "the response has no id"))
+			return "", connectors.NotWritten(o.client.Failure("read project", connectors.ClassMalformed, "", "the response has no id"))
 		}
 		body = map[string]any{"name": name, "projectId": json.Number(project.ID)}
 	}
@@ -144,10 +145,10 @@ func (o *object) addOrganization(ctx context.Context, name string) (string, erro
 	case 1:
 		org = all[0]
 	default:
-		return "", o.invalid(fieldOrganizations, "the name is ambiguous: the site has several organizations with it; add one to project %s", o.project)
+		return "", o.client.Invalid(fieldOrganizations, fmt.Sprintf("the name is ambiguous: the site has several organizations with it; add one to project %s", o.project))
 	}
 	if !isID(org.ID) {
-		return "", o.fail(connectors.ClassAmbiguous, "create organization", "", "the response has no id")
+		return "", o.client.Failure("create organization", connectors.ClassAmbiguous, "", "the response has no id")
 	}
 	r := deskRequest("add organization to the project", http.MethodPost, "servicedesk/"+desk+"/organization")
 	r.Body = map[string]any{"organizationId": json.Number(org.ID)}

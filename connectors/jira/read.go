@@ -255,7 +255,7 @@ func (c *connection) getIssue(ctx context.Context, id string, p parts) (*issue, 
 	case err != nil:
 		return nil, err
 	case iss.ID != id || !iss.valid() || iss.Fields.Project.Key == "":
-		return nil, c.malformed("read issue "+id, "", "the response is not the requested issue")
+		return nil, c.client.Failure("read issue "+id, connectors.ClassMalformed, "", "the response is not the requested issue")
 	}
 	return iss, nil
 }
@@ -303,7 +303,7 @@ func (r *reader) record(ctx context.Context, iss *issue) (connectors.Record, err
 		return connectors.Record{}, err
 	}
 	if iss.Changelog == nil {
-		return connectors.Record{}, r.malformed("read issue "+iss.ID, "", "the response has no changelog")
+		return connectors.Record{}, r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, "", "the response has no changelog")
 	}
 	if err := r.completeChangelog(ctx, iss); err != nil {
 		return connectors.Record{}, err
@@ -344,7 +344,7 @@ func (r *reader) setFields(rec *connectors.Record, iss *issue) error {
 			continue
 		}
 		if err != nil {
-			return r.malformed("read issue "+iss.ID, name, "$.fields."+f.id+": "+err.Error())
+			return r.client.Failure("read issue "+iss.ID, connectors.ClassMalformed, name, "$.fields."+f.id+": "+err.Error())
 		}
 		rec.Fields[name] = v
 		if f.people {

@@ -82,7 +82,7 @@ func (o *object) searchPage(ctx context.Context, q search, from position) (searc
 		}
 		from = page.next
 	}
-	return searchPage{}, o.fail(connectors.ClassUnavailable, "search issues", "", "the search had to start over several times")
+	return searchPage{}, o.client.Failure("search issues", connectors.ClassUnavailable, "", "the search had to start over several times")
 }
 
 func (o *object) searchAfter(ctx context.Context, q search, after int64) (searchPage, error) {
@@ -103,12 +103,12 @@ func (o *object) searchAfter(ctx context.Context, q search, after int64) (search
 	case err != nil:
 		return searchPage{}, err
 	case found.Issues == nil || more && len(found.Issues) == 0:
-		return searchPage{}, o.malformed(r.Op, "", "the response has no issues")
+		return searchPage{}, o.client.Failure(r.Op, connectors.ClassMalformed, "", "the response has no issues")
 	}
 	page := searchPage{issues: found.Issues}
 	for _, iss := range found.Issues {
 		if !iss.valid() || iss.number() <= after {
-			return searchPage{}, o.malformed(r.Op, "", "an issue is incomplete or out of order")
+			return searchPage{}, o.client.Failure(r.Op, connectors.ClassMalformed, "", "an issue is incomplete or out of order")
 		}
 		after = iss.number()
 		if iss.Fields.Updated.After(page.at) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -170,7 +171,7 @@ func (o *object) createSprint(ctx context.Context, name string) (string, error) 
 		return "", connectors.NotWritten(err)
 	}
 	if len(boards) != 1 {
-		return "", o.invalid(fieldSprint, "the sprint is missing, and project %s has %d boards with sprints; create it on the right one", o.project, len(boards))
+		return "", o.client.Invalid(fieldSprint, fmt.Sprintf("the sprint is missing, and project %s has %d boards with sprints; create it on the right one", o.project, len(boards)))
 	}
 	var created sprint
 	err = o.send(ctx, "create sprint", http.MethodPost, agilePath+"sprint", map[string]any{"name": name, "originBoardId": boards[0].ID}, &created)

@@ -2,6 +2,7 @@ package jira
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -55,11 +56,11 @@ func (c *connection) chooseTransition(iss *issue, e *edit) (*transition, error) 
 	case best != nil:
 		return best, nil
 	case lacking == fieldComment:
-		return nil, c.invalid(fieldStatus, "the transition requires a comment; %s", commentAdvice)
+		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf("the transition requires a comment; %s", commentAdvice))
 	case lacking != "":
-		return nil, c.invalid(fieldStatus, `the transition requires the field %s; set it under "with" in the binding`, lacking)
+		return nil, c.client.Invalid(fieldStatus, fmt.Sprintf(`the transition requires the field %s; set it under "with" in the binding`, lacking))
 	}
-	return nil, c.invalid(fieldStatus, `this account has no transition from the current status to that one; describe the steps under "workflow" in the binding`)
+	return nil, c.client.Invalid(fieldStatus, `this account has no transition from the current status to that one; describe the steps under "workflow" in the binding`)
 }
 
 // missingField returns a field that t requires and that would stay empty, or "".
@@ -119,7 +120,7 @@ func (o *object) loadStatuses(ctx context.Context) ([]issueTypeStatuses, error) 
 	var types []issueTypeStatuses
 	err := o.get(ctx, op, "project/"+o.project+"/statuses", nil, &types)
 	if isNotFound(err) {
-		return nil, o.fail(connectors.ClassInvalid, op, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
+		return nil, o.client.Failure(op, connectors.ClassInvalid, "scope.project", "project "+o.project+" does not exist, or the account lacks the Browse projects permission")
 	}
 	return types, err
 }
@@ -146,7 +147,7 @@ func (o *object) checkStatusExists(ctx context.Context, status string) error {
 		return err
 	}
 	if names := statusNames(types); !slices.Contains(names, status) {
-		return o.invalid(fieldStatus, "project %s has no such status; it has %s", o.project, strings.Join(names, ", "))
+		return o.client.Invalid(fieldStatus, fmt.Sprintf("project %s has no such status; it has %s", o.project, strings.Join(names, ", ")))
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package jira
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -38,7 +39,7 @@ func (o *object) transitionComment(text string) (body map[string]any, err error)
 		text, err = markup.Write(markup.Format(o.format), text, "")
 	}
 	if err != nil {
-		return nil, o.invalid(fieldComment, "%v", err)
+		return nil, o.client.Invalid(fieldComment, fmt.Sprintf("%v", err))
 	}
 	if body, err = o.entryBody(connectors.Comments, connectors.EntryInput{Body: text}); err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"strings"
 
@@ -76,7 +77,7 @@ func (c *connection) myself(ctx context.Context) (*user, error) {
 		case err != nil:
 			return nil, err
 		case u.stableID() == "":
-			return nil, c.malformed("read own account", "", "the response has no account id")
+			return nil, c.client.Failure("read own account", connectors.ClassMalformed, "", "the response has no account id")
 		}
 		return &u, nil
 	})
@@ -153,7 +154,7 @@ func (c *connection) findAccount(ctx context.Context, name, address string) (str
 		exact = hidden
 	}
 	if len(exact) != 1 {
-		return "", c.invalid(name, "%d Jira users that this account can see have the e-mail address; map the person to an account id", len(exact))
+		return "", c.client.Invalid(name, fmt.Sprintf("%d Jira users that this account can see have the e-mail address; map the person to an account id", len(exact)))
 	}
 	return exact[0], nil
 }

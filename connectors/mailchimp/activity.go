@@ -121,7 +121,7 @@ func (o *activity) Changes(ctx context.Context, q connectors.Query) (connectors.
 		op: "list activity of campaign " + c.Campaign, array: "emails", path: []string{"reports", c.Campaign, "email-activity"},
 		fields: []string{"email_id", "activity.action"},
 	}
-	recipients, clock, err := getPage[recipient](ctx, o.connection, col, nil, c.Offset, pageSize(q))
+	recipients, clock, err := getPage[recipient](ctx, o.connection, col, nil, c.Offset, q.PageSize(maxCount-1))
 	if err != nil && connectors.ClassOf(err) != connectors.ClassNotFound { // the campaign may just have been deleted
 		return connectors.Page{}, err
 	}
@@ -129,7 +129,7 @@ func (o *activity) Changes(ctx context.Context, q connectors.Query) (connectors.
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	if c.Offset += len(recipients); len(recipients) < pageSize(q) {
+	if c.Offset += len(recipients); len(recipients) < q.PageSize(maxCount-1) {
 		listed := listedReport{Hash: c.Hash}
 		if pages := c.Offset / maxCount; pages > 0 {
 			listed.NotBefore = clock.Add(time.Duration(pages) * pausePerPage)

@@ -83,7 +83,7 @@ func (o *campaigns) Changes(ctx context.Context, q connectors.Query) (connectors
 			return connectors.Page{}, o.lacks(col.op, "the id of a campaign")
 		}
 		if old, known := c.Listed[id]; !known || old != hash {
-			if len(page.Items) == pageSize(q) {
+			if len(page.Items) == q.PageSize(maxCount-1) {
 				page.More = true
 				continue
 			}

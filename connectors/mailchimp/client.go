@@ -80,24 +80,12 @@ func getAll[T any](ctx context.Context, c *connection, col collection, filter ur
 	}
 }
 
-// pageSize returns the number of records to list for q. It leaves room for one more in a request.
-func pageSize(q connectors.Query) int {
-	if q.Limit > 0 && q.Limit < maxCount {
-		return q.Limit
-	}
-	return maxCount - 1
-}
-
-func (c *connection) fail(op string, class connectors.Class, field, message string) error {
-	return c.client.Fail(httpx.Request{Op: op}, class, field, message)
-}
-
 func (c *connection) lacks(op, what string) error {
-	return c.fail(op, connectors.ClassMalformed, "", "the response lacks "+what)
+	return c.client.Failure(op, connectors.ClassMalformed, "", "the response lacks "+what)
 }
 
 func (c *connection) notFound(op string) error {
-	return c.fail(op, connectors.ClassNotFound, "", "the audience has no such record")
+	return c.client.Failure(op, connectors.ClassNotFound, "", "the audience has no such record")
 }
 
 // emailAddress matches the addresses in Mailchimp's messages, which need not be in the request.

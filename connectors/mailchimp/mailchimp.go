@@ -168,7 +168,7 @@ func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connector
 	case "owner", "admin", "manager":
 		return connectors.WriteCheck{}
 	case "viewer", "author":
-		return connectors.WriteCheck{Err: m.fail(op, connectors.ClassDenied, "", "the key's user has the role "+account.Role+", but needs Manager or higher")}
+		return connectors.WriteCheck{Err: m.client.Failure(op, connectors.ClassDenied, "", "the key's user has the role "+account.Role+", but needs Manager or higher")}
 	}
 	return connectors.WriteCheck{Unchecked: "the permissions to write, because Mailchimp reports no known role"}
 }
@@ -177,7 +177,7 @@ func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connector
 // statement about a record.
 func (a audience) explainMissing(op string, err error) error {
 	if connectors.ClassOf(err) == connectors.ClassNotFound {
-		return a.fail(op, connectors.ClassDenied, "scope.audience", "the account has no audience with this id")
+		return a.client.Failure(op, connectors.ClassDenied, "scope.audience", "the account has no audience with this id")
 	}
 	return err
 }

@@ -69,7 +69,7 @@ func (m *members) Changes(ctx context.Context, q connectors.Query) (connectors.P
 		}
 	}
 	if c.InArchived { // the last page of the other pass is never full
-		archived, more, err := m.listMembers(ctx, &c.Archived, statusArchived, []string{"contact_id", "last_changed"}, pageSize(q)-len(page.Items))
+		archived, more, err := m.listMembers(ctx, &c.Archived, statusArchived, []string{"contact_id", "last_changed"}, q.PageSize(maxCount-1)-len(page.Items))
 		if err != nil {
 			return connectors.Page{}, err
 		}
@@ -85,7 +85,7 @@ func (m *members) Changes(ctx context.Context, q connectors.Query) (connectors.P
 }
 
 func (m *members) listCurrent(ctx context.Context, q connectors.Query, p *position) (items []connectors.Item, more bool, err error) {
-	page, more, err := m.listMembers(ctx, p, "", nil, pageSize(q))
+	page, more, err := m.listMembers(ctx, p, "", nil, q.PageSize(maxCount-1))
 	if err != nil {
 		return nil, false, err
 	}
@@ -136,7 +136,7 @@ func (a audience) getMember(ctx context.Context, key string) (member, error) {
 	_, err := a.get(ctx, op, url.Values{"exclude_fields": {"_links"}}, &doc, "lists", a.id, "members", key)
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound:
-		return nil, a.fail(op, connectors.ClassNotFound, "", "the audience has no such member; it may have been permanently deleted")
+		return nil, a.client.Failure(op, connectors.ClassNotFound, "", "the audience has no such member; it may have been permanently deleted")
 	case err != nil:
 		return nil, err
 	case doc.key() == "":

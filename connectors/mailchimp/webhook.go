@@ -62,7 +62,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if formErr != nil || audience == "" {
-		return nil, c.fail("parse webhook", connectors.ClassMalformed, "", "the body is not a form with the id of an audience")
+		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", "the body is not a form with the id of an audience")
 	}
 	return []connectors.Hint{{Partition: audience}}, nil // an event has no contact_id
 }
@@ -72,7 +72,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, a.fail(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, a.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
 	}
 	a.webhookMu.Lock()
 	defer a.webhookMu.Unlock()
@@ -109,7 +109,7 @@ func (a audience) createWebhook(ctx context.Context, op, address string, secret 
 		return err
 	}
 	if hook.ID == "" || hook.SigningSecret == "" {
-		return a.fail(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
+		return a.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
 	data, err := json.Marshal(hook) //nolint:gosec // storing the secret is the purpose
 	if err == nil {

@@ -35,7 +35,7 @@ func (m *members) Write(ctx context.Context, ws []connectors.Write) []connectors
 		case w.Kind == connectors.WriteDelete:
 			err = m.archive(ctx, string(w.Key))
 		default:
-			err = m.fail(w.Kind.String(), connectors.ClassInvalid, string(w.Collection), "a member has no comments or files")
+			err = m.client.Failure(w.Kind.String(), connectors.ClassInvalid, string(w.Collection), "a member has no comments or files")
 		}
 		return connectors.WriteResult{Receipt: connectors.Receipt{Key: w.Key}, Record: rec, Err: err}
 	})
@@ -54,7 +54,7 @@ type change struct {
 
 func (m *members) prepare(ctx context.Context, w connectors.Write) (c change, err error) {
 	reject := func(field, message string) (change, error) {
-		return c, m.fail(w.Kind.String(), connectors.ClassInvalid, field, message)
+		return c, m.client.Failure(w.Kind.String(), connectors.ClassInvalid, field, message)
 	}
 	if c.table, err = m.fields.Get(ctx, m.loadFields); err != nil {
 		return c, connectors.NotWritten(err)
@@ -188,7 +188,7 @@ func (m *members) prepareClearStatus(ctx context.Context, key string, body map[s
 		return err
 	}
 	if status := current.text(fieldStatus); status == "unsubscribed" || status == "cleaned" {
-		return m.fail("update member", connectors.ClassInvalid, fieldStatus, "the member is "+status+", and the agent does not erase that status")
+		return m.client.Failure("update member", connectors.ClassInvalid, fieldStatus, "the member is "+status+", and the agent does not erase that status")
 	}
 	body[fieldEmail] = cmp.Or(member(body).text(fieldEmail), current.text(fieldEmail))
 	body[fieldStatus], body["status_if_new"] = statusNone, statusNone

@@ -270,7 +270,7 @@ func (t *binlogTable) follow(ctx context.Context, q connectors.Query, at *binlog
 		return page, sqlkit.ErrTableChanged()
 	}
 	t.drops.advance(at.position, l)
-	logged, next, more, err := t.readLog(ctx, l, at.position, sqlkit.PageLimit(q))
+	logged, next, more, err := t.readLog(ctx, l, at.position, q.PageSize(sqlkit.BatchSize))
 	if err != nil {
 		return page, err
 	}
@@ -342,7 +342,7 @@ func (t *binlogTable) searchCascades(ctx context.Context, q connectors.Query, at
 		page.UnlistedDeletes = at.Pending&rowsDeleted != 0
 		at.Searching, at.Pending, t.searchTime = at.Pending&^rowsDeleted, 0, 0
 	}
-	q.Limit, q.KeysOnly = sqlkit.PageLimit(q)-len(page.Items), true
+	q.Limit, q.KeysOnly = q.PageSize(sqlkit.BatchSize)-len(page.Items), true
 	if at.Searching == 0 || q.Limit == 0 {
 		page.More = page.More || at.Searching != 0
 		return nil

@@ -176,7 +176,7 @@ func (t *logicalTable) follow(ctx context.Context, q connectors.Query, at logica
 	if err != nil {
 		return page, at, err
 	}
-	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, sqlkit.PageLimit(q))
+	logged, next, more, err := t.subscription.Next(ctx, position{LSN: now.flushed}, q.PageSize(sqlkit.BatchSize))
 	if err != nil {
 		return page, at, err
 	}

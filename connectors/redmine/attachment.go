@@ -54,7 +54,7 @@ func (p *project) readAttachments(ctx context.Context, m *metadata, i *issue, re
 	var entries []connectors.Entry
 	for _, a := range i.Attachments {
 		if a.ID <= 0 || a.Created.IsZero() {
-			return p.malformed("read issue "+string(rec.Key), "attachments")
+			return p.conn.http.Missing("read issue "+string(rec.Key), "attachments")
 		}
 		author, err := p.actor(ctx, m, a.Author)
 		if err != nil {
@@ -75,9 +75,9 @@ func (p *project) readAttachments(ctx context.Context, m *metadata, i *issue, re
 func (p *project) attach(ctx context.Context, op string, w connectors.Write) (string, error) {
 	switch {
 	case w.Entry.Internal:
-		return "", p.fail(op, connectors.ClassInvalid, "", "Redmine has no internal attachments")
+		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "Redmine has no internal attachments")
 	case w.Entry.Content == nil:
-		return "", p.fail(op, connectors.ClassInvalid, "", "the attachment has no content")
+		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "the attachment has no content")
 	}
 	var out struct{ Upload struct{ Token string } }
 	_, err := p.conn.http.JSON(ctx, httpx.Request{
@@ -91,9 +91,9 @@ func (p *project) attach(ctx context.Context, op string, w connectors.Write) (st
 	id, sum, ok := strings.Cut(out.Upload.Token, ".")
 	switch want := hex.EncodeToString(w.Entry.Sum[:]); {
 	case !ok || !schema.IsID(id):
-		return "", connectors.NotWritten(p.malformed(op, "token"))
+		return "", connectors.NotWritten(p.conn.http.Missing(op, "token"))
 	case w.Entry.Sum != [32]byte{} && len(sum) == len(want) && sum != want:
-		return "", p.fail(op, connectors.ClassUnavailable, "token", "the upload was corrupted: its SHA-256 differs")
+		return "", p.conn.http.Failure(op, connectors.ClassUnavailable, "token", "the upload was corrupted: its SHA-256 differs")
 	}
 	return id, p.putIssue(ctx, op, w.Key, map[string]any{"uploads": []map[string]string{{"token": out.Upload.Token}}})
 }

@@ -77,13 +77,6 @@ func (l issueList) items(from, to int64) []connectors.Item {
 	return items
 }
 
-func pageLimit(q connectors.Query) int {
-	if q.Limit <= 0 {
-		return pageSize
-	}
-	return min(q.Limit, pageSize)
-}
-
 // Scan lists the issues by id.
 func (p *project) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
 	return p.scan(ctx, q)
@@ -95,7 +88,7 @@ func (p *project) scan(ctx context.Context, q connectors.Query) (connectors.Page
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	query := p.queryAfter(position{LastID: pos.LastID}, "id", pageLimit(q))
+	query := p.queryAfter(position{LastID: pos.LastID}, "id", q.PageSize(pageSize))
 	switch since, until := q.Since.UTC().Format(time.RFC3339), q.Until.UTC().Format(time.RFC3339); {
 	case !q.ListsPast():
 	case q.Since.IsZero():
@@ -162,7 +155,7 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 	case !timeEntries:
 		pos.TimeEntries, pos.InTimeEntries = 0, false
 	case pos.InTimeEntries:
-		return p.timeEntryChanges(ctx, pos, pageLimit(q))
+		return p.timeEntryChanges(ctx, pos, q.PageSize(pageSize))
 	case pos.TimeEntries == 0:
 		if pos.TimeEntries, err = p.timeEntriesStart(ctx); err != nil {
 			return connectors.Page{}, err
@@ -174,7 +167,7 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 	}
 	pos.InTimeEntries = timeEntries && pos.Target == 0
 	if pos.InTimeEntries && len(items) == 0 {
-		return p.timeEntryChanges(ctx, pos, pageLimit(q))
+		return p.timeEntryChanges(ctx, pos, q.PageSize(pageSize))
 	}
 	return connectors.Page{Items: items, Next: cursor.Encode(cursorVersion, pos), More: pos.Target != 0 || pos.InTimeEntries}, nil
 }
@@ -186,7 +179,7 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 // was already passed has been updated after the pass began, so the next pass has it.
 func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos position) ([]connectors.Item, position, error) {
 	if pos.Target == 0 {
-		list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "updated_on:desc,id:desc", pageLimit(q)))
+		list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "updated_on:desc,id:desc", q.PageSize(pageSize)))
 		if err != nil {
 			return nil, pos, err
 		}
@@ -199,7 +192,7 @@ func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos posi
 			return list.items(pos.Watermark, pos.Target), position{Watermark: pos.Target, TimeEntries: pos.TimeEntries}, nil
 		}
 	}
-	list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "id", pageLimit(q)))
+	list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "id", q.PageSize(pageSize)))
 	if err != nil {
 		return nil, pos, err
 	}
@@ -233,7 +226,7 @@ func (p *project) listIssues(ctx context.Context, query url.Values) (list issueL
 	}
 	invalid := func(i issue) bool { return i.ID <= 0 || i.Updated.Unix() <= 0 }
 	if list.Issues == nil || list.Total == nil || slices.ContainsFunc(list.Issues, invalid) {
-		return list, p.malformed(op, "issues")
+		return list, p.conn.http.Missing(op, "issues")
 	}
 	return list, nil
 }

@@ -96,13 +96,13 @@ func (p *project) loadMetadata(ctx context.Context) (*metadata, error) {
 	}
 	switch {
 	case all.User.ID <= 0:
-		return nil, p.malformed(op, "user")
+		return nil, p.conn.http.Missing(op, "user")
 	case all.Project.ID <= 0:
-		return nil, p.malformed(op, "project")
+		return nil, p.conn.http.Missing(op, "project")
 	case len(all.Statuses) == 0:
-		return nil, p.malformed(op, "issue_statuses")
+		return nil, p.conn.http.Missing(op, "issue_statuses")
 	case len(all.Priorities) == 0:
-		return nil, p.malformed(op, "issue_priorities")
+		return nil, p.conn.http.Missing(op, "issue_priorities")
 	}
 	m := &metadata{
 		projectID: all.Project.ID, accountID: all.User.ID, activities: all.Project.Activities, custom: all.Project.Custom, isPublic: all.Project.IsPublic,
@@ -127,7 +127,7 @@ func (p *project) correlationField(m *metadata, op string) (int, error) {
 	i := slices.IndexFunc(m.custom, func(c customField) bool { return c.Name == name })
 	if i < 0 {
 		p.metadata.Invalidate() // so that a retry finds the field once it is added
-		return 0, p.fail(op, connectors.ClassInvalid, name,
+		return 0, p.conn.http.Failure(op, connectors.ClassInvalid, name,
 			"the project has no such custom field; ask an administrator to add it, or set options.correlation_field")
 	}
 	return m.custom[i].ID, nil
@@ -137,7 +137,7 @@ func (p *project) activityID(m *metadata, op string) (int, error) {
 	id, ok := m.activities.ID(p.conn.options.Activity)
 	if !ok {
 		p.metadata.Invalidate()
-		return 0, p.fail(op, connectors.ClassInvalid, "options.activity", "the project has no such time tracking activity")
+		return 0, p.conn.http.Failure(op, connectors.ClassInvalid, "options.activity", "the project has no such time tracking activity")
 	}
 	return id, nil
 }

@@ -93,7 +93,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case admin:
 		return connectors.WriteCheck{}
 	case len(roles) == 0:
-		return connectors.WriteCheck{Err: p.fail("check permissions", connectors.ClassDenied, "", "the account is not a member of the project")}
+		return connectors.WriteCheck{Err: p.conn.http.Failure("check permissions", connectors.ClassDenied, "", "the account is not a member of the project")}
 	}
 	notes, times := needs.Adds(connectors.Comments), needs.Adds(connectors.Worklogs)
 	var missing []string
@@ -122,7 +122,7 @@ func (p *project) CheckWrites(ctx context.Context, needs connectors.Needs) conne
 	case slices.ContainsFunc(roles, func(r role) bool { return r.Permissions == nil }):
 		return connectors.WriteCheck{Unchecked: list + ", because a role of the account cannot be read"}
 	default:
-		return connectors.WriteCheck{Err: p.fail("check permissions", connectors.ClassDenied, "", "the account's roles lack these permissions: "+list)}
+		return connectors.WriteCheck{Err: p.conn.http.Failure("check permissions", connectors.ClassDenied, "", "the account's roles lack these permissions: "+list)}
 	}
 }
 
@@ -188,7 +188,7 @@ func (p *project) checkPrivateNotes(ctx context.Context, op string) error {
 		return err
 	}
 	if !admin && !slices.ContainsFunc(roles, func(r role) bool { return r.has("set_notes_private") }) {
-		return p.fail(op, connectors.ClassDenied, "", `the role lacks "Set notes as private", so Redmine would make the note public`)
+		return p.conn.http.Failure(op, connectors.ClassDenied, "", `the role lacks "Set notes as private", so Redmine would make the note public`)
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func issuePath(key connectors.Key) string { return httpx.Path("issues", string(k
 // operation on an existing issue starts with it.
 func (p *project) getIssue(ctx context.Context, key connectors.Key, include string) (*issue, error) {
 	if !schema.IsID(key) {
-		return nil, p.fail("read issue", connectors.ClassNotFound, "", "the key is not an issue id")
+		return nil, p.conn.http.Failure("read issue", connectors.ClassNotFound, "", "the key is not an issue id")
 	}
 	m, err := p.metadata.Get(ctx, p.loadMetadata)
 	if err != nil {
@@ -93,7 +93,7 @@ func (p *project) getIssue(ctx context.Context, key connectors.Key, include stri
 	case err != nil:
 		return nil, err
 	case i.key() != key:
-		return nil, p.malformed(op, "id")
+		return nil, p.conn.http.Missing(op, "id")
 	case i.Project.ID != m.projectID:
 		return nil, connectors.MovedOut(p.conn.env.Name, op, "in another project")
 	}

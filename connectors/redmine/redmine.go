@@ -162,15 +162,6 @@ func (p *project) Check(ctx context.Context) error {
 // ClockOffset is known only if a web server in front of Redmine sets the Date header.
 func (p *project) ClockOffset() (time.Duration, bool) { return p.conn.http.ClockOffset() }
 
-func (p *project) fail(op string, class connectors.Class, field, message string) error {
-	return p.conn.http.Fail(httpx.Request{Op: op}, class, field, message)
-}
-
-// malformed returns the error for a response with a missing or invalid member.
-func (p *project) malformed(op, member string) error {
-	return p.fail(op, connectors.ClassMalformed, member, "the response has no valid "+member)
-}
-
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
 	return c.get(ctx, "read own account", "users/current.json", nil, new(struct{}))

@@ -51,7 +51,7 @@ func (p *project) readTimeEntries(ctx context.Context, m *metadata, rec *connect
 		}
 		day, err := time.Parse(time.DateOnly, t.Day)
 		if err != nil {
-			return p.malformed("list time entries", "spent_on")
+			return p.conn.http.Missing("list time entries", "spent_on")
 		}
 		// Noon UTC is on the same day in nearly all time zones.
 		e := connectors.Entry{
@@ -89,11 +89,11 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 		case err != nil:
 			return nil, first, err
 		case rows == nil || page.Total == nil || slices.ContainsFunc(rows, func(t timeEntry) bool { return t.ID <= 0 || t.Created.Unix() <= 0 }):
-			return nil, first, p.malformed(op, "time_entries")
+			return nil, first, p.conn.http.Missing(op, "time_entries")
 		case len(all) == 0:
 			first = timing
 		case len(rows) == 0 || rows[0].ID != all[len(all)-1].ID:
-			return nil, first, p.fail(op, connectors.ClassUnavailable, "", "time entries changed while they were listed")
+			return nil, first, p.conn.http.Failure(op, connectors.ClassUnavailable, "", "time entries changed while they were listed")
 		default:
 			rows = rows[1:]
 		}
@@ -106,10 +106,10 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 			return all, first, nil
 		}
 		if len(rows) == 0 {
-			return nil, first, p.fail(op, connectors.ClassUnavailable, "", "the listing ended before its total count")
+			return nil, first, p.conn.http.Failure(op, connectors.ClassUnavailable, "", "the listing ended before its total count")
 		}
 	}
-	return nil, first, p.fail(op, connectors.ClassMalformed, "time_entries", fmt.Sprintf("there are more than %d time entries", maxTimeEntries))
+	return nil, first, p.conn.http.Failure(op, connectors.ClassMalformed, "time_entries", fmt.Sprintf("there are more than %d time entries", maxTimeEntries))
 }
 
 func (p *project) listProjectTimeEntries(ctx context.Context, keep func(timeEntry) bool) ([]timeEntry, cursor.Listing, error) {
@@ -165,9 +165,9 @@ func (p *project) timeEntryChanges(ctx context.Context, pos position, limit int)
 func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Write) (string, error) {
 	switch {
 	case p.conn.options.Activity == "":
-		return "", p.fail(op, connectors.ClassInvalid, "", "set options.activity to sync time entries")
+		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "set options.activity to sync time entries")
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Seconds <= 0:
-		return "", p.fail(op, connectors.ClassInvalid, "", "the time spent must be positive")
+		return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "the time spent must be positive")
 	}
 	body := map[string]any{"hours": float64(w.Entry.Seconds) / 3600, "comments": w.Entry.Body}
 	var out struct {
@@ -204,7 +204,7 @@ func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Wr
 		return "", err
 	}
 	if out.Entry.ID <= 0 {
-		return "", p.fail(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
+		return "", p.conn.http.Failure(op, connectors.ClassAmbiguous, "id", "the response has no valid id")
 	}
 	return strconv.Itoa(out.Entry.ID), nil
 }

@@ -38,7 +38,7 @@ func (p *project) loadEmail(ctx context.Context, id int) (string, error) {
 	case err != nil:
 		return "", err
 	case out.User == nil:
-		return "", p.malformed(op, "user")
+		return "", p.conn.http.Missing(op, "user")
 	}
 	return strings.ToLower(out.User.Mail), nil
 }
@@ -73,7 +73,7 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 			return 0, err
 		}
 		if page.Memberships == nil {
-			return 0, p.malformed(op, "memberships")
+			return 0, p.conn.http.Missing(op, "memberships")
 		}
 		for _, member := range page.Memberships {
 			if member.User == nil || calls >= maxMemberCalls {
@@ -92,10 +92,10 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		offset += len(page.Memberships)
 		if last := len(page.Memberships) == 0 || page.Total > 0 && offset >= page.Total; last && calls < maxMemberCalls {
-			return 0, p.fail(op, connectors.ClassInvalid, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
+			return 0, p.conn.http.Failure(op, connectors.ClassInvalid, fieldAssignee, "no member of the project has this e-mail address, or the address is hidden")
 		}
 	}
 	// Not ClassInvalid, which would mean that the person is unknown. The retry skips the cached members.
-	return 0, p.fail(op, connectors.ClassThrottled, fieldAssignee,
+	return 0, p.conn.http.Failure(op, connectors.ClassThrottled, fieldAssignee,
 		fmt.Sprintf("the e-mail address was not found in %d calls; the next attempt checks the remaining members", maxMemberCalls))
 }

@@ -29,7 +29,7 @@ func (p *project) Write(ctx context.Context, ws []connectors.Write) []connectors
 			result.Key = w.Key
 			result.Entry, result.Err = p.writeEntry(ctx, w)
 		default:
-			result.Err = p.fail(w.Kind.String(), connectors.ClassInvalid, "", "the Redmine connector does not support this operation")
+			result.Err = p.conn.http.Failure(w.Kind.String(), connectors.ClassInvalid, "", "the Redmine connector does not support this operation")
 		}
 		return result
 	})
@@ -92,17 +92,17 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 	description, _ := before.doc[fieldDescription].(string)
 	p.conn.options.storeDescription(body, description)
 	for field := range w.Deltas {
-		return nil, p.fail(op, connectors.ClassInvalid, field, "Redmine can only replace the whole field")
+		return nil, p.conn.http.Failure(op, connectors.ClassInvalid, field, "Redmine can only replace the whole field")
 	}
 	for _, field := range derivedFields {
 		if _, ok := w.Fields[field]; ok && p.isDerived(before, field) {
-			return nil, p.fail(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; see options.independent_fields")
+			return nil, p.conn.http.Failure(op, connectors.ClassInvalid, field, "Redmine computes this field from the issue's subtasks; see options.independent_fields")
 		}
 	}
 	// Redmine 4 does not report the allowed statuses.
 	if status, ok := body["status_id"].(int); ok && status != before.Status.ID && before.Allowed != nil {
 		if _, allowed := before.Allowed.Name(status); !allowed {
-			return nil, p.fail(op, connectors.ClassInvalid, fieldStatus, "the workflow does not allow this transition for the account")
+			return nil, p.conn.http.Failure(op, connectors.ClassInvalid, fieldStatus, "the workflow does not allow this transition for the account")
 		}
 	}
 	if err := p.putIssue(ctx, op, w.Key, body); err != nil {
@@ -113,10 +113,10 @@ func (p *project) update(ctx context.Context, w connectors.Write) (*connectors.R
 		return nil, nil //nolint:nilerr,nilnil // the write succeeded, and the caller reads the issue later
 	}
 	if field, ok := ignoredText(w, before, &rec); ok {
-		return nil, p.fail(op, connectors.ClassDenied, field, `Redmine ignored the text; the role lacks "Edit issues", or the workflow makes the field read-only`)
+		return nil, p.conn.http.Failure(op, connectors.ClassDenied, field, `Redmine ignored the text; the role lacks "Edit issues", or the workflow makes the field read-only`)
 	}
 	if field, ok := table.Unapplied(w, &rec, fieldSubject, fieldDescription); ok {
-		return nil, p.fail(op, connectors.ClassInvalid, field, "Redmine ignored the value; the role, tracker or workflow makes the field read-only")
+		return nil, p.conn.http.Failure(op, connectors.ClassInvalid, field, "Redmine ignored the value; the role, tracker or workflow makes the field read-only")
 	}
 	return &rec, nil
 }
@@ -204,7 +204,7 @@ func (p *project) writeEntry(ctx context.Context, w connectors.Write) (string, e
 		}
 		return "", p.changeEntry(ctx, op, http.MethodDelete, "attachments", w.Entry.Key, nil)
 	}
-	return "", p.fail(op, connectors.ClassInvalid, "", "Redmine does not support this operation for "+string(w.Collection))
+	return "", p.conn.http.Failure(op, connectors.ClassInvalid, "", "Redmine does not support this operation for "+string(w.Collection))
 }
 
 func (p *project) changeEntry(ctx context.Context, op, method, resource, id string, body any) error {
@@ -213,5 +213,5 @@ func (p *project) changeEntry(ctx context.Context, op, method, resource, id stri
 }
 
 func (p *project) noSuchEntry(op string) error {
-	return p.fail(op, connectors.ClassNotFound, "", "the issue has no such entry")
+	return p.conn.http.Failure(op, connectors.ClassNotFound, "", "the issue has no such entry")
 }

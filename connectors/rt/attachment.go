@@ -60,7 +60,7 @@ func (q *queue) listFiles(ctx context.Context, set messageSet, messages []json.N
 		files = slices.DeleteFunc(files, func(f file) bool { return !f.isFile() })
 		for _, f := range files {
 			if _, err := f.ContentLength.Int64(); err != nil || !schema.IsID(f.ID) || f.Created.Unix() <= 0 || f.Creator.Login == "" {
-				return nil, q.conn.malformed(op, "attachments")
+				return nil, q.conn.http.Missing(op, "attachments")
 			}
 		}
 		return files, err
@@ -122,9 +122,9 @@ func (q *queue) readFiles(ctx context.Context, m *metadata, set messageSet, hist
 func (q *queue) attach(ctx context.Context, op string, w connectors.Write) error {
 	switch {
 	case w.Entry.Content == nil:
-		return q.conn.fail(op, connectors.ClassInvalid, "", "the attachment has no content")
+		return q.conn.http.Failure(op, connectors.ClassInvalid, "", "the attachment has no content")
 	case w.Entry.Bytes == 0:
-		return q.conn.fail(op, connectors.ClassInvalid, "", "RT does not accept empty files")
+		return q.conn.http.Failure(op, connectors.ClassInvalid, "", "RT does not accept empty files")
 	}
 	boundary := rand.Text() // unpredictable, so that no file can contain it
 	head := "--" + boundary + "\r\nContent-Disposition: form-data; name=\"JSON\"\r\n\r\n{}\r\n--" + boundary +
@@ -170,7 +170,7 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 	}
 	d := &download{conn: q.conn, op: "download from ticket " + string(key)}
 	if !schema.IsID(attachment) {
-		return nil, q.conn.fail(d.op, connectors.ClassNotFound, "", "the key is not a file id")
+		return nil, q.conn.http.Failure(d.op, connectors.ClassNotFound, "", "the key is not a file id")
 	}
 	query := fileFields()
 	query["query"] = encodeQuery(condition{"id", "=", attachment})
@@ -179,7 +179,7 @@ func (q *queue) Download(ctx context.Context, key connectors.Key, attachment str
 		return nil, err
 	}
 	if !slices.ContainsFunc(files, func(f file) bool { return f.ID.String() == attachment && f.isFile() }) {
-		return nil, q.conn.fail(d.op, connectors.ClassNotFound, "", "the ticket has no such file")
+		return nil, q.conn.http.Failure(d.op, connectors.ClassNotFound, "", "the ticket has no such file")
 	}
 	body, err := q.conn.http.Open(ctx, httpx.Request{Op: d.op, Path: apiPath("attachment", attachment)})
 	if err != nil {
@@ -215,5 +215,5 @@ func (d *download) classify(err error) error {
 	if errors.As(err, &transport) {
 		return transport
 	}
-	return d.conn.fail(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
+	return d.conn.http.Failure(d.op, connectors.ClassMalformed, "Content", "the content is missing or incomplete: "+err.Error())
 }

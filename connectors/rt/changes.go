@@ -55,11 +55,8 @@ func (q *queue) beginListing(ctx context.Context, query connectors.Query) (m *me
 	if pos, err = cursor.Decode[position](q.conn.env.Name, cursorVersion, query.Cursor); err != nil {
 		return nil, pos, 0, err
 	}
-	if limit = query.Limit; limit <= 0 || limit > pageSize {
-		limit = pageSize
-	}
 	m, err = q.metadata.Get(ctx, q.loadMetadata)
-	return m, pos, limit, err
+	return m, pos, query.PageSize(pageSize), err
 }
 
 // Scan lists the tickets by id, with their revisions.
@@ -128,7 +125,7 @@ func (q *queue) ticketPage(ctx context.Context, m *metadata, query connectors.Qu
 	page := connectors.Page{More: len(tickets) == limit}
 	for _, t := range tickets {
 		if pos.LastTicket = number(t.ID); pos.LastTicket <= 0 {
-			return connectors.Page{}, q.conn.malformed(op, "id")
+			return connectors.Page{}, q.conn.http.Missing(op, "id")
 		}
 		if t.LastUpdated.IsZero() || !t.LastUpdated.Before(pos.Since) && query.InRange(t.LastUpdated) {
 			page.Items = append(page.Items, connectors.Item{Key: connectors.Key(t.ID), Summary: q.summary(m, query, &t)})
@@ -243,7 +240,7 @@ func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, or
 	}
 	for _, r := range rows {
 		if !schema.IsID(r.Ticket) || r.Created.Unix() <= 0 {
-			return nil, time.Time{}, q.conn.malformed("list transactions", "items")
+			return nil, time.Time{}, q.conn.http.Missing("list transactions", "items")
 		}
 		if r.Created.After(listing.Newest) {
 			listing.Newest = r.Created
@@ -264,7 +261,7 @@ func (q *queue) search(ctx context.Context, collection, sql, fields, order strin
 		return nil, cursor.Listing{}, err
 	}
 	if slices.ContainsFunc(rows, func(r row) bool { return number(r.ID) <= 0 }) {
-		return nil, cursor.Listing{}, q.conn.malformed(op, "id")
+		return nil, cursor.Listing{}, q.conn.http.Missing(op, "id")
 	}
 	return rows, cursor.Listing{Header: res.Header, Sent: sent, Received: q.conn.env.Now()}, nil
 }

@@ -89,7 +89,7 @@ func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 		return nil, err
 	}
 	if !schema.IsID(out.ID) {
-		return nil, q.conn.malformed(op, "id")
+		return nil, q.conn.http.Missing(op, "id")
 	}
 	m := newMetadata(q.conn.options, out.ID.String(), login, out.Custom)
 	m.lifecycle = out.Lifecycle
@@ -181,7 +181,7 @@ func (m *metadata) customField(id string) (schema.Field, bool) {
 func (q *queue) correlationField(m *metadata, op string) (string, error) {
 	if m.correlationID == "" {
 		q.metadata.Invalidate() // so that a retry finds the field once it is added
-		return "", q.conn.fail(op, connectors.ClassInvalid, q.conn.options.CorrelationField,
+		return "", q.conn.http.Failure(op, connectors.ClassInvalid, q.conn.options.CorrelationField,
 			"the queue has no such custom field; ask an administrator to add it, or set options.correlation_field")
 	}
 	return m.correlationID, nil

@@ -29,7 +29,7 @@ func listPage[T any](ctx context.Context, c *connection, op, path string, query 
 		return nil, nil, err
 	}
 	if page.Items == nil {
-		return nil, nil, c.malformed(op, "items")
+		return nil, nil, c.http.Missing(op, "items")
 	}
 	return page.Items, res, nil
 }
@@ -49,5 +49,5 @@ func listAll[T any](ctx context.Context, c *connection, op, path string, query u
 			return all, nil
 		}
 	}
-	return nil, c.fail(op, connectors.ClassMalformed, "items", fmt.Sprintf("the listing exceeds %d pages or %d MiB", maxPages, maxListBytes>>20))
+	return nil, c.http.Failure(op, connectors.ClassMalformed, "items", fmt.Sprintf("the listing exceeds %d pages or %d MiB", maxPages, maxListBytes>>20))
 }

@@ -36,7 +36,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			return nil, err
 		}
 		if page.Items == nil {
-			return nil, c.malformed(op, "items")
+			return nil, c.http.Missing(op, "items")
 		}
 		for _, q := range page.Items {
 			if strings.Contains(q.Name, "/") {

@@ -68,7 +68,7 @@ func (q *queue) Read(ctx context.Context, keys []connectors.Key, sel connectors.
 // getTicket enforces the scope: a ticket of another queue is ClassNotFound.
 func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, error) {
 	if !schema.IsID(key) {
-		return nil, q.conn.fail("read ticket", connectors.ClassNotFound, "", "the key is not a ticket id")
+		return nil, q.conn.http.Failure("read ticket", connectors.ClassNotFound, "", "the key is not a ticket id")
 	}
 	m, err := q.metadata.Get(ctx, q.loadMetadata)
 	if err != nil {
@@ -86,7 +86,7 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 		fieldPriority: errPriority != nil, "Created": t.Created.Unix() <= 0, "LastUpdated": t.LastUpdated.Unix() <= 0,
 	} {
 		if invalid {
-			return nil, q.conn.malformed(op, member)
+			return nil, q.conn.http.Missing(op, member)
 		}
 	}
 	switch {

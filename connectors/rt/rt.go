@@ -118,15 +118,6 @@ func (c *connection) get(ctx context.Context, op, path string, query url.Values,
 	return c.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
 }
 
-func (c *connection) fail(op string, class connectors.Class, field, message string) error {
-	return c.http.Fail(httpx.Request{Op: op}, class, field, message)
-}
-
-// malformed returns the error for a response with a missing or invalid member.
-func (c *connection) malformed(op, member string) error {
-	return c.fail(op, connectors.ClassMalformed, member, "the response has no valid "+member)
-}
-
 func apiPath(segments ...string) string { return "REST/2.0/" + httpx.Path(segments...) }
 
 // queue is the object for the tickets of one queue.
@@ -183,7 +174,7 @@ func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 	}
 	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}
 	if needs.Creates && len(out.Links) > 0 && !slices.Contains(out.Links, link{"create"}) {
-		result.Err = q.conn.fail(op, connectors.ClassDenied, "", "the account lacks the right CreateTicket in the queue")
+		result.Err = q.conn.http.Failure(op, connectors.ClassDenied, "", "the account lacks the right CreateTicket in the queue")
 	}
 	return result
 }

@@ -54,7 +54,7 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 	if c.env.Auth.Method != connectors.AuthBasic {
 		match := tokenPattern.FindStringSubmatch(c.env.Auth.Secret.Reveal())
 		if match == nil {
-			return "", c.fail(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
+			return "", c.http.Failure(op, connectors.ClassUnauthenticated, "auth", "the secret is not an RT 5 auth token, which looks like 1-27-0123abcd")
 		}
 		id = match[1]
 	}
@@ -63,7 +63,7 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if account.Login == "" {
-		return "", c.malformed(op, "Name")
+		return "", c.http.Missing(op, "Name")
 	}
 	return account.Login, nil
 }
@@ -96,13 +96,13 @@ func (c *connection) ownerLogin(ctx context.Context, ref string) (string, error)
 			}
 			for _, u := range users {
 				if u.Login == "" {
-					return "", c.malformed(op, "Name")
+					return "", c.http.Missing(op, "Name")
 				}
 				if strings.EqualFold(u.Email, ref) || strings.EqualFold(u.Login, ref) {
 					return u.Login, nil
 				}
 			}
 		}
-		return "", c.fail(op, connectors.ClassInvalid, fieldOwner, "no user has this e-mail address or login name")
+		return "", c.http.Failure(op, connectors.ClassInvalid, fieldOwner, "no user has this e-mail address or login name")
 	})
 }

@@ -2,7 +2,6 @@ package salesforce
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/csv"
 	"net/http"
@@ -43,7 +42,7 @@ func (r reader) loadFirst(ctx context.Context, q connectors.Query, c *changeCurs
 		}
 	}
 	if p.Bulk.Job != "" {
-		items, done, err = r.readJob(ctx, &p.Bulk, min(cmp.Or(max(q.Limit, 0), bulkPageSize), bulkPageSize))
+		items, done, err = r.readJob(ctx, &p.Bulk, q.PageSize(bulkPageSize))
 		return items, done, r.abandonJob(p, err)
 	}
 	results, err := r.queryPass(ctx, p, orderByID(r.selectInScope(r.listColumns(q), append([]string{r.m.notDeleted()}, remaining...)...), limit))
@@ -84,7 +83,7 @@ func (r reader) startJob(ctx context.Context, conditions []string) (string, erro
 		Body: map[string]string{"operation": "query", "query": r.selectInScope([]string{"Id"}, conditions...)},
 	}, &job)
 	if err == nil && job.ID == "" {
-		return "", r.malformed(op, "id")
+		return "", r.client.Missing(op, "id")
 	}
 	return job.ID, err
 }
@@ -100,7 +99,7 @@ func (r reader) awaitJob(ctx context.Context, id string) error {
 		case "JobComplete":
 			return nil
 		case "Failed", "Aborted":
-			return r.fail(op, connectors.ClassInvalid, "", "the job's state is "+job.State+" "+job.ErrorMessage)
+			return r.client.Failure(op, connectors.ClassInvalid, "", "the job's state is "+job.State+" "+job.ErrorMessage)
 		}
 		pause := min(max(waited, time.Second), 30*time.Second)
 		select {
@@ -110,7 +109,7 @@ func (r reader) awaitJob(ctx context.Context, id string) error {
 			waited += pause
 		}
 	}
-	return r.fail(op, connectors.ClassInvalid, "", "the job did not finish within "+maxJobWait.String())
+	return r.client.Failure(op, connectors.ClassInvalid, "", "the job did not finish within "+maxJobWait.String())
 }
 
 // readJob returns one page of a job's result, and whether that was the last.
@@ -131,11 +130,11 @@ func (r reader) readJob(ctx context.Context, b *bulkState, limit int) (items []c
 	lines, err := csv.NewReader(bytes.NewReader(resp.Body)).ReadAll()
 	b.Locator = resp.Header.Get("Sforce-Locator")
 	if err != nil || b.Locator == "" || resp.Header.Get("Sforce-NumberOfRecords") != strconv.Itoa(max(len(lines)-1, 0)) {
-		return nil, false, r.malformed(op, "page of results")
+		return nil, false, r.client.Missing(op, "page of results")
 	}
 	for _, line := range lines[min(1, len(lines)):] { // after the header
 		if !isID(line[0], r.m.KeyPrefix) {
-			return nil, false, r.malformed(op, "Id")
+			return nil, false, r.client.Missing(op, "Id")
 		}
 		items = append(items, connectors.Item{Key: connectors.Key(line[0])})
 	}

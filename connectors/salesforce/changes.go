@@ -123,7 +123,7 @@ func (r reader) queryPass(ctx context.Context, p *pass, queries ...string) ([]qu
 	case err != nil:
 		return nil, err
 	case clock.IsZero():
-		return nil, r.fail(op, connectors.ClassMalformed, "", "the response has no Date header; check whether a proxy removes it")
+		return nil, r.client.Failure(op, connectors.ClassMalformed, "", "the response has no Date header; check whether a proxy removes it")
 	case p.Began.IsZero():
 		p.Began = clock
 	}

@@ -59,9 +59,9 @@ func (c *connection) describe(ctx context.Context, sobject string) (description,
 	_, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("sobjects", sobject, "describe")}, &d)
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound: // would be taken as a statement about a record
-		return d, c.fail(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")
+		return d, c.client.Failure(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")
 	case err == nil && len(d.Fields) == 0:
-		return d, c.malformed(op, "fields")
+		return d, c.client.Missing(op, "fields")
 	}
 	return d, err
 }
@@ -143,7 +143,7 @@ func newMetadata(d description, scope Scope) *metadata {
 func (o *object) validateScope(m *metadata) error {
 	op := "describe " + m.Name
 	if m.columns["SystemModstamp"] == nil {
-		return o.fail(op, connectors.ClassDenied, "scope.sobject", "the object has no SystemModstamp, so its changes cannot be listed")
+		return o.client.Failure(op, connectors.ClassDenied, "scope.sobject", "the object has no SystemModstamp, so its changes cannot be listed")
 	}
 	for _, s := range []struct {
 		key, name, want string
@@ -158,16 +158,16 @@ func (o *object) validateScope(m *metadata) error {
 		{"restricted_field", o.scope.RestrictedField, "a checkbox", func(c *column) bool { return c.Type == "boolean" }},
 	} {
 		if c := m.columns[s.name]; s.name != "" && (c == nil || !s.suits(c)) {
-			return o.fail(op, connectors.ClassDenied, "scope."+s.key, fmt.Sprintf("%s must be %s that the user can see", s.name, s.want))
+			return o.client.Failure(op, connectors.ClassDenied, "scope."+s.key, fmt.Sprintf("%s must be %s that the user can see", s.name, s.want))
 		}
 	}
 	for _, name := range o.scope.NotProvided {
 		if f := m.fields[name]; f == nil || !f.notProvided {
-			return o.fail(op, connectors.ClassDenied, "scope.not_provided", name+" must be a text field that the user can see")
+			return o.client.Failure(op, connectors.ClassDenied, "scope.not_provided", name+" must be a text field that the user can see")
 		}
 	}
 	if len(o.scope.HistoryFields) > 0 && m.children[histories] == "" {
-		return o.fail(op, connectors.ClassDenied, "scope.history_fields", "history tracking is off for the object; turn it on, or remove the setting")
+		return o.client.Failure(op, connectors.ClassDenied, "scope.history_fields", "history tracking is off for the object; turn it on, or remove the setting")
 	}
 	return nil
 }
@@ -272,7 +272,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		}
 	}
 	if slices.Sort(missing); missing != nil {
-		return connectors.WriteCheck{Err: o.fail(op, connectors.ClassDenied, "", "the user lacks these permissions: "+strings.Join(missing, ", "))}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the user lacks these permissions: "+strings.Join(missing, ", "))}
 	}
 	var unchecked []string
 	if len(needs.Collections) > 0 {

@@ -85,7 +85,7 @@ func (o *object) findEntry(ctx context.Context, key connectors.Key, c connectors
 			return e, nil
 		}
 	}
-	return connectors.Entry{}, o.fail("read "+string(c), connectors.ClassNotFound, "", "the record has no such entry")
+	return connectors.Entry{}, o.client.Failure("read "+string(c), connectors.ClassNotFound, "", "the record has no such entry")
 }
 
 // Download implements connectors.Downloader.
@@ -107,10 +107,10 @@ func (o *object) Download(ctx context.Context, key connectors.Key, attachment st
 func (o *object) upload(ctx context.Context, m *metadata, in connectors.EntryInput) (string, error) {
 	const op, field = "upload a file", string(connectors.Attachments)
 	if m.children[fileLinks] == "" {
-		return "", o.fail(op, connectors.ClassInvalid, field, "the object cannot have files")
+		return "", o.client.Failure(op, connectors.ClassInvalid, field, "the object cannot have files")
 	}
 	if in.Bytes == 0 {
-		return "", o.fail(op, connectors.ClassInvalid, field, "Salesforce does not store empty files")
+		return "", o.client.Failure(op, connectors.ClassInvalid, field, "Salesforce does not store empty files")
 	}
 	name := strings.NewReplacer("/", "_", `\`, "_").Replace(cmp.Or(in.Name, "file"))
 	title := []rune(name)
@@ -126,7 +126,7 @@ func (o *object) upload(ctx context.Context, m *metadata, in connectors.EntryInp
 		return "", withField(err, field)
 	}
 	if !isID(saved.ID, versionPrefix) {
-		return "", o.malformed(op, "id")
+		return "", o.client.Missing(op, "id")
 	}
 	return saved.ID, nil
 }
@@ -139,7 +139,7 @@ func (c *connection) documentOf(ctx context.Context, version string) (string, er
 		return "", err
 	}
 	if len(rows) != 1 || !isID(rows[0].text("ContentDocumentId"), documentPrefix) {
-		return "", c.malformed(op, "ContentDocumentId")
+		return "", c.client.Missing(op, "ContentDocumentId")
 	}
 	return rows[0].text("ContentDocumentId"), nil
 }

@@ -28,7 +28,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 		return nil, err
 	}
 	if body.SObjects == nil {
-		return nil, c.malformed(op, "sobjects")
+		return nil, c.client.Missing(op, "sobjects")
 	}
 	labels := map[string]string{}
 	for _, s := range body.SObjects {

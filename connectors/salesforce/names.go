@@ -245,7 +245,7 @@ func (o *object) resolveNames(ctx context.Context, m *metadata, w connectors.Wri
 			fields[owner] = id // a record cannot be without an owner; see personID
 		case id.IsNull():
 		case !fields[owner].IsNull():
-			return nil, o.fail("write", connectors.ClassInvalid, name, "a record is owned either by a queue or by a person; receive only one of "+name+" and "+owner)
+			return nil, o.client.Failure("write", connectors.ClassInvalid, name, "a record is owned either by a queue or by a person; receive only one of "+name+" and "+owner)
 		default:
 			delete(fields, owner)
 			fields[n.Name] = id

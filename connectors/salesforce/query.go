@@ -73,18 +73,13 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 	}
 	for _, result := range results {
 		if result.Done == nil {
-			return nil, clock, c.malformed(op, "done")
+			return nil, clock, c.client.Missing(op, "done")
 		}
 	}
 	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
 		clock = date.Add(-c.env.Now().Sub(sent).Truncate(time.Second))
 	}
 	return results, clock, nil
-}
-
-// malformed returns the error for a response with a missing or invalid member.
-func (c *connection) malformed(op, member string) error {
-	return c.fail(op, connectors.ClassMalformed, "", "the response has no valid "+member+"; check url")
 }
 
 type subresponse struct {
@@ -109,7 +104,7 @@ func (c *connection) composite(ctx context.Context, op string, queries []string,
 		return nil, err
 	}
 	if len(body.CompositeResponse) != len(queries) {
-		return nil, c.malformed(op, "compositeResponse")
+		return nil, c.client.Missing(op, "compositeResponse")
 	}
 	for i, sub := range body.CompositeResponse {
 		if class := httpx.Class(sub.HTTPStatusCode, true); class != "" {
@@ -132,14 +127,14 @@ func (c *connection) allRows(ctx context.Context, op string, result queryResult)
 	for result.Done == nil || !*result.Done {
 		path, ok := strings.CutPrefix(result.NextRecordsURL, "/")
 		if !ok {
-			return nil, c.malformed(op, "nextRecordsUrl")
+			return nil, c.client.Missing(op, "nextRecordsUrl")
 		}
 		result = queryResult{}
 		if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: path}, &result); err != nil {
 			return nil, err
 		}
 		if result.NextRecordsURL == "/"+path {
-			return nil, c.malformed(op, "nextRecordsUrl")
+			return nil, c.client.Missing(op, "nextRecordsUrl")
 		}
 		rows = append(rows, result.Records...)
 	}
@@ -160,10 +155,10 @@ func (c *connection) childRows(ctx context.Context, r row, relationship string) 
 	op := "read " + relationship
 	var result *queryResult
 	if r[relationship] == nil {
-		return nil, c.malformed(op, relationship)
+		return nil, c.client.Missing(op, relationship)
 	}
 	if err := httpx.DecodeJSON(r[relationship], &result); err != nil {
-		return nil, c.fail(op, connectors.ClassMalformed, "", "in "+relationship+", "+err.Error())
+		return nil, c.client.Failure(op, connectors.ClassMalformed, "", "in "+relationship+", "+err.Error())
 	}
 	if result == nil {
 		return nil, nil

@@ -105,7 +105,7 @@ func (r reader) results(ctx context.Context, rows []row) (map[connectors.Key]con
 	for _, row := range rows {
 		key := connectors.Key(row.id())
 		if !isID(row.id(), r.m.KeyPrefix) {
-			return nil, r.malformed("read "+r.m.Name, "Id")
+			return nil, r.client.Missing("read "+r.m.Name, "Id")
 		}
 		if survivor := row.text("MasterRecordId"); survivor != "" && row.is("IsDeleted") {
 			results[key] = connectors.ReadResult{Err: &connectors.Error{
@@ -150,7 +150,7 @@ func (r reader) record(ctx context.Context, row row) (connectors.Record, error) 
 		}
 		v, err := f.read(row)
 		if err != nil {
-			return rec, r.fail("read "+row.id(), connectors.ClassMalformed, name, "the value of "+name+" does not match the field's type")
+			return rec, r.client.Failure("read "+row.id(), connectors.ClassMalformed, name, "the value of "+name+" does not match the field's type")
 		}
 		rec.Fields[name] = v
 	}
@@ -245,7 +245,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 	const op = "find by external id"
 	field := o.scope.ExternalIDField
 	if field == "" {
-		return nil, o.fail(op, connectors.ClassInvalid, "scope.external_id_field", "the setting is missing")
+		return nil, o.client.Failure(op, connectors.ClassInvalid, "scope.external_id_field", "the setting is missing")
 	}
 	m, err := o.metadata(ctx)
 	if err != nil || correlation == "" {

@@ -257,8 +257,3 @@ func (o *object) Capabilities() connectors.Capabilities {
 
 // ClockOffset implements connectors.Clocked.
 func (o *object) ClockOffset() (time.Duration, bool) { return o.client.ClockOffset() }
-
-// fail returns an error that the connector itself detected.
-func (c *connection) fail(op string, class connectors.Class, field, message string) error {
-	return c.client.Fail(httpx.Request{Op: op}, class, field, message)
-}

@@ -79,7 +79,7 @@ func (o *object) downloadUpload(ctx context.Context, key connectors.Key, attachm
 			return nil, err
 		}
 		if len(rows) != 1 || rows[0].text("CreatedById") != u.Author.ID || rows[0].text("SharingPrivacy") == privateOnRecords {
-			return nil, o.fail(op, connectors.ClassNotFound, "", "the post's author has no such file") // a post can name any file
+			return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the post's author has no such file") // a post can name any file
 		}
 		return o.client.Open(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("sobjects", "ContentVersion", rows[0].text("LatestPublishedVersionId"), "VersionData")})
 	})

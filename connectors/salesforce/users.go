@@ -25,7 +25,7 @@ func (c *connection) identity(ctx context.Context) (identity, error) {
 			return id, err
 		}
 		if !isID(id.UserID, userPrefix) {
-			return id, c.malformed(op, "user_id")
+			return id, c.client.Missing(op, "user_id")
 		}
 		return id, nil
 	})
@@ -115,9 +115,9 @@ func (o *object) personID(ctx context.Context, f *field, v value.Value) (value.V
 		case err != nil:
 			return "", err
 		case len(rows) == 0:
-			return "", o.fail(op, connectors.ClassInvalid, "", "no active user has this e-mail address")
+			return "", o.client.Failure(op, connectors.ClassInvalid, "", "no active user has this e-mail address")
 		case len(rows) > 1:
-			return "", o.fail(op, connectors.ClassInvalid, "", "several users have this e-mail address; map the person to a user id")
+			return "", o.client.Failure(op, connectors.ClassInvalid, "", "several users have this e-mail address; map the person to a user id")
 		default:
 			return rows[0].id(), nil
 		}

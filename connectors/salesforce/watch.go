@@ -62,7 +62,7 @@ func (o *object) watch(ctx context.Context, notify func()) error {
 	}
 	conn, err := pubsub.Dial(o.pubsubURL, o.env.Network)
 	if err != nil {
-		return o.fail(opWatch, connectors.ClassInvalid, "options.pubsub_url", err.Error())
+		return o.client.Failure(opWatch, connectors.ClassInvalid, "options.pubsub_url", err.Error())
 	}
 	defer conn.Close()
 	s := subscription{conn: conn, origin: ";client=" + o.clientName, codecs: map[string]*goavro.Codec{}}

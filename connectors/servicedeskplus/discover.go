@@ -38,7 +38,7 @@ func (o *object) loadFields(ctx context.Context) (schema.Table, error) {
 	}
 	if connectors.ClassOf(err) == connectors.ClassNotFound {
 		// ClassNotFound would be taken as a statement about the record of the call.
-		return nil, o.fail(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check url and options.portal")
+		return nil, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the server has no such module; check url and options.portal")
 	}
 	if err != nil {
 		return nil, err
@@ -255,7 +255,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		return !f.ReadOnly || name == o.module.creator
 	})
 	if len(readOnly) > 0 {
-		return connectors.WriteCheck{Err: o.fail(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, readOnly[0], "these fields are read-only for this technician: "+strings.Join(readOnly, ", "))}
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.scope.OnClose)) {
 		if f, ok := o.bindable(all).Lookup(name); !ok || f.ReadOnly {

@@ -17,7 +17,7 @@ import (
 // and, if there is room, its URL.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
 	unsupported := func(reason string) error {
-		e := o.fail("set a link", connectors.ClassInvalid, "", reason)
+		e := o.client.Failure("set a link", connectors.ClassInvalid, "", reason)
 		e.Err = errors.ErrUnsupported
 		return e
 	}

@@ -42,13 +42,6 @@ func (p position) page(items []connectors.Item) connectors.Page {
 	return connectors.Page{Items: items, Next: cursor.Encode(cursorVersion, p), More: p.LastID != "" || p.InTrash}
 }
 
-func pageLimit(q connectors.Query) int {
-	if q.Limit <= 0 {
-		return pageSize
-	}
-	return min(q.Limit, pageSize)
-}
-
 // Scan implements connectors.Source. Items have no revision, because the vendor does
 // not promise that a note or a file changes last_updated_time.
 func (o *object) Scan(ctx context.Context, q connectors.Query) (connectors.Page, error) {
@@ -136,7 +129,7 @@ func (o *object) listItems(ctx context.Context, q connectors.Query, criteria []c
 	if sel.Fields != nil {
 		sel.Fields = append(slices.Clip(sel.Fields), q.Summarize...)
 	}
-	page, err := o.list(ctx, listInfo{RowCount: pageLimit(q), Fields: o.requiredFields(all, sel), Criteria: criteria})
+	page, err := o.list(ctx, listInfo{RowCount: q.PageSize(pageSize), Fields: o.requiredFields(all, sel), Criteria: criteria})
 	if err != nil {
 		return rowPage{}, nil, err
 	}
@@ -231,7 +224,7 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 		deletedOn = "deleted_time"
 	}
 	page, err := o.list(ctx, listInfo{
-		RowCount: pageLimit(q), View: &view{"TRASH"}, Fields: []string{"id", "is_trashed", deletedOn}, Criteria: after(pos.LastID),
+		RowCount: q.PageSize(pageSize), View: &view{"TRASH"}, Fields: []string{"id", "is_trashed", deletedOn}, Criteria: after(pos.LastID),
 	})
 	class := connectors.ClassOf(err)
 	refused := class == connectors.ClassInvalid || class == connectors.ClassDenied || class == connectors.ClassNotFound

@@ -134,7 +134,7 @@ func (o *object) writeNote(ctx context.Context, w connectors.Write) (string, err
 	if o.module == requests {
 		content["show_to_requester"] = !w.Entry.Internal
 	} else if w.Entry.Internal {
-		return "", o.fail(r.Op, connectors.ClassInvalid, string(w.Collection), "the notes of "+o.module.plural+" have no visibility")
+		return "", o.client.Failure(r.Op, connectors.ClassInvalid, string(w.Collection), "the notes of "+o.module.plural+" have no visibility")
 	}
 	defer o.expireNotes(recordID{o.module, w.Key})
 	switch w.Kind {

@@ -56,7 +56,7 @@ func (o *object) fetch(ctx context.Context, key connectors.Key) (document, error
 func (o *object) describe(key connectors.Key) string { return o.module.name + " " + string(key) }
 
 func (o *object) notFound(verb string) error {
-	return o.fail(verb+" "+o.module.name, connectors.ClassNotFound, "", "no such record in this scope")
+	return o.client.Failure(verb+" "+o.module.name, connectors.ClassNotFound, "", "no such record in this scope")
 }
 
 // inScope ignores case, as the server's search does.

@@ -206,7 +206,3 @@ func (c *connection) entity(ctx context.Context, r httpx.Request, member string)
 func (c *connection) malformed(r httpx.Request, member string) error {
 	return c.client.Unexpected(r, "it lacks a valid "+cmp.Or(member, "response_status"))
 }
-
-func (c *connection) fail(op string, class connectors.Class, field, message string) *connectors.Error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}

@@ -43,15 +43,15 @@ func (o *object) write(ctx context.Context, w connectors.Write) connectors.Write
 func (o *object) writeEntry(ctx context.Context, w connectors.Write) (string, error) {
 	switch {
 	case w.Kind != connectors.WriteAddEntry && w.Kind != connectors.WriteUpdateEntry && w.Kind != connectors.WriteDeleteEntry:
-		return "", o.fail("write", connectors.ClassInvalid, "", "unknown kind of write")
+		return "", o.client.Failure("write", connectors.ClassInvalid, "", "unknown kind of write")
 	case w.Kind != connectors.WriteAddEntry && !isID(w.Entry.Key):
-		return "", o.fail("write", connectors.ClassNotFound, "", "no such entry")
+		return "", o.client.Failure("write", connectors.ClassNotFound, "", "no such entry")
 	case w.Collection == connectors.Comments:
 		return o.writeNote(ctx, w)
 	case w.Collection == connectors.Attachments:
 		return o.writeAttachment(ctx, w)
 	}
-	return "", o.fail("write", connectors.ClassInvalid, string(w.Collection), "no such collection")
+	return "", o.client.Failure("write", connectors.ClassInvalid, string(w.Collection), "no such collection")
 }
 
 // delete moves a record to the trash. On-premises problems have none.
@@ -81,7 +81,7 @@ func (o *object) save(ctx context.Context, w connectors.Write) (connectors.Write
 	if w.Kind == connectors.WriteCreate {
 		o.self.learn(o.env, personOf(child(d, "created_by")))
 	} else if field := o.ignoredField(all, w, d); field != "" {
-		return connectors.WriteResult{}, o.fail("update "+o.describe(w.Key), connectors.ClassInvalid, field,
+		return connectors.WriteResult{}, o.client.Failure("update "+o.describe(w.Key), connectors.ClassInvalid, field,
 			"the server accepted the update but kept another value; a rule or the template may forbid this one")
 	}
 	result := connectors.WriteResult{Receipt: connectors.Receipt{Key: keyOf(d), Revision: o.revision(d)}}
@@ -95,7 +95,7 @@ func (o *object) save(ctx context.Context, w connectors.Write) (connectors.Write
 // fieldsFor returns the field definitions, and reloads them if w has a field that they lack.
 func (o *object) fieldsFor(ctx context.Context, w connectors.Write) (schema.Table, error) {
 	for name := range w.Deltas {
-		return nil, o.fail("write", connectors.ClassInvalid, name, "the API has no relative updates")
+		return nil, o.client.Failure("write", connectors.ClassInvalid, name, "the API has no relative updates")
 	}
 	maxAge := metadataTTL
 	for name := range w.Fields {

@@ -2,6 +2,7 @@ package servicenow
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -151,11 +152,11 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 		switch {
 		case !ok:
 		case f.ReadOnly && name == "priority":
-			return connectors.WriteCheck{Err: o.invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
+			return connectors.WriteCheck{Err: o.client.Invalid(name, "ServiceNow derives the priority; bind fields: [impact, urgency] instead")}
 		case f.ReadOnly:
-			return connectors.WriteCheck{Err: o.invalid(name, "the field is read-only")}
+			return connectors.WriteCheck{Err: o.client.Invalid(name, "the field is read-only")}
 		case o.history && slices.Contains(t.unaudited, name):
-			return connectors.WriteCheck{Err: o.fail(connectors.ClassInvalid, "check "+o.name, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
+			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, name, "the field has the attribute no_audit; remove it, or set scope.history to none")}
 		}
 	}
 	required, err := o.requiredValues(ctx, t)
@@ -165,8 +166,7 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	for _, path := range slices.Sorted(maps.Keys(o.filter.required)) {
 		name, _, _ := strings.Cut(path, ".")
 		if f, _ := t.fields.Lookup(name); t.references[name] != "" && !f.ReadOnly && required[name] == "" && !needs.Sets(name, name+"."+fieldID, name+"."+t.targets[name].display) {
-			return connectors.WriteCheck{Err: o.fail(connectors.ClassInvalid, "check "+o.name, "scope.query",
-				"the condition on %s fits several records, so new ones would be outside the scope; set %s.sys_id under on_create", path, name)}
+			return connectors.WriteCheck{Err: o.client.Failure("check "+o.name, connectors.ClassInvalid, "scope.query", fmt.Sprintf("the condition on %s fits several records, so new ones would be outside the scope; set %s.sys_id under on_create", path, name))}
 		}
 	}
 	return connectors.WriteCheck{Unchecked: "the permissions to write, because ServiceNow evaluates its ACLs only in a write"}

@@ -311,7 +311,7 @@ func (c *connection) getAll(ctx context.Context, qs ...query) ([]result, error) 
 		for res := &results[i]; res.more; {
 			last := res.rows[len(res.rows)-1].id()
 			if last == q.after {
-				return nil, c.fail(connectors.ClassMalformed, "query "+q.table, "", "the instance returned the same page twice")
+				return nil, c.client.Failure("query "+q.table, connectors.ClassMalformed, "", "the instance returned the same page twice")
 			}
 			q.after = last
 			next, err := c.nextPages(ctx, []query{q})
@@ -377,14 +377,6 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	}
 }
 
-func (c *connection) fail(class connectors.Class, op, field, format string, args ...any) *connectors.Error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: fmt.Sprintf(format, args...)}
-}
-
-func (c *connection) invalid(field, format string, args ...any) error {
-	return c.fail(connectors.ClassInvalid, "write", field, format, args...)
-}
-
 func (o *object) notFound() error {
-	return o.fail(connectors.ClassNotFound, "read "+o.name, "", "the record does not exist, is outside the scope, or is hidden by an ACL")
+	return o.client.Failure("read "+o.name, connectors.ClassNotFound, "", "the record does not exist, is outside the scope, or is hidden by an ACL")
 }

@@ -3,6 +3,7 @@ package servicenow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"unicode/utf8"
 
@@ -63,7 +64,7 @@ func (o *object) Find(ctx context.Context, correlation string) ([]connectors.Key
 // one link as text: its title, and its URL if that fits. The label identifies the link.
 func (o *object) SetLink(ctx context.Context, key connectors.Key, link connectors.Link) error {
 	unsupported := func(reason string) error {
-		e := o.fail(connectors.ClassInvalid, "link "+o.name, fieldCorrelationDisplay, "%s", reason)
+		e := o.client.Failure("link "+o.name, connectors.ClassInvalid, fieldCorrelationDisplay, fmt.Sprintf("%s", reason))
 		e.Err = errors.ErrUnsupported
 		return e
 	}

@@ -64,7 +64,7 @@ func (o *object) scan(ctx context.Context, q connectors.Query) (connectors.Page,
 		return connectors.Page{}, err
 	}
 	next := o.listing(t, q)
-	next.where, next.after, next.limit = append(next.where, inRange(q)...), pos.After, limitOf(q)
+	next.where, next.after, next.limit = append(next.where, inRange(q)...), pos.After, q.PageSize(pageSize)
 	results, err := o.nextPages(ctx, []query{next})
 	if err != nil {
 		return connectors.Page{}, err
@@ -155,8 +155,6 @@ func (o *object) summarize(ctx context.Context, t *table, q connectors.Query, ro
 	return summaries, nil
 }
 
-func limitOf(q connectors.Query) int { return min(cmp.Or(max(q.Limit, 0), pageSize), pageSize) }
-
 // position is the cursor of Changes. A pass lists the rows of each source table that
 // changed since a time, in the order of their ids. A row that changes behind the pass is
 // listed by the next one, which begins at the start of this pass minus the overlap.
@@ -218,7 +216,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	feeds, room := o.feeds(t, pos, q), limitOf(q)
+	feeds, room := o.feeds(t, pos, q), q.PageSize(pageSize)
 	results, err := o.poll(ctx, feeds, pos, room)
 	if err != nil {
 		return connectors.Page{}, err
@@ -292,7 +290,7 @@ func (o *object) checkAccess(ctx context.Context, listed result, pos *position) 
 		}
 	}
 	o.missed.Store(true) // the next poll may meet no hidden row
-	e := o.fail(connectors.ClassDenied, "list "+o.name, "", "ACLs hide all records of %s that the account could read before", o.name)
+	e := o.client.Failure("list "+o.name, connectors.ClassDenied, "", fmt.Sprintf("ACLs hide all records of %s that the account could read before", o.name))
 	e.Hint = "Give the account its roles back, or correct the table's read ACLs."
 	return e
 }
@@ -341,7 +339,7 @@ func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int
 		now = time.Time{}
 		for _, res := range results {
 			if res.date.IsZero() {
-				return nil, o.fail(connectors.ClassMalformed, "list "+o.name, "", "the response has no Date header; check any proxy")
+				return nil, o.client.Failure("list "+o.name, connectors.ClassMalformed, "", "the response has no Date header; check any proxy")
 			}
 			now = res.date
 		}
@@ -349,7 +347,7 @@ func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int
 			return results, nil
 		}
 	}
-	return nil, o.fail(connectors.ClassUnavailable, "list "+o.name, "", "the instance took more than %s to respond", relativeSlack)
+	return nil, o.client.Failure("list "+o.name, connectors.ClassUnavailable, "", fmt.Sprintf("the instance took more than %s to respond", relativeSlack))
 }
 
 // itemsOf converts the rows of a feed, and adds them to pos.Seen.

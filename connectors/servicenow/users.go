@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -41,7 +42,7 @@ func (c *connection) selfName(ctx context.Context) (string, error) {
 			return "", err
 		}
 		if res.total != 1 || len(res.rows) != 1 || res.rows[0][fieldUserName] == "" {
-			return "", c.fail(connectors.ClassUnavailable, "identify the account", "", "the account may not read its own user_name in sys_user")
+			return "", c.client.Failure("identify the account", connectors.ClassUnavailable, "", "the account may not read its own user_name in sys_user")
 		}
 		self := res.rows[0]
 		c.people.Put(byName(self[fieldUserName]), personOf(self))
@@ -110,7 +111,7 @@ func (c *connection) loadUsers(ctx context.Context, keys map[userKey]bool) (dire
 // address finds only active users: the API would assign a person who has left, which the form does not.
 func (c *connection) userID(ctx context.Context, field, ref string) (string, error) {
 	if !isName(ref) {
-		return "", c.invalid(field, "the value is not an e-mail address or a user name")
+		return "", c.client.Invalid(field, "the value is not an e-mail address or a user name")
 	}
 	id, err := c.userIDs.Get(ctx, ref, func(ctx context.Context) (string, error) {
 		rows, err := c.getRows(ctx, userQuery("email="+ref+"^ORuser_name="+ref+"^ORsys_id="+ref))
@@ -130,7 +131,7 @@ func (c *connection) userID(ctx context.Context, field, ref string) (string, err
 		return rows[0].id(), nil
 	})
 	if errors.Is(err, errNoUser) {
-		return "", c.invalid(field, "%v", err)
+		return "", c.client.Invalid(field, fmt.Sprintf("%v", err))
 	}
 	return id, err
 }

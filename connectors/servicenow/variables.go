@@ -3,6 +3,7 @@ package servicenow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -140,7 +141,7 @@ func (o *object) updateWithVariables(ctx context.Context, t *table, w connectors
 func (o *object) writeVariables(ctx context.Context, t *table, key connectors.Key, variables map[string]value.Value) (string, error) {
 	names := slices.Sorted(maps.Keys(variables))
 	if variableField(t, names[0]).ReadOnly {
-		return names[0], o.invalid("", "the variable belongs to the requested item, so it is read-only here")
+		return names[0], o.client.Invalid("", "the variable belongs to the requested item, so it is read-only here")
 	}
 	rows, err := o.getRows(ctx, answerQuery([]string{string(key)}))
 	if err != nil {
@@ -159,11 +160,11 @@ func (o *object) writeVariable(ctx context.Context, f schema.Field, answers []ro
 	raw, err := f.Encode(v)
 	switch {
 	case err != nil:
-		return o.invalid(f.Name, "%v", err)
+		return o.client.Invalid(f.Name, fmt.Sprintf("%v", err))
 	case len(answers) == 0 && v.IsNull():
 		return nil
 	case len(answers) != 1 || !isID(answers[0][tableAnswers]):
-		return o.invalid(f.Name, "the requested item has %d variables with this name, want 1; only an order from the catalog gives it variables", len(answers))
+		return o.client.Invalid(f.Name, fmt.Sprintf("the requested item has %d variables with this name, want 1; only an order from the catalog gives it variables", len(answers)))
 	}
 	after, err := o.send(ctx, httpx.Request{
 		Op: "update " + tableAnswers, Method: http.MethodPatch, Path: tablePath + httpx.Path(tableAnswers, answers[0][tableAnswers]),

@@ -3,6 +3,7 @@ package servicenow
 import (
 	"context"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"maps"
 	"net/http"
@@ -36,7 +37,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (receipt connect
 	}
 	switch {
 	case len(w.Deltas) > 0:
-		err = o.invalid(slices.Sorted(maps.Keys(w.Deltas))[0], "ServiceNow cannot change a field relative to its value")
+		err = o.client.Invalid(slices.Sorted(maps.Keys(w.Deltas))[0], "ServiceNow cannot change a field relative to its value")
 	case w.Kind == connectors.WriteCreate:
 		receipt.Key, err = o.create(ctx, t, w)
 	case w.Kind == connectors.WriteUpdate:
@@ -50,7 +51,7 @@ func (o *object) write(ctx context.Context, w connectors.Write) (receipt connect
 	case w.Kind == connectors.WriteDeleteEntry && w.Collection == connectors.Attachments:
 		err = o.detach(ctx, w)
 	default:
-		err = o.invalid(string(w.Collection), "%s is not supported", w.Kind)
+		err = o.client.Invalid(string(w.Collection), fmt.Sprintf("%s is not supported", w.Kind))
 	}
 	return receipt, o.explainClosed(ctx, t, w.Key, err)
 }
@@ -161,7 +162,7 @@ func (o *object) update(ctx context.Context, t *table, w connectors.Write) error
 func normalize(text string) string { return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n")) }
 
 func (o *object) discarded(field string) error {
-	return o.fail(connectors.ClassDenied, "update "+o.name, field, "ServiceNow accepted the update but discarded the value; check the field's write ACL and business rules")
+	return o.client.Failure("update "+o.name, connectors.ClassDenied, field, "ServiceNow accepted the update but discarded the value; check the field's write ACL and business rules")
 }
 
 func (o *object) comment(ctx context.Context, t *table, w connectors.Write) error {
@@ -171,9 +172,9 @@ func (o *object) comment(ctx context.Context, t *table, w connectors.Write) erro
 	}
 	switch {
 	case !slices.Contains(t.journals, journal):
-		return o.invalid(string(connectors.Comments), "%s has no journal field %s", o.name, journal)
+		return o.client.Invalid(string(connectors.Comments), fmt.Sprintf("%s has no journal field %s", o.name, journal))
 	case strings.TrimSpace(w.Entry.Body) == "":
-		return o.invalid(string(connectors.Comments), "ServiceNow does not store an empty comment")
+		return o.client.Invalid(string(connectors.Comments), "ServiceNow does not store an empty comment")
 	}
 	text, err := o.journalText(ctx, w)
 	if err != nil {

@@ -1,7 +1,6 @@
 package shopify
 
 import (
-	"cmp"
 	"context"
 	"time"
 
@@ -47,7 +46,7 @@ func (c *connection) listPage(ctx context.Context, q connectors.Query, maxLimit 
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	page, resp, err := fetch(ctx, &p, min(cmp.Or(max(q.Limit, 0), maxLimit), maxLimit))
+	page, resp, err := fetch(ctx, &p, q.PageSize(maxLimit))
 	if err != nil {
 		return connectors.Page{}, err
 	}

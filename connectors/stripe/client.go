@@ -159,10 +159,6 @@ func (c *connection) post(ctx context.Context, op string, form url.Values, path 
 	return n, err
 }
 
-func (c *connection) fail(op string, class connectors.Class, field, message string) *connectors.Error {
-	return c.client.Fail(httpx.Request{Op: op}, class, field, message)
-}
-
 var errReplayed = errors.New("this is the stored response to an earlier attempt")
 
 func isReplay(resp *httpx.Response) bool { return resp.Header.Get("Idempotent-Replayed") == "true" }

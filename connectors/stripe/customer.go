@@ -117,7 +117,7 @@ func (c *customers) completeName(ctx context.Context, w connectors.Write, form u
 	case !form.Has(params[0]) && !form.Has(params[1]):
 		return nil
 	case form.Has("name"):
-		return c.fail("write customer", connectors.ClassInvalid, "name", "map either name, or first_name and last_name")
+		return c.client.Failure("write customer", connectors.ClassInvalid, "name", "map either name, or first_name and last_name")
 	case w.Kind == connectors.WriteUpdate && form.Has(params[0]) != form.Has(params[1]):
 		current, err := c.fetch(ctx, w.Key, nil)
 		if err != nil {

@@ -144,7 +144,7 @@ func (p *products) settledPrice(ctx context.Context, key connectors.Key) (node, 
 }
 
 func (p *products) unsupportedPrice(reason error) error {
-	e := p.fail("change price", connectors.ClassInvalid, fieldPrice, "the product's default price in Stripe is "+reason.Error()+"; the agent does not replace it")
+	e := p.client.Failure("change price", connectors.ClassInvalid, fieldPrice, "the product's default price in Stripe is "+reason.Error()+"; the agent does not replace it")
 	e.Hint = "change the price in Stripe's Dashboard and skip the hold, or make a fixed price the default and retry the hold"
 	return e
 }

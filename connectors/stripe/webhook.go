@@ -81,11 +81,11 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	}
 	offset, _ := c.ClockOffset()
 	if sent, _ := strconv.ParseInt(parts.Get("t"), 10, 64); c.env.Now().Add(offset).Sub(time.Unix(sent, 0)) > signatureTolerance {
-		return nil, c.fail(op, connectors.ClassUnauthenticated, "", "the signature is more than five minutes old, so the delivery may be a replay")
+		return nil, c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is more than five minutes old, so the delivery may be a replay")
 	}
 	var e event
 	if httpx.DecodeJSON(body, &e.node) != nil || e.text("type") == "" {
-		return nil, c.fail("parse webhook", connectors.ClassMalformed, "", "the body is not an event")
+		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", "the body is not an event")
 	}
 	name, ok := c.objectsByEvent()[e.text("type")]
 	if !ok {
@@ -102,7 +102,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 func (c *connection) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, c.fail(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, c.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
 	}
 	c.webhookMu.Lock()
 	defer c.webhookMu.Unlock()
@@ -135,7 +135,7 @@ func (c *connection) createEndpoint(ctx context.Context, op, address string, sec
 		return err
 	}
 	if n.text("secret") == "" {
-		return c.fail(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
+		return c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the signing secret, so deliveries cannot be verified; the agent polls instead")
 	}
 	data, err := json.Marshal(endpoint{n.id(), n.text("secret")}) //nolint:gosec // storing the secret is the purpose
 	if err == nil {

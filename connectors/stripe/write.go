@@ -43,7 +43,7 @@ func (r *writable) Find(ctx context.Context, correlation string) ([]connectors.K
 func (r *writable) encode(w connectors.Write) (url.Values, error) {
 	op := w.Kind.String() + " " + r.name
 	if w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate || len(w.Deltas) > 0 {
-		return nil, r.fail(op, connectors.ClassInvalid, "", "Stripe does not support this operation on a "+r.name)
+		return nil, r.client.Failure(op, connectors.ClassInvalid, "", "Stripe does not support this operation on a "+r.name)
 	}
 	if w.Kind == connectors.WriteUpdate && !keySyntax.MatchString(string(w.Key)) {
 		return nil, r.notFound(op)
@@ -55,13 +55,13 @@ func (r *writable) encode(w connectors.Write) (url.Values, error) {
 	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
 		i := slices.IndexFunc(r.fields, func(f field) bool { return f.Name == name })
 		if i < 0 || r.fields[i].write == nil {
-			return nil, r.fail(op, connectors.ClassInvalid, name, "the field does not exist or is read-only")
+			return nil, r.client.Failure(op, connectors.ClassInvalid, name, "the field does not exist or is read-only")
 		}
 		if w.Kind == connectors.WriteCreate && w.Fields[name].IsNull() {
 			continue
 		}
 		if err := r.fields[i].write(form, w.Fields[name]); err != nil {
-			return nil, r.fail(op, connectors.ClassInvalid, name, err.Error())
+			return nil, r.client.Failure(op, connectors.ClassInvalid, name, err.Error())
 		}
 	}
 	return form, nil

@@ -2,6 +2,7 @@ package woocommerce
 
 import (
 	"context"
+	"fmt"
 	"net/url"
 	"slices"
 	"strings"
@@ -108,7 +109,7 @@ func (c *connection) ensureCategory(ctx context.Context, parent int64, name stri
 	defer c.categories.Invalidate()
 	created, err := c.put(ctx, categoriesPath, nil, document{"name": escapeName(name), "parent": parent})
 	if connectors.ClassOf(err) == connectors.ClassInvalid {
-		return 0, c.invalid("categories", "cannot create a category: %v", err)
+		return 0, c.client.Invalid("categories", fmt.Sprintf("cannot create a category: %v", err))
 	}
 	if err != nil {
 		return 0, err

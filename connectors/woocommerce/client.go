@@ -66,15 +66,6 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	}
 }
 
-func (c *connection) fail(class connectors.Class, op, field, message string) error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}
-
-// invalid returns the error for a write that is rejected before it is sent.
-func (c *connection) invalid(field, format string, args ...any) error {
-	return c.fail(connectors.ClassInvalid, "write", field, fmt.Sprintf(format, args...))
-}
-
 // source is one list of the API.
 type source struct {
 	path string

@@ -177,7 +177,7 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 	if o.isUnfinished(r) {
 		var err error
 		if r, err = o.finishCopy(ctx, r, true); connectors.ClassOf(err) == connectors.ClassAmbiguous {
-			err = o.fail(connectors.ClassUnavailable, "complete the write of an order", "", "the response was lost") // it can be repeated
+			err = o.client.Failure("complete the write of an order", connectors.ClassUnavailable, "", "the response was lost") // it can be repeated
 		}
 		if err != nil {
 			return connectors.ReadResult{Err: err}
@@ -202,16 +202,16 @@ func (o *object) readResult(ctx context.Context, r *resource) connectors.ReadRes
 func (c *connection) fetch(ctx context.Context, collection string, a address) (*resource, error) {
 	op := "read " + a.path(collection)
 	if a.id == 0 || a.parent != 0 && collection != "products" {
-		return nil, c.fail(connectors.ClassNotFound, op, "", "the key is malformed")
+		return nil, c.client.Failure(op, connectors.ClassNotFound, "", "the key is malformed")
 	}
 	r, err := c.call(ctx, http.MethodGet, a.path(collection), nil)
 	switch {
 	case err != nil:
 		return nil, err
 	case r.err != nil:
-		return nil, c.fail(connectors.ClassMalformed, op, "", r.err.Error())
+		return nil, c.client.Failure(op, connectors.ClassMalformed, "", r.err.Error())
 	case r.Status == statusTrash || r.address() != a:
-		return nil, c.fail(connectors.ClassNotFound, op, "", "the record is in the trash, or has another type")
+		return nil, c.client.Failure(op, connectors.ClassNotFound, "", "the record is in the trash, or has another type")
 	}
 	return r, nil
 }
@@ -219,7 +219,7 @@ func (c *connection) fetch(ctx context.Context, collection string, a address) (*
 func (o *object) record(ctx context.Context, r *resource) (connectors.Record, error) {
 	key := o.keyOf(r)
 	if r.err != nil {
-		return connectors.Record{}, o.fail(connectors.ClassMalformed, "read "+string(key), "", r.err.Error())
+		return connectors.Record{}, o.client.Failure("read "+string(key), connectors.ClassMalformed, "", r.err.Error())
 	}
 	fields, err := o.fields.Read(o.env.Name, r.doc, connectors.Selection{})
 	if err == nil && o.name == typeOrder {

@@ -200,13 +200,13 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 		return nil, err
 	}
 	if _, err := catalog.Parse(catalog.Texts(w.Fields["options"]), true); err != nil {
-		return nil, o.invalid("options", "%v", err)
+		return nil, o.client.Invalid("options", fmt.Sprintf("%v", err))
 	}
 	key := connectors.Key(w.Fields["product"].AsText())
 	if current != nil {
 		own := productOf(current.address())
 		if key != "" && key != own {
-			return nil, o.invalid("product", "WooCommerce cannot move a variant to another product")
+			return nil, o.client.Invalid("product", "WooCommerce cannot move a variant to another product")
 		}
 		key = own
 	}
@@ -220,7 +220,7 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 	product, err := o.fetchParent(ctx, parseKey(key))
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound:
-		return nil, o.invalid("product", "the product %s does not exist or is in the trash", key)
+		return nil, o.client.Invalid("product", fmt.Sprintf("the product %s does not exist or is in the trash", key))
 	case err != nil:
 		return nil, connectors.NotWritten(err)
 	case product.Type == productSimple && !isVariant(product):
@@ -231,7 +231,7 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 		}
 	case product.Type != productVariable:
 		// Without a field name, or the agent would go on to create a variant without a product.
-		return nil, o.invalid("", "the product %s cannot have a variant; change its type to variable in WooCommerce", key)
+		return nil, o.client.Invalid("", fmt.Sprintf("the product %s cannot have a variant; change its type to variable in WooCommerce", key))
 	}
 	return o.saveVariation(ctx, product, current, w.Fields, body)
 }
@@ -249,7 +249,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		}
 		amount, currency, ok := connectors.SplitMoney(price)
 		if ok && currency != want {
-			return o.invalid(name, "the store sells in %s, and the price is in another currency", want)
+			return o.client.Invalid(name, fmt.Sprintf("the store sells in %s, and the price is in another currency", want))
 		}
 		body[member] = amount
 	}
@@ -258,7 +258,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		regular, _ = value.ParseDecimal(old.RegularPrice) // null if there is none
 	}
 	if sale := fields["sale_price"]; !sale.IsNull() && catalog.Rat(sale).Cmp(catalog.Rat(regular)) >= 0 {
-		return o.invalid("sale_price", "WooCommerce drops a sale price that is not below the regular price")
+		return o.client.Invalid("sale_price", "WooCommerce drops a sale price that is not below the regular price")
 	}
 	if v, ok := fields["virtual"]; ok {
 		body["virtual"] = v.AsBool()
@@ -272,7 +272,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		return connectors.NotWritten(err)
 	}
 	if body["weight"], err = catalog.Weight(grams, unit); err != nil {
-		return o.invalid("weight", "%v", err)
+		return o.client.Invalid("weight", fmt.Sprintf("%v", err))
 	}
 	return nil
 }
@@ -294,7 +294,7 @@ func (o *object) encodeAvailability(old *resource, fields values, s *variantStat
 	awaits := !counted && (tracked.AsBool() || !hasTracked && s.Awaiting != "")
 	switch disable := availability == catalog.Unavailable && (counted || awaits); {
 	case disable && !old.isVariation():
-		return o.invalid("availability", "WooCommerce sells a simple product while it has stock; make the product a draft instead")
+		return o.client.Invalid("availability", "WooCommerce sells a simple product while it has stock; make the product a draft instead")
 	case disable:
 		body["status"] = statusPrivate
 	case old.isVariation() && old.Status == statusPrivate && availability != catalog.Unavailable:
@@ -459,7 +459,7 @@ func (o *object) choicesOf(product, current *resource, fields values, s *variant
 		named = []catalog.Option{{Name: defaultAttribute}}
 	}
 	if choices, err = catalog.SplitTitle(cmp.Or(title.AsText(), s.Untitled), named); err != nil {
-		return nil, false, o.invalid("title", "%v", err)
+		return nil, false, o.client.Invalid("title", fmt.Sprintf("%v", err))
 	}
 	return choices, true, nil
 }

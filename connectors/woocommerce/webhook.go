@@ -24,7 +24,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	mac.Write(body)
 	want := base64.StdEncoding.EncodeToString(mac.Sum(nil))
 	if secret.IsZero() || !hmac.Equal([]byte(header.Get("X-WC-Webhook-Signature")), []byte(want)) {
-		return nil, c.fail(connectors.ClassUnauthenticated, op, "", "the signature is missing or wrong; check that both sides use the same webhook secret")
+		return nil, c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong; check that both sides use the same webhook secret")
 	}
 	switch topic := header.Get("X-WC-Webhook-Resource"); topic {
 	case typeProduct: // the keys of products, variants and stock differ
@@ -32,7 +32,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 	case typeCustomer, typeOrder:
 		r := parseResource(body, time.Time{})
 		if r.ID == 0 {
-			return nil, c.fail(connectors.ClassMalformed, op, "", "the body lacks an id")
+			return nil, c.client.Failure(op, connectors.ClassMalformed, "", "the body lacks an id")
 		}
 		return []connectors.Hint{{Partition: topic, Key: r.address().key()}}, nil
 	}

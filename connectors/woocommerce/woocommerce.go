@@ -201,7 +201,7 @@ func (o *object) CheckWrites(ctx context.Context, _ connectors.Needs) connectors
 	case "", connectors.ClassNotFound, connectors.ClassInvalid:
 		return connectors.WriteCheck{Unchecked: "what the WordPress role of the key's user may edit; the key has the permission to write"}
 	case connectors.ClassUnauthenticated:
-		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the key may only read; give it the permission Read/Write")}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the key may only read; give it the permission Read/Write")}
 	default:
 		return connectors.WriteCheck{Err: err}
 	}

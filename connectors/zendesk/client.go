@@ -99,13 +99,9 @@ func classify(resp *httpx.Response, e *connectors.Error) {
 	e.Message = cmp.Or(strings.Join(messages, "; "), e.Message)
 }
 
-func (c *connection) fail(class connectors.Class, op, field, message string) *connectors.Error {
-	return &connectors.Error{Class: class, System: c.env.Name, Op: op, Field: field, Message: message}
-}
-
 // lacks returns the error for a read whose response lacks a member.
 func (c *connection) lacks(op, member string) error {
-	return c.fail(connectors.ClassMalformed, op, "", "the response lacks "+member)
+	return c.client.Failure(op, connectors.ClassMalformed, "", "the response lacks "+member)
 }
 
 func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) (*httpx.Response, error) {
@@ -157,5 +153,5 @@ func eachPage[P interface{ position() paging }](ctx context.Context, c *connecti
 			return nil
 		}
 	}
-	return c.fail(connectors.ClassMalformed, op, "", fmt.Sprintf("the list has more than %d pages", maxPages))
+	return c.client.Failure(op, connectors.ClassMalformed, "", fmt.Sprintf("the list has more than %d pages", maxPages))
 }

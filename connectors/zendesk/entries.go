@@ -20,7 +20,7 @@ import (
 func (o *object) addComment(ctx context.Context, w connectors.Write) connectors.WriteResult {
 	text := escapeLiquid(w.Entry.Body)
 	if isBlank(text) || len(text) > maxTextBytes {
-		return connectors.WriteResult{Err: o.fail(connectors.ClassInvalid, "add comment", string(connectors.Comments),
+		return connectors.WriteResult{Err: o.client.Failure("add comment", connectors.ClassInvalid, string(connectors.Comments),
 			fmt.Sprintf("a comment must have between 1 and %d bytes of text", maxTextBytes))}
 	}
 	result, added := o.postComment(ctx, w, map[string]any{"html_body": text}, map[string]string{})
@@ -53,7 +53,7 @@ func (o *object) postComment(ctx context.Context, w connectors.Write, comment ma
 			return o.result(ctx, w, s, complete), a.Events[i]
 		}
 	}
-	return connectors.WriteResult{Err: o.fail(connectors.ClassAmbiguous, "add comment", "", "the response lacks the comment")}, event{}
+	return connectors.WriteResult{Err: o.client.Failure("add comment", connectors.ClassAmbiguous, "", "the response lacks the comment")}, event{}
 }
 
 // addAttachment uploads a file and adds it with a comment, since only comments have files.
@@ -113,13 +113,13 @@ func (o *object) Download(ctx context.Context, key connectors.Key, id string) (i
 		return o.downloadUpload(ctx, s, id)
 	}
 	if address == "" {
-		return nil, o.fail(connectors.ClassNotFound, op, "", "the ticket has no such file")
+		return nil, o.client.Failure(op, connectors.ClassNotFound, "", "the ticket has no such file")
 	}
 	// The address may name a brand's host, which must not get the credentials. The
 	// account's own host serves the same path.
 	u, err := url.Parse(address)
 	if err != nil || !strings.HasPrefix(u.Path, "/attachments/") {
-		return nil, o.fail(connectors.ClassInvalid, op, string(connectors.Attachments), "the file is not stored in Zendesk")
+		return nil, o.client.Failure(op, connectors.ClassInvalid, string(connectors.Attachments), "the file is not stored in Zendesk")
 	}
 	return o.client.Open(ctx, httpx.Request{Op: op, Path: u.EscapedPath(), Query: u.Query()})
 }

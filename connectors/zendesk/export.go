@@ -254,7 +254,7 @@ func (o *object) list(ctx context.Context, q connectors.Query, fetch func(contex
 	if len(q.Cursor) == 0 && !q.Since.IsZero() {
 		at.Since = q.Since.Unix()
 	}
-	exported, err := fetch(ctx, exportRequest{at, min(cmp.Or(q.Limit, maxExportSize), maxExportSize)})
+	exported, err := fetch(ctx, exportRequest{at, q.PageSize(maxExportSize)})
 	if err != nil {
 		return connectors.Page{}, err
 	}

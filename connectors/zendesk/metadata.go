@@ -143,7 +143,7 @@ func (o *object) filter(ctx context.Context) (filter, error) {
 	}
 	ids := m.groupsNamed(o.scope.Group)
 	if len(ids) != 1 {
-		return filter{}, o.fail(connectors.ClassInvalid, "find group", "scope.group", fmt.Sprintf("%d groups are named %q, want one", len(ids), o.scope.Group))
+		return filter{}, o.client.Failure("find group", connectors.ClassInvalid, "scope.group", fmt.Sprintf("%d groups are named %q, want one", len(ids), o.scope.Group))
 	}
 	return filter{ids[0], o.scope.BrandID}, nil
 }
@@ -185,9 +185,9 @@ func (o *object) CheckWrites(ctx context.Context, needs connectors.Needs) connec
 	case err != nil:
 		return connectors.WriteCheck{Err: err}
 	case !self.isAgent() || self.OnlyPrivateComments:
-		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the account may not edit tickets and add public comments; give it the administrator role")}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the account may not edit tickets and add public comments; give it the administrator role")}
 	case needs.Deletes && self.Role != "admin":
-		return connectors.WriteCheck{Err: o.fail(connectors.ClassDenied, op, "", "the account may not delete tickets; give it the administrator role")}
+		return connectors.WriteCheck{Err: o.client.Failure(op, connectors.ClassDenied, "", "the account may not delete tickets; give it the administrator role")}
 	case needs.CreatesValues(fieldGroup) && self.Role != "admin":
 		return connectors.WriteCheck{Unchecked: "whether the account may create groups, and which tickets it may edit, because that depends on its custom role"}
 	case self.Role != "admin":

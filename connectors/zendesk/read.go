@@ -56,7 +56,7 @@ func (o *object) Read(ctx context.Context, keys []connectors.Key, sel connectors
 func (o *object) fetch(ctx context.Context, key connectors.Key, returned bool) (*snapshot, error) {
 	id := parseID(key)
 	if id == 0 {
-		return nil, o.fail(connectors.ClassNotFound, "read ticket", "", "the key is not a ticket id")
+		return nil, o.client.Failure("read ticket", connectors.ClassNotFound, "", "the key is not a ticket id")
 	}
 	o.snapshots.Delete(id)
 	s, err := o.readAudits(ctx, id)
@@ -79,13 +79,13 @@ func (o *object) checkScope(ctx context.Context, s *snapshot) error {
 		return err
 	}
 	if s.ticket.Status == statusDeleted {
-		return o.fail(connectors.ClassNotFound, op, "", "the ticket was deleted")
+		return o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was deleted")
 	}
 	if !scope.includes(s.ticket.GroupID, s.ticket.BrandID) {
 		return connectors.MovedOut(o.env.Name, op, "not in the scope's group or brand")
 	}
 	if into := s.mergedInto(); into != 0 {
-		e := o.fail(connectors.ClassNotFound, op, "", "the ticket was merged into ticket "+formatID(into))
+		e := o.client.Failure(op, connectors.ClassNotFound, "", "the ticket was merged into ticket "+formatID(into))
 		e.MergedInto = connectors.Key(formatID(into))
 		return e
 	}

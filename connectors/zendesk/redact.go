@@ -92,7 +92,7 @@ func (o *object) redact(ctx context.Context, w connectors.Write) error {
 			}
 		}
 	}
-	return o.fail(connectors.ClassNotFound, "redact "+string(w.Collection), "", "the ticket has no such entry")
+	return o.client.Failure("redact "+string(w.Collection), connectors.ClassNotFound, "", "the ticket has no such entry")
 }
 
 // redactComment redacts the files with the given URLs and, if withText is set, the comment's text. It

@@ -96,7 +96,7 @@ func (o *object) safeUpdate(ctx context.Context, w connectors.Write, build func(
 		var resp writeResponse
 		switch err := o.sendUpdate(ctx, s.ticket, r, &resp); {
 		case err == nil && (resp.Ticket == nil || resp.Ticket.ID != s.ticket.ID):
-			return nil, false, o.fail(connectors.ClassAmbiguous, r.Op, "", "the response lacks the ticket")
+			return nil, false, o.client.Failure(r.Op, connectors.ClassAmbiguous, "", "the response lacks the ticket")
 		case err == nil:
 			return o.keep(s, resp), s.timestampFinal && resp.Audit != nil, nil
 		case connectors.ClassOf(err) == connectors.ClassAmbiguous && len(w.Fields) > 0 && body["comment"] != nil:
@@ -112,12 +112,12 @@ func (o *object) safeUpdate(ctx context.Context, w connectors.Write, build func(
 			return nil, false, connectors.NotWritten(err)
 		}
 		if before.returned && o.changedAny(before.ticket, s.ticket, w.Fields) {
-			return nil, false, o.fail(connectors.ClassConflict, r.Op, "", "a user changed the same field since the ticket was read")
+			return nil, false, o.client.Failure(r.Op, connectors.ClassConflict, "", "a user changed the same field since the ticket was read")
 		}
 		s = new(*s)
 		s.returned = before.returned
 	}
-	return nil, false, o.fail(connectors.ClassUnavailable, r.Op, "", "the ticket keeps changing")
+	return nil, false, o.client.Failure(r.Op, connectors.ClassUnavailable, "", "the ticket keeps changing")
 }
 
 // changedAny reports whether two states of a ticket differ in one of the fields.
@@ -166,7 +166,7 @@ func (c *connection) checkUpdateLimit(op string, id int64) error {
 	if wait <= 0 {
 		return nil
 	}
-	e := c.fail(connectors.ClassThrottled, op, "", "the ticket has reached its update limit, or its last update is unconfirmed")
+	e := c.client.Failure(op, connectors.ClassThrottled, "", "the ticket has reached its update limit, or its last update is unconfirmed")
 	e.RetryAfter = wait
 	return e
 }

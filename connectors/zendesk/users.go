@@ -26,7 +26,7 @@ func (c *connection) loadSelf(ctx context.Context) (user, error) {
 	case body.User == nil:
 		return user{}, c.lacks(op, "user")
 	case body.User.ID == 0: // this endpoint also answers anonymous callers with 200
-		return user{}, c.fail(connectors.ClassUnauthenticated, op, "", "Zendesk did not accept the credentials")
+		return user{}, c.client.Failure(op, connectors.ClassUnauthenticated, "", "Zendesk did not accept the credentials")
 	}
 	c.users.Put(body.User.ID, *body.User)
 	return *body.User, nil
@@ -79,7 +79,7 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 		return id, nil
 	}
 	if !isEmailAddress(ref) {
-		return 0, c.fail(connectors.ClassInvalid, op, fieldAssignee, "want an e-mail address or a user id")
+		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "want an e-mail address or a user id")
 	}
 	return c.agents.Get(ctx, strings.ToLower(ref), func(ctx context.Context) (int64, error) {
 		var body struct{ Users []user }
@@ -95,6 +95,6 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 				return u.ID, nil
 			}
 		}
-		return 0, c.fail(connectors.ClassInvalid, op, fieldAssignee, "no agent has this primary e-mail address")
+		return 0, c.client.Failure(op, connectors.ClassInvalid, fieldAssignee, "no agent has this primary e-mail address")
 	})
 }

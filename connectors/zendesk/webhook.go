@@ -54,7 +54,7 @@ func (c *connection) verify(header http.Header, body []byte, secret connectors.S
 			return nil
 		}
 	}
-	return c.fail(connectors.ClassUnauthenticated, op, "", "the signature is missing or wrong")
+	return c.client.Failure(op, connectors.ClassUnauthenticated, "", "the signature is missing or wrong")
 }
 
 // ParseWebhook implements connectors.WebhookParser.
@@ -73,7 +73,7 @@ func (c *connection) ParseWebhook(header http.Header, body []byte, secret connec
 		}
 	}
 	if err := httpx.DecodeJSON(body, &e); err != nil {
-		return nil, c.fail(connectors.ClassMalformed, "parse webhook", "", err.Error())
+		return nil, c.client.Failure("parse webhook", connectors.ClassMalformed, "", err.Error())
 	}
 	name, isTicket := strings.CutPrefix(e.Type, eventPrefix)
 	id := strings.TrimPrefix(e.Subject, "zen:ticket:")
@@ -105,7 +105,7 @@ func (h webhook) isTriggered() bool { return slices.Contains(h.Subscriptions, tr
 func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (time.Time, error) {
 	const op = "register webhook"
 	if w.Secret.IsZero() {
-		return time.Time{}, o.fail(connectors.ClassInvalid, op, "webhook.secret_file", "the secret is empty")
+		return time.Time{}, o.client.Failure(op, connectors.ClassInvalid, "webhook.secret_file", "the secret is empty")
 	}
 	o.webhookMu.Lock()
 	defer o.webhookMu.Unlock()
@@ -192,7 +192,7 @@ func (c *connection) saveWebhook(ctx context.Context, op string, w connectors.We
 		return "", err
 	}
 	if created.Webhook.ID == "" {
-		return "", c.fail(connectors.ClassAmbiguous, op, "", "the response lacks the webhook")
+		return "", c.client.Failure(op, connectors.ClassAmbiguous, "", "the response lacks the webhook")
 	}
 	return created.Webhook.ID, nil
 }

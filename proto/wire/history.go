@@ -28,18 +28,11 @@ type Version struct {
 	Replaced crdt.Offset // offset of the previous version; 0 if there is none or Millis is 0
 }
 
-// HistoryBounds is the range of time that the responding node's history covers, from HorizonMillis
-// to ClockMillis. All nodes agree about times before ClockMillis.
-type HistoryBounds struct {
-	HorizonMillis, ClockMillis int64
-	Head                       crdt.Offset
-}
-
 // HistoryPage is one page of a register's versions.
 type HistoryPage struct {
 	Versions []Version // ascending by offset
 	Next     crdt.Offset
-	Bounds   HistoryBounds
+	Bounds   *syncv1.HistoryBounds
 }
 
 // AsOfPage is one page of a record's registers at a point in time.
@@ -47,7 +40,7 @@ type AsOfPage struct {
 	Versions []Version    // sorted by field
 	Unknown  []crdt.Field // fields whose version at that time is older than the history
 	Next     crdt.Field
-	Bounds   HistoryBounds
+	Bounds   *syncv1.HistoryBounds
 }
 
 func encodeHistoryQuery(query *HistoryQuery) *syncv1.HistoryRequest {
@@ -165,7 +158,7 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 }
 
 func encodeHistoryPage(page *HistoryPage) *syncv1.HistoryResponse {
-	return &syncv1.HistoryResponse{Versions: encodeVersions(page.Versions), Next: uint64(page.Next), Bounds: encodeBounds(page.Bounds)}
+	return &syncv1.HistoryResponse{Versions: encodeVersions(page.Versions), Next: uint64(page.Next), Bounds: page.Bounds}
 }
 
 func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (page HistoryPage, err error) {
@@ -177,12 +170,12 @@ func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (page HistoryPag
 			return HistoryPage{}, Errorf(ReasonMalformed, "version %d: offset %d after %d", i, page.Versions[i].Offset, page.Versions[i-1].Offset)
 		}
 	}
-	page.Next, page.Bounds = crdt.Offset(m.GetNext()), decodeBounds(m.GetBounds())
+	page.Next, page.Bounds = crdt.Offset(m.GetNext()), m.GetBounds()
 	return page, nil
 }
 
 func encodeAsOfPage(p *AsOfPage) *syncv1.AsOfResponse {
-	m := &syncv1.AsOfResponse{Versions: encodeVersions(p.Versions), Next: string(p.Next), Bounds: encodeBounds(p.Bounds)}
+	m := &syncv1.AsOfResponse{Versions: encodeVersions(p.Versions), Next: string(p.Next), Bounds: p.Bounds}
 	for _, f := range p.Unknown {
 		m.Unknown = append(m.Unknown, string(f))
 	}
@@ -204,14 +197,6 @@ func decodeAsOfPage(key crdt.Key, m *syncv1.AsOfResponse) (p AsOfPage, err error
 	for _, name := range m.GetUnknown() {
 		p.Unknown = append(p.Unknown, crdt.Field(name))
 	}
-	p.Next, p.Bounds = crdt.Field(m.GetNext()), decodeBounds(m.GetBounds())
+	p.Next, p.Bounds = crdt.Field(m.GetNext()), m.GetBounds()
 	return p, nil
-}
-
-func encodeBounds(r HistoryBounds) *syncv1.HistoryBounds {
-	return &syncv1.HistoryBounds{HorizonMs: r.HorizonMillis, ClockMs: r.ClockMillis, Head: uint64(r.Head)}
-}
-
-func decodeBounds(m *syncv1.HistoryBounds) HistoryBounds {
-	return HistoryBounds{HorizonMillis: m.GetHorizonMs(), ClockMillis: m.GetClockMs(), Head: crdt.Offset(m.GetHead())}
 }

@@ -3,8 +3,11 @@ package wire_test
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
+	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -29,7 +32,7 @@ func versionsOf(t *testing.T, key crdt.Key, n int) (out []wire.Version) {
 // Queries and results arrive unchanged.
 func TestHistoryCalls(t *testing.T) {
 	key := registerKey()
-	history := wire.HistoryPage{Versions: versionsOf(t, key, 3), Next: 6, Bounds: wire.HistoryBounds{HorizonMillis: 1, ClockMillis: 9, Head: 7}}
+	history := wire.HistoryPage{Versions: versionsOf(t, key, 3), Next: 6, Bounds: &syncv1.HistoryBounds{HorizonMs: 1, ClockMs: 9, Head: 7}}
 	asOf := wire.AsOfPage{Versions: history.Versions[:1], Unknown: []crdt.Field{"notes"}, Next: "title", Bounds: history.Bounds}
 	var query wire.HistoryQuery
 	var at wire.AsOfQuery
@@ -42,7 +45,7 @@ func TestHistoryCalls(t *testing.T) {
 	if err != nil || query != wantQuery {
 		t.Fatalf("the server got %+v: %v", query, err)
 	}
-	if len(got.Versions) != 3 || got.Next != 6 || got.Bounds != history.Bounds {
+	if len(got.Versions) != 3 || got.Next != 6 || !proto.Equal(got.Bounds, history.Bounds) {
 		t.Fatalf("got %+v", got)
 	}
 	for i, v := range got.Versions {
@@ -58,7 +61,7 @@ func TestHistoryCalls(t *testing.T) {
 	if err != nil || at != wantAt {
 		t.Fatalf("the server got %+v: %v", at, err)
 	}
-	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Bounds != asOf.Bounds {
+	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || !proto.Equal(was.Bounds, asOf.Bounds) {
 		t.Fatalf("got %+v", was)
 	}
 }

@@ -21,7 +21,7 @@ type Facts struct {
 	Times    *agentv1.BackfillTimes
 	Recovery *agentv1.TableRecovery // nil unless a table has loaded its position
 	Feed     inbox.Feed
-	KeyWaits inbox.KeyWaitCounts
+	KeyWaits *agentv1.KeyWaitCounts
 	// Allowed has the number of changes that each brake still lets pass.
 	Allowed         Allowances
 	LinkCount       int  // the linked records of the system, if State.OtherAgent is set

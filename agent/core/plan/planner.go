@@ -118,7 +118,7 @@ func Prevails(p *Planner, r *crdt.Register) bool {
 // LacksKeys reports whether the encryption key is missing for a register of a record that [Env.AffectsSync].
 func (p *Planner) LacksKeys(id crdt.RecordID) bool {
 	r := p.Registers(RegisterKey(p.Pact, id, ""))
-	return p.KeyWaits.All > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
+	return p.KeyWaits.GetAll() > 0 && slices.ContainsFunc(r.Received.Fields(p.AffectsSync), func(f crdt.Field) bool {
 		return p.Keys().LacksKey(new(r.Delivered(f).Op))
 	})
 }

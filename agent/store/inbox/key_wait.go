@@ -3,6 +3,8 @@ package inbox
 import (
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/agent/store/wait"
@@ -38,28 +40,15 @@ const (
 	WaitOther
 )
 
-// KeyWaitCounts counts the waits of a pact.
-type KeyWaitCounts struct {
-	All         int64
-	CatchUp     int64 // of these, the ones that are not WaitLive
-	NaturalKeys int64
-	Entries     int64
-	// CatchUpMillis is when the last wait began that is not WaitLive.
-	CatchUpMillis int64
-}
+var keyWaitCounts = table.KeyWaitCounts.Buffered()
 
-var keyWaitCounts = table.Convert(table.KeyWaitCounts,
-	func(c KeyWaitCounts) *agentv1.KeyWaitCounts {
-		return &agentv1.KeyWaitCounts{All: c.All, CatchUp: c.CatchUp, NaturalKeys: c.NaturalKeys, Entries: c.Entries, CatchUpMillis: c.CatchUpMillis}
-	},
-	func(_ *table.Decoder, m *agentv1.KeyWaitCounts) KeyWaitCounts {
-		return KeyWaitCounts{All: m.All, CatchUp: m.CatchUp, NaturalKeys: m.NaturalKeys, Entries: m.Entries, CatchUpMillis: m.CatchUpMillis}
-	}).Buffered()
+// noKeyWaits is never modified.
+var noKeyWaits = new(agentv1.KeyWaitCounts)
 
-// CountKeyWaits returns the counts of a pact's waits. It reads one row.
-func CountKeyWaits(tx store.Tx, pact crdt.Pact) (KeyWaitCounts, error) {
+// CountKeyWaits returns the counts of a pact's waits. It reads one row. The result must not be modified.
+func CountKeyWaits(tx store.Tx, pact crdt.Pact) (*agentv1.KeyWaitCounts, error) {
 	if keyWaitCounts.IsKnownEmpty(tx) {
-		return KeyWaitCounts{}, nil
+		return noKeyWaits, nil
 	}
 	return keyWaitCounts.At(string(pact)).Load(tx)
 }
@@ -110,6 +99,7 @@ func countKeyWait(tx store.Tx, w KeyWait, n int64) error {
 	if err != nil {
 		return err
 	}
+	c = proto.CloneOf(c)
 	c.All += n
 	if w.Kind != WaitLive {
 		c.CatchUp += n

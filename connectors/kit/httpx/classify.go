@@ -139,6 +139,21 @@ func (c *Client) decodeError(r Request, resp *Response, err error) *connectors.E
 // UnexpectedPrefix starts the message of an error from [Client.Unexpected].
 const UnexpectedPrefix = "unexpected response to "
 
+// Failure is like Fail for a failure that belongs to no single request. op is as in [Request].
+func (c *Client) Failure(op string, class connectors.Class, field, message string) *connectors.Error {
+	return c.Fail(Request{Op: op}, class, field, message)
+}
+
+// Invalid returns the error for a write that is refused because of a field, before it is sent.
+func (c *Client) Invalid(field, message string) *connectors.Error {
+	return c.Failure("write", connectors.ClassInvalid, field, message)
+}
+
+// Missing returns the error for a response to a read that lacks a valid member.
+func (c *Client) Missing(op, member string) *connectors.Error {
+	return c.Failure(op, connectors.ClassMalformed, member, "the response has no valid "+member+"; check the url")
+}
+
 // Unexpected returns the error for a successful response that the connector cannot use: ClassMalformed after a
 // read, and ClassAmbiguous after a write. The message names the request. problem is the text of an error from
 // [DecodeJSON], or names a missing member. It must not contain field values.

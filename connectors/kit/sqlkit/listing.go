@@ -70,14 +70,6 @@ func (p *ScanPosition) advance(list []*connectors.Record, more bool, q connector
 	return page
 }
 
-// PageLimit returns the most rows in the page for q.
-func PageLimit(q connectors.Query) int {
-	if q.Limit <= 0 {
-		return BatchSize
-	}
-	return min(q.Limit, BatchSize)
-}
-
 // NoFields selects only the key and the revision.
 func NoFields() connectors.Selection { return connectors.Selection{Fields: []string{}} }
 

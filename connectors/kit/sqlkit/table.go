@@ -208,7 +208,7 @@ func (t *Table[L]) ScanWhere(ctx context.Context, q connectors.Query, at *ScanPo
 		if err := at.resume(tx.layout, q.Select); err != nil {
 			return err
 		}
-		if list, more, err = tx.SelectAfter(ctx, at.After, condition, PageLimit(q), sel); err != nil {
+		if list, more, err = tx.SelectAfter(ctx, at.After, condition, q.PageSize(BatchSize), sel); err != nil {
 			return err
 		}
 		return tx.complete(ctx, list, sel)

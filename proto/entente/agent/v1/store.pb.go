@@ -802,10 +802,10 @@ func (x *DisclosureScan) GetSweeping() []string {
 type KeyWaitCounts struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	All           int64                  `protobuf:"varint,1,opt,name=all" json:"all,omitempty"`
-	CatchUp       int64                  `protobuf:"varint,2,opt,name=catch_up,json=catchUp" json:"catch_up,omitempty"`
+	CatchUp       int64                  `protobuf:"varint,2,opt,name=catch_up,json=catchUp" json:"catch_up,omitempty"` // of these, the ones that are not live
 	NaturalKeys   int64                  `protobuf:"varint,3,opt,name=natural_keys,json=naturalKeys" json:"natural_keys,omitempty"`
 	Entries       int64                  `protobuf:"varint,4,opt,name=entries" json:"entries,omitempty"`
-	CatchUpMillis int64                  `protobuf:"varint,5,opt,name=catch_up_millis,json=catchUpMillis" json:"catch_up_millis,omitempty"`
+	CatchUpMillis int64                  `protobuf:"varint,5,opt,name=catch_up_millis,json=catchUpMillis" json:"catch_up_millis,omitempty"` // when the last of those began
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
