@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -75,10 +76,10 @@ func TestTextsAreAdaptedToTheSyntaxOfTheirField(t *testing.T) {
 		}
 		b := loadTicketRules(t, "fields: {"+rule+"}").ForSystem(connectors.Schema{Fields: []connectors.FieldSchema{c.schema}}, connectors.Capabilities{})
 		writes, problem := b.Put(c.field, v, nil)
-		if problem != nil || !writes["local"].Equal(want) {
+		if problem != nil || !writes.Get("local").Equal(want) {
 			t.Errorf("%q is written as %v, %v; want %v", c.text, writes, problem, want)
 		}
-		if again, problem := b.Put(c.field, v, writes); problem != nil || len(again) != 0 {
+		if again, problem := b.Put(c.field, v, writes.Map()); problem != nil || len(again) != 0 {
 			t.Errorf("%q is written again as %v, %v", c.text, again, problem)
 		}
 	}
@@ -88,7 +89,7 @@ func TestLocalValueInTheListOfTheWrittenOneStays(t *testing.T) {
 	b := loadTicketRules(t, "fields: {status: {field: state, map: {open: [open, hold], in_progress: {write: open}, done: solved}}}")
 	for local, want := range map[string]string{"open": "", "hold": "", "solved": "open"} {
 		writes, problem := b.Put("status", value.Text("in_progress"), textLocals("state", local))
-		if problem != nil || writes["state"].AsText() != want {
+		if problem != nil || writes.Get("state").AsText() != want {
 			t.Errorf("over %s, in_progress writes %v, %v; want %q", local, writes, problem, want)
 		}
 	}
@@ -100,7 +101,7 @@ fields:
   status: {field: state, map: {open: new, in_progress: active, done: resolved}, with: {done: {stage: customer}}}
 `)
 	got, problem := b.Put("status", value.Text("done"), textLocals("state", "active", "stage", "lead"))
-	if want := textLocals("state", "resolved", "stage", "customer"); problem != nil || !maps.EqualFunc(got, want, value.Value.Equal) {
+	if want := textLocals("state", "resolved", "stage", "customer"); problem != nil || !maps.EqualFunc(got.Map(), want, value.Value.Equal) {
 		t.Errorf("done writes %v, %v; want %v", got, problem, want)
 	}
 }
@@ -120,13 +121,13 @@ on_delete: {set: {state: resolved, code: Deleted, notes: Deleted elsewhere.}}
 		{textLocals("state", "active", "code", "Workaround", "notes", "Replaced the optic"), textLocals("state", "resolved")},
 		{textLocals("state", "active", "code", "Started", "notes", "Replaced the optic"), textLocals("state", "resolved", "code", "Solved")},
 	} {
-		if got, problem := b.Put("status", value.Text("done"), c.local); problem != nil || !maps.EqualFunc(got, c.want, value.Value.Equal) {
+		if got, problem := b.Put("status", value.Text("done"), c.local); problem != nil || !maps.EqualFunc(got.Map(), c.want, value.Value.Equal) {
 			t.Errorf("over %v, done writes %v, %v; want %v", c.local, got, problem, c.want)
 		}
 	}
 	rec := &connectors.Record{Fields: textLocals("state", "new", "code", "Workaround", "notes", "")}
-	got, problem := b.NextTransition("status", textLocals("state", "resolved"), rec, nil)
-	if want := textLocals("state", "active"); problem != nil || !maps.EqualFunc(got, want, value.Value.Equal) {
+	got, problem := b.NextTransition("status", shadow.TupleFrom(textLocals("state", "resolved")), rec, nil)
+	if want := textLocals("state", "active"); problem != nil || !maps.EqualFunc(got.Map(), want, value.Value.Equal) {
 		t.Errorf("an intermediate step writes %v, %v; want %v", got, problem, want)
 	}
 	policy := b.OnDelete()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -103,8 +104,8 @@ func BenchmarkRecord(b *testing.B) {
 		bound := wideBinding(b, kind.fields)
 		had, has := map[crdt.Field]value.Value{}, map[crdt.Field]value.Value{}
 		for _, f := range bound.Fields() {
-			was, p := bound.Get(f, before)
-			is, q := bound.Get(f, after)
+			was, p := bound.Get(f, shadow.TupleFrom(before))
+			is, q := bound.Get(f, shadow.TupleFrom(after))
 			if p != nil || q != nil {
 				b.Fatal(p, q)
 			}
@@ -115,7 +116,7 @@ func BenchmarkRecord(b *testing.B) {
 			for b.Loop() {
 				changed := 0
 				for _, f := range bound.Fields() {
-					if v, p := bound.Get(f, after); p != nil {
+					if v, p := bound.Get(f, shadow.TupleFrom(after)); p != nil {
 						b.Fatal(p)
 					} else if !v.Equal(had[f]) {
 						changed++

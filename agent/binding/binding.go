@@ -79,6 +79,8 @@ type Binding struct {
 var (
 	_ model.Binding         = (*Binding)(nil)
 	_ model.PartMapper      = (*Binding)(nil)
+	_ model.Merger          = (*Binding)(nil)
+	_ model.LossyBinding    = (*Binding)(nil)
 	_ model.PersonBinding   = (*Binding)(nil)
 	_ model.EnumBinding     = (*Binding)(nil)
 	_ model.Truncater       = (*Binding)(nil)

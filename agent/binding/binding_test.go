@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding/expr"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -106,7 +107,7 @@ func TestGet(t *testing.T) {
 				name = n
 			}
 		}
-		if got, p := b.Get(name, sampleRecord()); p != nil || !got.Equal(want) {
+		if got, p := b.Get(name, shadow.TupleFrom(sampleRecord())); p != nil || !got.Equal(want) {
 			t.Errorf("%s: %s, want %s (%v)", f, got, want, p)
 		}
 	}
@@ -136,13 +137,13 @@ func TestProblems(t *testing.T) {
 			if string(f) != c.field {
 				continue
 			}
-			_, p := b.Get(f, local)
+			_, p := b.Get(f, shadow.TupleFrom(local))
 			if p == nil || p.Code != c.code || p.Keep != c.keep || !strings.Contains(p.Message, c.want) || strings.Contains(p.Message+p.Suggestion, "secret") {
 				t.Errorf("%s: %+v", c.field, p)
 			}
 		}
 	}
-	if _, p := b.Get("title", locals{}); p == nil || p.Code != mapping.CodeNotReturned || !p.Keep {
+	if _, p := b.Get("title", shadow.TupleFrom(locals{})); p == nil || p.Code != mapping.CodeNotReturned || !p.Keep {
 		t.Errorf("Get of a field that was not returned: %+v", p)
 	}
 	if _, p := b.Put("status", value.Text("invented"), sampleRecord()); p == nil || p.Code != mapping.CodeInvalid {
@@ -151,7 +152,7 @@ func TestProblems(t *testing.T) {
 	if _, p := b.Put("title", value.Int(1), sampleRecord()); p == nil {
 		t.Error("a value of another kind was written")
 	}
-	if _, p := b.Get("labels", sampleRecord()); p == nil {
+	if _, p := b.Get("labels", shadow.TupleFrom(sampleRecord())); p == nil {
 		t.Error("a field that is not mapped was read")
 	}
 }
@@ -232,7 +233,7 @@ func TestExpressionsAreBounded(t *testing.T) {
 		`it.value + it.value + it.value`,
 	} {
 		b := load(t, "fields: {impact_note: {field: a, direction: send, read: '"+source+"'}}")
-		_, p := b.Get("impact_note", locals{"a": value.Text(strings.Repeat("x", 40<<10))})
+		_, p := b.Get("impact_note", shadow.TupleFrom(locals{"a": value.Text(strings.Repeat("x", 40<<10))}))
 		if p == nil || p.Code != expr.CodeExpression && p.Code != expr.CodeSize {
 			t.Errorf("%s: %+v", source[:20], p)
 		}
@@ -244,7 +245,7 @@ func TestMapIterationIsDeterministic(t *testing.T) {
 	b := load(t, `fields: {impact_note: {field: a, direction: send, read: '{"q": 1, "w": 2, "e": 3, "r": 4, "t": 5}.map(k, k).join("") + it.value.map(k, k).join("")'}}`)
 	in := value.Map(locals{"z": value.Null(), "y": value.Null(), "x": value.Null(), "w": value.Null()})
 	for range 50 {
-		if got, p := b.Get("impact_note", locals{"a": in}); p != nil || got.AsText() != "eqrtwwxyz" {
+		if got, p := b.Get("impact_note", shadow.TupleFrom(locals{"a": in})); p != nil || got.AsText() != "eqrtwwxyz" {
 			t.Fatalf("%s %v", got, p)
 		}
 	}
@@ -333,24 +334,24 @@ fields:
 func TestMarkup(t *testing.T) {
 	b := load(t, "fields:\n  description: {field: about, format: wiki}\n")
 	local := map[string]value.Value{"about": value.Text("h1. Hi\n\n*now* {color:red}x{color}")}
-	v, problem := b.Get("description", local)
+	v, problem := b.Get("description", shadow.TupleFrom(local))
 	if problem != nil || v.AsText() != "# Hi\n\n**now** x" {
 		t.Errorf("%v %q", problem, v.AsText())
 	}
 	if writes, problem := b.Put("description", v, local); problem != nil || len(writes) != 0 {
 		t.Errorf("the current value is written again: %v %v", problem, writes)
 	}
-	if writes, problem := b.Put("description", value.Text("__now__"), local); problem != nil || writes["about"].AsText() != "*now*" {
+	if writes, problem := b.Put("description", value.Text("__now__"), local); problem != nil || writes.Get("about").AsText() != "*now*" {
 		t.Errorf("%v %v", problem, writes)
 	}
 	b = load(t, "fields:\n  description: {field: about, format: plain}\n")
 	had := value.Text("The **printer** is [broken](https://example.com/)")
 	writes, problem := b.Put("description", had, nil)
-	if problem != nil || writes["about"].AsText() != "The printer is broken (https://example.com/)" {
+	if problem != nil || writes.Get("about").AsText() != "The printer is broken (https://example.com/)" {
 		t.Fatalf("%v %v", problem, writes)
 	}
 	edited := map[string]value.Value{"about": value.Text("The plotter is broken (https://example.com/)")}
-	if v, problem := b.Merge("description", had, writes, edited); problem != nil || v.AsText() != "The **plotter** is [broken](https://example.com/)" {
+	if v, problem := b.Merge("description", had, writes, shadow.TupleFrom(edited)); problem != nil || v.AsText() != "The **plotter** is [broken](https://example.com/)" {
 		t.Errorf("%v %q", problem, v.AsText())
 	}
 	for _, text := range []string{"title: {field: a, format: wiki}", "description: {field: a, format: wikki}", "description: {field: a, format: wiki, read: it.value, write: it}"} {
@@ -402,7 +403,7 @@ func FuzzLoad(f *testing.F) {
 			return
 		}
 		for _, name := range b.Fields() {
-			v, problem := b.Get(name, sampleRecord())
+			v, problem := b.Get(name, shadow.TupleFrom(sampleRecord()))
 			if problem == nil && b.Receives(name) {
 				if writes, problem := b.Put(name, v, sampleRecord()); problem == nil && len(writes) > 0 {
 					t.Fatalf("%s: the current value is written again", name)

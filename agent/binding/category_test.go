@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -57,21 +58,21 @@ func statusIs(name string) map[string]value.Value {
 func TestUnmappedValueIsReadByCategory(t *testing.T) {
 	b := forAccount(t, "category", grownStatus())
 	for local, want := range map[string]string{"Backlog": "open", "In Review": "in_progress", "Blocked": "in_progress", "Won't Do": "done"} {
-		if got, problem := b.Get("status", statusIs(local)); problem != nil || got.AsText() != want {
+		if got, problem := b.Get("status", shadow.TupleFrom(statusIs(local))); problem != nil || got.AsText() != want {
 			t.Errorf("%s reads as %v (%v), want %s", local, got, problem, want)
 		}
 	}
-	if writes, _ := b.Put("status", value.Text("open"), statusIs("Done")); writes["status"].AsText() != "Backlog" {
+	if writes, _ := b.Put("status", value.Text("open"), statusIs("Done")); writes.Get("status").AsText() != "Backlog" {
 		t.Errorf("open writes %v, want the status that replaced To Do", writes)
 	}
-	if _, problem := b.Get("status", statusIs("Newer")); problem == nil {
+	if _, problem := b.Get("status", shadow.TupleFrom(statusIs("Newer"))); problem == nil {
 		t.Error("a status without a category was read")
 	}
 	account := connectors.Schema{Fields: []connectors.FieldSchema{grownStatus()}}
 	if got := slices.Concat(b.UnknownValues(account, statusIs("Newer")), b.UnknownValues(account, statusIs("Blocked"))); !slices.Equal(got, []string{"status=Newer"}) {
 		t.Errorf("the unknown values are %v", got)
 	}
-	if _, problem := forAccount(t, "hold", grownStatus()).Get("status", statusIs("Blocked")); problem == nil {
+	if _, problem := forAccount(t, "hold", grownStatus()).Get("status", shadow.TupleFrom(statusIs("Blocked"))); problem == nil {
 		t.Error("unmapped: hold read a status by its category")
 	}
 }
@@ -90,8 +91,8 @@ func TestDetourWithoutKnownPath(t *testing.T) {
 		{"Backlog", "Done", "In Progress", ""},
 	} {
 		rec := &connectors.Record{Fields: statusIs(c.from), Workflows: map[string]connectors.Workflow{"status": {c.from: strings.Split(c.next, ", ")}}}
-		writes, problem := b.NextTransition("status", statusIs(c.goal), rec, []value.Value{value.Text(c.from)})
-		if got := writes["status"].AsText(); got != c.want || (problem != nil) != (c.want == "") {
+		writes, problem := b.NextTransition("status", shadow.TupleFrom(statusIs(c.goal)), rec, []value.Value{value.Text(c.from)})
+		if got := writes.Get("status").AsText(); got != c.want || (problem != nil) != (c.want == "") {
 			t.Errorf("from %s to %s with %s: got %q (%v), want %q", c.from, c.goal, c.next, got, problem, c.want)
 		}
 	}

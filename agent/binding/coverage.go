@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -97,13 +98,13 @@ func (t *roundTripTest) checkRow(row mapping.Row) {
 			local[name] = tuple[i]
 		}
 		t.valuesChecked++
-		v, p := t.r.Get(local)
+		v, p := t.r.Get(model.Pick(local, t.r.Locals))
 		if p != nil || !v.Equal(row.Value) {
 			t.fail(row.Path, row.Value.String(), v.String(), "%s reads as a different value", mapping.Labels(tuple))
 			continue
 		}
 		if writes, p := t.r.Put(v, local); p != nil || len(writes) > 0 {
-			t.fail(row.Path, "nothing", value.Map(writes).String(), "%s is written although the record already has it", mapping.Labels(tuple))
+			t.fail(row.Path, "nothing", value.Map(writes.Map()).String(), "%s is written although the record already has it", mapping.Labels(tuple))
 		}
 	}
 }
@@ -123,13 +124,13 @@ func (t *roundTripTest) checkValue(v value.Value) {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
 		return
 	}
-	maps.Copy(record, writes)
-	if got, p := t.r.Get(record); p != nil {
+	maps.Insert(record, writes.All())
+	if got, p := t.r.Get(model.Pick(record, t.r.Locals)); p != nil {
 		t.fail(t.r.Path, v.String(), "", "%s", p.Message)
 	} else if !got.Equal(mapping.Canonical(v)) && !t.r.IsWriteOnly(v) {
 		t.fail(t.r.Path, v.String(), got.String(), "%s reads back as %s", v, got)
 	}
 	if again, p := t.r.Put(v, record); p != nil || len(again) > 0 {
-		t.fail(t.r.Path, "nothing", value.Map(again).String(), "%s is written twice", v)
+		t.fail(t.r.Path, "nothing", value.Map(again.Map()).String(), "%s is written twice", v)
 	}
 }

@@ -115,7 +115,7 @@ func (in *intake) wouldMatch(shared map[crdt.Field]value.Value) bool {
 	local := in.b.Checks().CompleteExample(in.b.onCreate)
 	for _, f := range in.matched {
 		writes, _ := in.b.Put(f, shared[f], nil) // a value that does not convert is not written
-		maps.Copy(local, writes)
+		maps.Insert(local, writes.All())
 	}
 	matches, _ := in.b.InScope(local)
 	return matches

@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -61,8 +62,8 @@ tests:
 		"no path":                {from: 2, passed: 6, want: mapping.CodeNoPath},
 	} {
 		rec := &connectors.Record{Fields: locals{"s": value.Int(c.from)}, Workflows: map[string]connectors.Workflow{"s": c.reported}}
-		writes, p := b.NextTransition("status", locals{"s": value.Int(7)}, rec, []value.Value{value.Int(c.passed)})
-		got := fmt.Sprint(writes)
+		writes, p := b.NextTransition("status", shadow.TupleFrom(locals{"s": value.Int(7)}), rec, []value.Value{value.Int(c.passed)})
+		got := fmt.Sprint(writes.Map())
 		if p != nil {
 			got = p.Code
 		}
@@ -98,7 +99,7 @@ func TestChecksAgainstASystem(t *testing.T) {
 func TestNumberAndURL(t *testing.T) {
 	b := load(t, `fields: {impact_note: {fields: [$number, $url], direction: send, read: 'it["$number"] + " " + it["$url"]'}}`)
 	rec := &connectors.Record{Key: "7", URL: "https://desk.example/7", Fields: locals{}}
-	if got, p := b.Get("impact_note", b.WithNumberAndURL(rec).Fields); p != nil || got.AsText() != "7 https://desk.example/7" || len(rec.Fields) > 0 {
+	if got, p := b.Get("impact_note", shadow.TupleFrom(b.WithNumberAndURL(rec).Fields)); p != nil || got.AsText() != "7 https://desk.example/7" || len(rec.Fields) > 0 {
 		t.Errorf("got %s, %v; the record has %v", got, p, rec.Fields)
 	}
 }

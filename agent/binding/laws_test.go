@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/expr"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -80,7 +81,7 @@ func TestLaws(t *testing.T) {
 		before := maps.Clone(local)
 
 		// Get-put: a value that was read is not written back.
-		if v, problem := b.Get(name, local); problem == nil {
+		if v, problem := b.Get(name, shadow.TupleFrom(local)); problem == nil {
 			if err := pact.CheckValue(f, v); err != nil {
 				t.Fatalf("read a value that the pact does not allow: %v", err)
 			}
@@ -95,7 +96,7 @@ func TestLaws(t *testing.T) {
 			t.Fatalf("%s: an allowed value cannot be written: %v", name, problem)
 		}
 		after := maps.Clone(local)
-		maps.Copy(after, writes)
+		maps.Insert(after, writes.All())
 		want := v
 		switch {
 		case name == "status" && v.AsText() == "closed":
@@ -108,14 +109,14 @@ func TestLaws(t *testing.T) {
 				want = value.Null()
 			}
 		}
-		if got, problem := b.Get(name, after); problem != nil || !got.Equal(withLF(want)) && !got.Equal(v) {
+		if got, problem := b.Get(name, shadow.TupleFrom(after)); problem != nil || !got.Equal(withLF(want)) && !got.Equal(v) {
 			t.Fatalf("%s: wrote %s, reads %s (%v)", name, v, got, problem)
 		}
 		if again, problem := b.Put(name, v, after); problem != nil || len(again) != 0 {
 			t.Fatalf("%s: written twice: %v %v", name, again, problem)
 		}
 		// Locality: only the rule's fields are written, and the input is not modified.
-		for local := range writes {
+		for local := range writes.All() {
 			if !slices.Contains(b.Locals(name), local) && (name != "status" || local != "resolution") {
 				t.Fatalf("%s wrote %s", name, local)
 			}
@@ -138,8 +139,8 @@ func TestCanonicalIsIdempotent(t *testing.T) {
 	b := sample(t)
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t, "text")
-		once, _ := b.Get("description", locals{"description": value.Text(text)})
-		twice, _ := b.Get("description", locals{"description": once})
+		once, _ := b.Get("description", shadow.TupleFrom(locals{"description": value.Text(text)}))
+		twice, _ := b.Get("description", shadow.TupleFrom(locals{"description": once}))
 		if !once.Equal(twice) {
 			t.Fatalf("%q: %s, then %s", text, once, twice)
 		}
@@ -195,11 +196,11 @@ func TestLinterAgreesWithNaiveTables(t *testing.T) {
 		}
 		for v, cells := range rows {
 			w, problem := b.Put("status", value.Text(v), nil)
-			if problem != nil || !w["s"].Equal(value.Text(cells[0])) {
+			if problem != nil || !w.Get("s").Equal(value.Text(cells[0])) {
 				t.Fatalf("%s writes %v %v", v, w, problem)
 			}
 			for _, c := range cells {
-				got, problem := b.Get("status", locals{"s": value.Text(c)})
+				got, problem := b.Get("status", shadow.TupleFrom(locals{"s": value.Text(c)}))
 				if problem != nil || got.AsText() != reads[c] {
 					t.Fatalf("%s reads %s %v", c, got, problem)
 				}
@@ -217,7 +218,7 @@ func TestExpressionsAcceptEveryKind(t *testing.T) {
 		value.Millis(-1 << 60), value.Date(time.Unix(0, 0)), value.List(value.Null(), value.Map(locals{"k": value.Int(1)})), value.Map(nil),
 	} {
 		for _, f := range []crdt.Field{"title", "description"} {
-			if got, p := b.Get(f, locals{"a": v, "b": v}); p != nil && p.Code == "" {
+			if got, p := b.Get(f, shadow.TupleFrom(locals{"a": v, "b": v})); p != nil && p.Code == "" {
 				t.Errorf("%s: %s %v", v, got, p)
 			}
 		}
@@ -229,13 +230,13 @@ func TestExpressionsNeverRound(t *testing.T) {
 	b := load(t, "fields: {hours: {field: a, read: it.value, write: it}}")
 	long, _ := value.ParseDecimal("0.1234567890123456789")
 	short, _ := value.ParseDecimal("0.1234567")
-	if _, p := b.Get("hours", locals{"a": long}); p == nil || p.Code != expr.CodeExpression {
+	if _, p := b.Get("hours", shadow.TupleFrom(locals{"a": long})); p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("long: %+v", p)
 	}
 	if _, p := b.Put("hours", long, locals{"a": short}); p == nil || p.Code != expr.CodeExpression {
 		t.Errorf("long: %+v", p)
 	}
-	if got, p := b.Get("hours", locals{"a": short}); p != nil || !got.Equal(short) {
+	if got, p := b.Get("hours", shadow.TupleFrom(locals{"a": short})); p != nil || !got.Equal(short) {
 		t.Errorf("short: %s %+v", got, p)
 	}
 }
@@ -249,7 +250,7 @@ func TestConcurrentUse(t *testing.T) {
 			defer func() { done <- true }()
 			for range 50 {
 				for _, f := range b.Fields() {
-					if v, p := b.Get(f, sampleRecord()); p == nil && b.Receives(f) {
+					if v, p := b.Get(f, shadow.TupleFrom(sampleRecord())); p == nil && b.Receives(f) {
 						if _, p := b.Put(f, v, nil); p != nil {
 							t.Errorf("%s: %+v", f, p)
 						}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -57,9 +58,9 @@ func TestSharingLabelsStayAtHome(t *testing.T) {
 		b, _ := loadTicket(t, intakeHeader+c.keys+"fields: {labels: labels}")
 		b = binding.WithoutSharingLabels(b, neighbors)
 		labels := value.List(value.Text(c.label))
-		sent, _ := b.Get("labels", map[string]value.Value{"labels": labels})
+		sent, _ := b.Get("labels", shadow.TupleFrom(map[string]value.Value{"labels": labels}))
 		written, _ := b.Put("labels", labels, nil)
-		if len(mapping.Texts(sent)) > 0 != c.syncs || len(mapping.Texts(written["labels"])) > 0 != c.syncs {
+		if len(mapping.Texts(sent)) > 0 != c.syncs || len(mapping.Texts(written.Get("labels"))) > 0 != c.syncs {
 			t.Errorf("%+v: sent %v, wrote %v", c, sent, written)
 		}
 	}

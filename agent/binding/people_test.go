@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/platform/yamlfile"
 )
@@ -44,7 +45,7 @@ func TestPeople(t *testing.T) {
 		"asmith": "ann@acme.example", "ann.smith@OLD.example": "ann@acme.example", "bob@corp.example": "bob@acme.example",
 		"Eve@acme.example": "eve@acme.example", "bob@acme.example": "bob@acme.example",
 	} {
-		got, p := b.Get("assignee", locals{"a": value.Text(local)})
+		got, p := b.Get("assignee", shadow.TupleFrom(locals{"a": value.Text(local)}))
 		if p != nil || got.AsText() != want {
 			t.Errorf("%s reads as %s %v", local, got, p)
 		}
@@ -55,7 +56,7 @@ func TestPeople(t *testing.T) {
 	for person, want := range map[string]string{
 		"ann@acme.example": "asmith", "bob@acme.example": "bob@corp.example", "eve@acme.example": "eve@acme.example",
 	} {
-		if writes, p := b.Put("assignee", value.Text(person), locals{"a": value.Null()}); p != nil || writes["a"].AsText() != want {
+		if writes, p := b.Put("assignee", value.Text(person), locals{"a": value.Null()}); p != nil || writes.Get("a").AsText() != want {
 			t.Errorf("%s is written as %v %v", person, writes, p)
 		}
 	}
@@ -64,7 +65,7 @@ func TestPeople(t *testing.T) {
 	if p == nil || !p.UnknownPerson {
 		t.Errorf("a person whose address is another user's local name is written as %v, %+v; want an unknown person", writes, p)
 	}
-	if _, p := b.Get("assignee", locals{"a": value.Text("nobody")}); p == nil || !p.UnknownPerson {
+	if _, p := b.Get("assignee", shadow.TupleFrom(locals{"a": value.Text("nobody")})); p == nil || !p.UnknownPerson {
 		t.Errorf("no person: %+v", p)
 	}
 	other, _ := loadFiles(t, fields, map[string]string{"people.yaml": strings.Replace(peopleText, "asmith", "ann", 1)})
@@ -77,7 +78,7 @@ func TestPeople(t *testing.T) {
 	if len(findings) > 0 || again.Revision() != b.Revision() {
 		t.Fatalf("%s\n%v", text, findings)
 	}
-	if got, p := again.Get("assignee", locals{"a": value.Text("ASMITH")}); p != nil || got.AsText() != "ann@acme.example" {
+	if got, p := again.Get("assignee", shadow.TupleFrom(locals{"a": value.Text("ASMITH")})); p != nil || got.AsText() != "ann@acme.example" {
 		t.Errorf("%s %v", got, p)
 	}
 }
@@ -104,14 +105,14 @@ p.yaml:3:33: binding.people: /people/bob: "bob" is not a valid email address for
 // With unmapped: clear, an unknown value empties the field.
 func TestUnmappedClear(t *testing.T) {
 	b := load(t, "fields: {status: {field: s, map: {new: New, closed: Shut}, unmapped: clear}, assignee: {field: a, match_by: email, unmapped: clear}}")
-	if got, p := b.Get("status", locals{"s": value.Text("Odd")}); p != nil || !got.IsNull() {
+	if got, p := b.Get("status", shadow.TupleFrom(locals{"s": value.Text("Odd")})); p != nil || !got.IsNull() {
 		t.Errorf("%s %v", got, p)
 	}
-	if got, p := b.Get("assignee", locals{"a": value.Text("nobody")}); p != nil || !got.IsNull() {
+	if got, p := b.Get("assignee", shadow.TupleFrom(locals{"a": value.Text("nobody")})); p != nil || !got.IsNull() {
 		t.Errorf("%s %v", got, p)
 	}
 	writes, p := b.Put("status", value.Text("on_hold"), locals{"s": value.Text("New")})
-	if v, ok := writes["s"]; p != nil || !ok || !v.IsNull() {
+	if v, ok := writes.Lookup("s"); p != nil || !ok || !v.IsNull() {
 		t.Errorf("%v %v", writes, p)
 	}
 	if writes, p := b.Put("status", value.Null(), locals{"s": value.Text("Odd")}); p != nil || len(writes) > 0 {
@@ -122,16 +123,16 @@ func TestUnmappedClear(t *testing.T) {
 // An empty field reads as the default, and receiving the default does not fill it.
 func TestDefault(t *testing.T) {
 	b := load(t, "fields: {priority: {field: p, map: {p1: High, p2: Mid, p3: Low}, default: p3, unmapped: hold}, urgent: {field: u, default: false}}")
-	if got, p := b.Get("priority", locals{"p": value.Null()}); p != nil || got.AsText() != "p3" {
+	if got, p := b.Get("priority", shadow.TupleFrom(locals{"p": value.Null()})); p != nil || got.AsText() != "p3" {
 		t.Errorf("%s %v", got, p)
 	}
-	if got, p := b.Get("urgent", locals{"u": value.Text("")}); p != nil || !got.Equal(value.Bool(false)) {
+	if got, p := b.Get("urgent", shadow.TupleFrom(locals{"u": value.Text("")})); p != nil || !got.Equal(value.Bool(false)) {
 		t.Errorf("%s %v", got, p)
 	}
 	if writes, p := b.Put("priority", value.Text("p3"), locals{"p": value.Null()}); p != nil || len(writes) > 0 {
 		t.Errorf("%v %v", writes, p)
 	}
-	if writes, p := b.Put("priority", value.Text("p3"), nil); p != nil || writes["p"].AsText() != "Low" {
+	if writes, p := b.Put("priority", value.Text("p3"), nil); p != nil || writes.Get("p").AsText() != "Low" {
 		t.Errorf("%v %v", writes, p)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -122,7 +123,7 @@ func TestLawsOfRandomBindings(t *testing.T) {
 
 // checkLaws checks the mapping laws for one random value, and applies the writes to local.
 func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, local locals) {
-	if v, p := b.Get(f.Name, local); p == nil && !writesNothing(b, f.Name, v, local) {
+	if v, p := b.Get(f.Name, shadow.TupleFrom(local)); p == nil && !writesNothing(b, f.Name, v, local) {
 		t.Fatalf("get-put: the current value %s is written again", v)
 	}
 	v := drawPactValue(t, f)
@@ -132,17 +133,17 @@ func (r *drawnRule) checkLaws(t *rapid.T, b *binding.Binding, f *pact.Field, loc
 	} else if p != nil {
 		return
 	}
-	for name := range writes {
+	for name := range writes.All() {
 		if !slices.Contains(r.writable, name) {
 			t.Fatalf("locality: %s wrote %s", f.Name, name)
 		}
 	}
-	maps.Copy(local, writes)
+	maps.Insert(local, writes.All())
 	want, other := r.reads[v.String()]
 	if !other {
 		want = withLF(v)
 	}
-	got, p := b.Get(f.Name, local)
+	got, p := b.Get(f.Name, shadow.TupleFrom(local))
 	if p != nil || !r.lossy && !got.Equal(want) {
 		t.Fatalf("put-get: wrote %s, reads %s (%v)", v, got, p)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -47,16 +48,16 @@ func TestRefsAreLocalKeys(t *testing.T) {
 		t.Fatal(findings)
 	}
 	local := map[string]value.Value{"up": value.Text("/i/7"), "stops": value.List(value.Text("9"), value.Text("8"))}
-	if v, p := b.Get("parent", local); p != nil || !v.Equal(value.Text("7")) {
+	if v, p := b.Get("parent", shadow.TupleFrom(local)); p != nil || !v.Equal(value.Text("7")) {
 		t.Errorf("parent is %s, %v", v, p)
 	}
-	if v, p := b.Get("blocks", local); p != nil || !v.Equal(value.List(value.Text("8"), value.Text("9"))) {
+	if v, p := b.Get("blocks", shadow.TupleFrom(local)); p != nil || !v.Equal(value.List(value.Text("8"), value.Text("9"))) {
 		t.Errorf("blocks is %s, %v", v, p)
 	}
 	if w, p := b.Put("parent", value.Text("7"), local); p != nil || len(w) > 0 {
 		t.Errorf("the current value is written again: %v, %v", w, p)
 	}
-	if w, p := b.Put("parent", value.Text("8"), local); p != nil || !w["up"].Equal(value.Text("/i/8")) {
+	if w, p := b.Put("parent", value.Text("8"), local); p != nil || !w.Get("up").Equal(value.Text("/i/8")) {
 		t.Errorf("writes %v, %v", w, p)
 	}
 	for _, r := range b.Checks().RoundTrips() {

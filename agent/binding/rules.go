@@ -16,7 +16,7 @@ import (
 )
 
 // Get converts local values to the pact's value of f. If it returns a problem, the field is held.
-func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+func (b *Binding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	if r := b.fields[f]; r != nil {
 		return r.Get(local)
 	}
@@ -25,7 +25,7 @@ func (b *Binding) Get(f crdt.Field, local map[string]value.Value) (value.Value, 
 
 // Put returns the local values to write for the pact's value v of f; see mapping.Rule.Put. If it
 // returns a problem, the field is held.
-func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	r := b.fields[f]
 	if r == nil {
 		return nil, notMapped()
@@ -34,7 +34,7 @@ func (b *Binding) Put(f crdt.Field, v value.Value, local map[string]value.Value)
 }
 
 // Meanings implements model.EnumBinding.
-func (b *Binding) Meanings(f crdt.Field, local map[string]value.Value) []value.Value {
+func (b *Binding) Meanings(f crdt.Field, local model.Tuple) []value.Value {
 	if r := b.fields[f]; r != nil {
 		return r.Meanings(local)
 	}
@@ -61,12 +61,12 @@ func (b *Binding) PersonPolicy(f crdt.Field) model.PersonPolicy {
 }
 
 // PutUser implements model.PersonBinding.
-func (b *Binding) PutUser(f crdt.Field, user string, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b *Binding) PutUser(f crdt.Field, user string, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	r := b.fields[f]
 	if r == nil {
 		return nil, notMapped()
 	}
-	return map[string]value.Value{r.Locals[0]: value.Text(user)}, nil
+	return model.Tuple{{Name: r.Locals[0], Value: value.Text(user)}}, nil
 }
 
 // RuleDigests returns the result of model.RuleDigests.
@@ -87,7 +87,7 @@ func notMapped() *model.Problem {
 }
 
 // Merge calls mapping.Rule.Merge for the rule of f.
-func (b *Binding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+func (b *Binding) Merge(f crdt.Field, base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if r := b.fields[f]; r != nil {
 		return r.Merge(base, before, after)
 	}
@@ -103,7 +103,7 @@ func (b *Binding) MappedParts(f crdt.Field) []string {
 }
 
 // Shortened calls mapping.Rule.Shortened for the rule of f.
-func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool) {
+func (b *Binding) Shortened(f crdt.Field, v value.Value) (local model.Tuple, ok bool) {
 	if r := b.fields[f]; r != nil {
 		return r.Shortened(v)
 	}
@@ -111,7 +111,7 @@ func (b *Binding) Shortened(f crdt.Field, v value.Value) (local map[string]value
 }
 
 // Truncated calls mapping.Rule.Truncated for the rule of f.
-func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool {
+func (b *Binding) Truncated(f crdt.Field, v value.Value, local model.Tuple) bool {
 	if r := b.fields[f]; r != nil {
 		return r.Truncated(v, local)
 	}
@@ -119,7 +119,7 @@ func (b *Binding) Truncated(f crdt.Field, v value.Value, local map[string]value.
 }
 
 // Clipped calls mapping.Rule.Clipped for the rule of f.
-func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.Value, ok bool) {
+func (b *Binding) Clipped(f crdt.Field, local model.Tuple) (v value.Value, ok bool) {
 	if r := b.fields[f]; r != nil {
 		return r.Clipped(local)
 	}
@@ -127,7 +127,7 @@ func (b *Binding) Clipped(f crdt.Field, local map[string]value.Value) (v value.V
 }
 
 // LinkImages calls mapping.Rule.LinkImages for the rule of f.
-func (b *Binding) LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) map[string]value.Value {
+func (b *Binding) LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) model.Tuple {
 	if r := b.fields[f]; r != nil {
 		return r.LinkImages(v, local)
 	}
@@ -235,13 +235,13 @@ func (b *Binding) UsesTransitions(f crdt.Field) bool {
 // goal if that is one transition away, or if the transitions from the record's status are unknown.
 // The path avoids the statuses in passed, and those that would take the record out of scope, or into
 // that of another pact. Without a known path, see mapping.Rule.Detour.
-func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *model.Problem) {
+func (b *Binding) NextTransition(f crdt.Field, goal model.Tuple, rec *connectors.Record, passed []value.Value) (model.Tuple, *model.Problem) {
 	if !b.UsesTransitions(f) {
 		return goal, nil
 	}
 	r := b.fields[f]
 	local := r.Locals[0]
-	from, to := rec.Fields[local], goal[local]
+	from, to := rec.Fields[local], goal.Get(local)
 	workflow := connectors.Workflow{}
 	maps.Copy(workflow, r.Workflow)
 	maps.Copy(workflow, rec.Workflows[local])
@@ -251,7 +251,7 @@ func (b *Binding) NextTransition(f crdt.Field, goal map[string]value.Value, rec 
 	canVisit := func(status string) bool {
 		step := r.IntermediateWrite(status, rec.Fields)
 		return !slices.ContainsFunc(passed, func(v value.Value) bool { return mapping.StatusText(v) == status }) &&
-			!leavesScope(b, rec.Fields, step)
+			!leavesScope(b, rec.Fields, step.Map())
 	}
 	path := workflow.Path(mapping.StatusText(from), mapping.StatusText(to), canVisit)
 	if len(path) == 0 {

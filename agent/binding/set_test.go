@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -34,7 +35,7 @@ func TestSetLaws(t *testing.T) {
 	b := load(t, labelRule)
 	rapid.Check(t, func(t *rapid.T) {
 		local := locals{"tags": listOf(drawSet(t, "local", "Defect", "Fault", "Wish", "todev", " x ", "bug", "New one")...)}
-		v, problem := b.Get("labels", local)
+		v, problem := b.Get("labels", shadow.TupleFrom(local))
 		if problem != nil {
 			t.Fatal(problem)
 		}
@@ -47,11 +48,11 @@ func TestSetLaws(t *testing.T) {
 			t.Fatal(problem)
 		}
 		after := locals{"tags": local["tags"]}
-		if w, ok := writes["tags"]; ok {
+		if w, ok := writes.Lookup("tags"); ok {
 			after["tags"] = w
 		}
 		want := slices.DeleteFunc(textsOf(received), func(s string) bool { return s == "todev" })
-		if got, problem := b.Get("labels", after); problem != nil || !got.Equal(listOf(want...)) {
+		if got, problem := b.Get("labels", shadow.TupleFrom(after)); problem != nil || !got.Equal(listOf(want...)) {
 			t.Fatalf("%s on %s is written as %v and reads as %s", received, local["tags"], writes, got)
 		}
 		if slices.Contains(textsOf(local["tags"]), "todev") != slices.Contains(textsOf(after["tags"]), "todev") {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -138,7 +139,7 @@ func TestStructuredValuesThatAreHeld(t *testing.T) {
 			t.Fatal(findings)
 		}
 		name, _, _ := strings.Cut(c.rule, ":")
-		_, p := b.Get(crdt.Field(name), map[string]value.Value{"l": c.local})
+		_, p := b.Get(crdt.Field(name), shadow.TupleFrom(map[string]value.Value{"l": c.local}))
 		if c.local.IsNull() {
 			_, p = b.Put(crdt.Field(name), c.received, nil)
 		}
@@ -206,7 +207,7 @@ func TestStructuredRulesAndSchema(t *testing.T) {
 	b, _ := loadShop(t, "lines: {field: l, items: {sku: code, price: {field: unit, currency: USD}}}")
 	price, _ := connectors.Money("2.50", "USD")
 	writes, p := b.ForSystem(schema, connectors.Capabilities{}).Put("lines", connectors.Items([]map[string]value.Value{{"price": price}}), nil)
-	if got := writes["l"].String(); p != nil || got != `[{unit: "2.5"}]` {
+	if got := writes.Get("l").String(); p != nil || got != `[{unit: "2.5"}]` {
 		t.Errorf("an amount for a local text is written as %s, %v", got, p)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
@@ -61,7 +62,7 @@ func TestFieldFormatComesFromTheSystem(t *testing.T) {
 	} {
 		b := bindField(t, c.fields, c.schema)
 		f := b.Fields()[0]
-		got, p := b.Get(f, recordWith(c.local))
+		got, p := b.Get(f, shadow.TupleFrom(recordWith(c.local)))
 		if p != nil || got.AsText() != c.want {
 			t.Errorf("%s: Get = %v, %v; want %q", name, got, p, c.want)
 		}
@@ -120,10 +121,10 @@ func TestBylineHasAuthorAndTime(t *testing.T) {
 func TestDateInATimeField(t *testing.T) {
 	b := bindField(t, "due: {field: x, time_zone: Asia/Tokyo}", connectors.FieldSchema{Kind: connectors.FieldTime})
 	date := value.Date(time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC))
-	if got, p := b.Get("due", recordWith(value.Time(time.Date(2026, 3, 1, 15, 0, 0, 0, time.UTC)))); p != nil || !got.Equal(date) {
+	if got, p := b.Get("due", shadow.TupleFrom(recordWith(value.Time(time.Date(2026, 3, 1, 15, 0, 0, 0, time.UTC))))); p != nil || !got.Equal(date) {
 		t.Errorf("Get = %v, %v", got, p)
 	}
-	if got, p := b.Put("due", date, nil); p != nil || !got["x"].Equal(value.Time(time.Date(2026, 3, 2, 3, 0, 0, 0, time.UTC))) {
+	if got, p := b.Put("due", date, nil); p != nil || !got.Get("x").Equal(value.Time(time.Date(2026, 3, 2, 3, 0, 0, 0, time.UTC))) {
 		t.Errorf("Put = %v, %v", got, p)
 	}
 }
@@ -135,14 +136,14 @@ func TestShortenedRichTextKeepsItsEndAfterAnEdit(t *testing.T) {
 		schema.MaxLength = 900
 		b := bindTo(t, "description: x, comments: comments", schema, connectors.CollectionCapabilities{Format: schema.Format, MaxLength: 900})
 		before, p := b.Put("description", value.Text(full), nil)
-		if n := utf8.RuneCountInString(before["x"].AsText()); p != nil || n > 900 || n < 450 {
+		if n := utf8.RuneCountInString(before.Get("x").AsText()); p != nil || n > 900 || n < 450 {
 			t.Fatalf("%s: Put wrote %d characters, %v", format, n, p)
 		}
-		if !writesNothing(b, "description", value.Text(full), before) {
+		if !writesNothing(b, "description", value.Text(full), before.Map()) {
 			t.Errorf("%s: the shortened text would be written again", format)
 		}
-		after := recordWith(value.Text(strings.Replace(before["x"].AsText(), "smokes", "burns", 1)))
-		if got, p := b.Merge("description", value.Text(full), before, after); p != nil || got.AsText() != strings.Replace(full, "smokes", "burns", 1) {
+		after := recordWith(value.Text(strings.Replace(before.Get("x").AsText(), "smokes", "burns", 1)))
+		if got, p := b.Merge("description", value.Text(full), before, shadow.TupleFrom(after)); p != nil || got.AsText() != strings.Replace(full, "smokes", "burns", 1) {
 			t.Errorf("%s: Merge = %v, %v", format, got, p)
 		}
 		body := b.CollectionRules()[0].Body("Ann", "a", time.Time{}, full)
@@ -170,7 +171,7 @@ func TestEditOfATruncatedText(t *testing.T) {
 		"rewritten":  {full, stored[:38] + "a lot", "Our" + stored[3:38] + "a lot", "Our" + stored[3:38] + "a lot"},
 		"no spaces":  {strings.Repeat("漢", 60) + "終", strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 50), "急" + strings.Repeat("漢", 60) + "終"},
 	} {
-		got, p := b.Merge("title", value.Text(c.full), recordWith(value.Text(c.before)), recordWith(value.Text(c.after)))
+		got, p := b.Merge("title", value.Text(c.full), shadow.TupleFrom(recordWith(value.Text(c.before))), shadow.TupleFrom(recordWith(value.Text(c.after))))
 		if p != nil || got.AsText() != c.want {
 			t.Errorf("%s: got %v, %v; want %q", name, got, p, c.want)
 		}
@@ -179,7 +180,7 @@ func TestEditOfATruncatedText(t *testing.T) {
 
 func TestLimitInBytes(t *testing.T) {
 	b := bindField(t, "title: x", connectors.FieldSchema{Kind: connectors.FieldText, MaxBytes: 200})
-	if got, p := b.Put("title", value.Text(strings.Repeat("漢", 70)), nil); p != nil || got["x"].AsText() != strings.Repeat("漢", 66) {
+	if got, p := b.Put("title", value.Text(strings.Repeat("漢", 70)), nil); p != nil || got.Get("x").AsText() != strings.Repeat("漢", 66) {
 		t.Errorf("Put = %v, %v", got, p)
 	}
 }
@@ -201,7 +202,7 @@ func TestInsertionPushesTheEndOverTheLimit(t *testing.T) {
 		"Our" + title[3:] + " 24": "Our" + title[3:] + " 24",
 		"URGENT: " + title[:30]:   "URGENT: " + title[:30], // there was room for more
 	} {
-		if got, p := b.Merge("title", value.Text(title), recordWith(value.Text(title)), recordWith(value.Text(after))); p != nil || got.AsText() != want {
+		if got, p := b.Merge("title", value.Text(title), shadow.TupleFrom(recordWith(value.Text(title))), shadow.TupleFrom(recordWith(value.Text(after)))); p != nil || got.AsText() != want {
 			t.Errorf("got %v, %v; want %q", got, p, want)
 		}
 	}

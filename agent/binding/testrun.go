@@ -93,7 +93,7 @@ func (run *testRun) checkMatch() {
 func (run *testRun) checkSent() {
 	for _, f := range slices.Sorted(maps.Keys(run.c.sent)) {
 		want := run.c.sent[f]
-		got, p := run.b.Get(f, run.c.local)
+		got, p := run.b.Get(f, model.Pick(run.c.local, run.b.Locals(f)))
 		run.markCovered(f, got)
 		if path := yamlfile.Join("/expect/sent", string(f)); !run.b.Sends(f) {
 			run.fail(path, string(f), want.String(), "", "the field is not sent")
@@ -117,7 +117,7 @@ func (run *testRun) checkWrites() {
 		if p != nil && !p.UnknownPerson {
 			run.fail("/receive", string(f), "", "", "%s: %s", f, p.Message)
 		} else if run.b.Receives(f) {
-			maps.Copy(writes, w)
+			maps.Insert(writes, w.All())
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.writes)) {
@@ -222,7 +222,7 @@ func (run *testRun) transitionPath(f crdt.Field, v value.Value) ([]string, *mode
 		if writes, p = b.NextTransition(f, writes, rec, passed); p != nil {
 			return out, p
 		}
-		maps.Copy(rec.Fields, writes)
-		out = append(out, mapping.StatusText(writes[name]))
+		maps.Insert(rec.Fields, writes.All())
+		out = append(out, mapping.StatusText(writes.Get(name)))
 	}
 }

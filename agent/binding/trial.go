@@ -25,7 +25,7 @@ type Trial struct {
 	// already has the value, and nil if nothing is received. CreateWrites has the values for a new
 	// record. ReceiveHold is set if Received cannot be converted.
 	Received             value.Value
-	Writes, CreateWrites map[string]value.Value
+	Writes, CreateWrites model.Tuple
 	ReceiveHold          *Finding
 }
 
@@ -41,7 +41,7 @@ func (b Checks) Try(local map[string]value.Value, received map[crdt.Field]value.
 				t.Local[l] = v
 			}
 		}
-		v, p := b.Get(name, local)
+		v, p := b.Get(name, model.Pick(local, r.Locals))
 		if r.Direction != mapping.Receive {
 			if t.Sent = v; p == nil || !p.UnknownPerson {
 				t.SendHold = b.problemFinding(r, p)

@@ -21,7 +21,7 @@ func TestTry(t *testing.T) {
 	received := map[crdt.Field]value.Value{"effort": value.Text("many"), "hours": four}
 	got := map[crdt.Field]string{}
 	for _, one := range b.Checks().Try(local, received) {
-		row := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Local), one.Sent, value.Map(one.Writes))
+		row := fmt.Sprintf("%v -> %v -> %v", value.Map(one.Local), one.Sent, value.Map(one.Writes.Map()))
 		if one.Writes == nil {
 			row = fmt.Sprintf("%v -> %v", value.Map(one.Local), one.Sent)
 		}

@@ -64,8 +64,8 @@ func (b testBinding) Sends(f crdt.Field) bool        { return !slices.Contains(b
 func (b testBinding) Receives(f crdt.Field) bool     { return !slices.Contains(b.sendOnly, f) }
 func (testBinding) OnCreate() map[string]value.Value { return nil }
 
-func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
-	v := local[b.Locals(f)[0]]
+func (b testBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+	v := local.Get(b.Locals(f)[0])
 	if f == "labels" {
 		return withoutPrivate(v), nil
 	}
@@ -94,14 +94,14 @@ func withoutPrivate(labels value.Value) value.Value {
 	return value.List(out...)
 }
 
-func (b testBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b testBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if local == nil && v.IsNull() {
-		return map[string]value.Value{}, nil // a create has nothing to clear
+		return model.Tuple{}, nil // a create has nothing to clear
 	}
 	if f == "labels" {
 		v = withoutPrivate(v)
 	}
-	return map[string]value.Value{b.Locals(f)[0]: v}, nil
+	return model.Tuple{{Name: b.Locals(f)[0], Value: v}}, nil
 }
 
 func (b testBinding) InScope(local map[string]value.Value) (bool, *model.Problem) {
@@ -157,6 +157,6 @@ func (testBinding) Debounce(crdt.Field) time.Duration                          {
 func (testBinding) UsesNumberOrURL(crdt.Field) bool                            { return false }
 func (testBinding) WithNumberAndURL(rec *connectors.Record) *connectors.Record { return rec }
 
-func (testBinding) NextTransition(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *model.Problem) {
+func (testBinding) NextTransition(_ crdt.Field, goal model.Tuple, _ *connectors.Record, _ []value.Value) (model.Tuple, *model.Problem) {
 	return goal, nil
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -96,7 +95,7 @@ func (db *database) replaceRating(stars map[connectors.Key]value.Value) {
 	c := db.tables["shipper"]
 	for _, key := range slices.Sorted(maps.Keys(c.rows)) {
 		r := c.rows[key]
-		r.Fields = model.Tuple{"id": r.Fields["id"], "stars": stars[key]}
+		r.Fields = map[string]value.Value{"id": r.Fields["id"], "stars": stars[key]}
 		c.store(r, nil)
 	}
 }

@@ -312,7 +312,7 @@ func TestNegativeCounterAlertsAndKeepsSyncing(t *testing.T) {
 // safetyBinding shows 5 less than the total.
 type safetyBinding struct{ model.Binding }
 
-func (b safetyBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b safetyBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if f == "stock" {
 		v = value.Int(v.AsInt() - 5)
 	}

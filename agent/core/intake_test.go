@@ -224,7 +224,7 @@ func TestProjectsOfOneAccountCopyEachOtherOnlyIfAsked(t *testing.T) {
 			acme.openTicket("for ops", "low", "ops")
 			acme.openTicket("for dev", "low", "dev")
 			globex.openTicket("of ops", "low", "ops")
-			all["dev"].Create("joe", model.Tuple{"title": value.Text("of dev"), "labels": connectors.SetOf([]string{"dev"})}, time.Time{})
+			all["dev"].Create("joe", map[string]value.Value{"title": value.Text("of dev"), "labels": connectors.SetOf([]string{"dev"})}, time.Time{})
 			w.runUntilIdle()
 			acme.wantTitlesIn(acme.sys, "for dev", "for ops", "of dev", "of ops")
 			globex.wantTitlesIn(all["desk"], c.ops...)

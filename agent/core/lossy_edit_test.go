@@ -12,20 +12,20 @@ import (
 // plainTextBinding is for a system that stores descriptions without asterisks.
 type plainTextBinding struct{ testBinding }
 
-func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if f != "description" {
 		return b.testBinding.Put(f, v, local)
 	}
-	return map[string]value.Value{string(f): value.Text(strings.ReplaceAll(v.AsText(), "*", ""))}, nil
+	return model.Tuple{{Name: string(f), Value: value.Text(strings.ReplaceAll(v.AsText(), "*", ""))}}, nil
 }
 
 // Merge applies a local edit to the shared text, by replacing the first word that the user changed.
-func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if f != "description" {
 		return b.Get(f, after)
 	}
-	now := strings.Fields(after["description"].AsText())
-	for i, word := range strings.Fields(before["description"].AsText()) {
+	now := strings.Fields(after.Get("description").AsText())
+	for i, word := range strings.Fields(before.Get("description").AsText()) {
 		if i < len(now) && word != now[i] {
 			return value.Text(strings.Replace(had.AsText(), word, now[i], 1)), nil
 		}

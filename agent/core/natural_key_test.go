@@ -62,16 +62,16 @@ func (keyedBinding) Locals(f crdt.Field) []string {
 	return []string{string(f)}
 }
 
-func (b keyedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+func (b keyedBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	if f == "sku" {
-		return local["assignee"], nil
+		return local.Get("assignee"), nil
 	}
 	return b.testBinding.Get(f, local)
 }
 
-func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if f == "sku" {
-		return map[string]value.Value{"assignee": v}, nil
+		return model.Tuple{{Name: "assignee", Value: v}}, nil
 	}
 	return b.testBinding.Put(f, v, local)
 }

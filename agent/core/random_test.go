@@ -303,7 +303,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 		}
 		want, err := openOp(r.Op)
 		w.must(err)
-		got, problem := testBinding{}.Get(f, rec.Fields)
+		got, problem := testBinding{}.Get(f, shadow.TupleFrom(rec.Fields))
 		if problem != nil || strings.TrimSpace(got.AsText()) != strings.TrimSpace(want.AsText()) {
 			w.fatalf("%s: %s has %s = %s, the register is %s by %s", s.name, key, f, got, want, r.Op.ID())
 		}

@@ -171,7 +171,7 @@ type storeInstead struct {
 
 func (c storeInstead) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if w.Fields["status"].AsText() == c.written {
-		w.Fields = model.Overlay(w.Fields, textFields("status", c.stored))
+		w.Fields = model.OverlayFields(w.Fields, shadow.TupleFrom(textFields("status", c.stored)))
 	}
 	return c.Client.WriteOne(ctx, w)
 }

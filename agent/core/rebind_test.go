@@ -240,7 +240,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		for i := range n {
 			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1}
-			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(textFields("status", "waiting")), Version: version(i, 0)})
+			r.Fields.Set("status", shadow.Field{Observed: shadow.ValuesOf(shadow.TupleFrom(textFields("status", "waiting"))), Version: version(i, 0)})
 			if err := inbox.PutShadow(tx, "desk", r); err != nil {
 				return err
 			}

@@ -197,7 +197,7 @@ func TestLabelRemovedDuringStoreLossIsSynced(t *testing.T) {
 // trimmingBinding trims the whitespace around labels, as real bindings do.
 type trimmingBinding struct{ testBinding }
 
-func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+func (b trimmingBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	v, problem := b.testBinding.Get(f, local)
 	if f == "labels" {
 		v = listOf(strings.Fields(strings.Join(texts(v), " "))...)

@@ -90,7 +90,7 @@ func (s *site) editShadowToo(key connectors.Key, field, text string) {
 			return err
 		}
 		f := sh.Fields.Get(crdt.Field(field))
-		f.Observed, sh.Revision = shadow.ValuesOf(map[string]value.Value{field: value.Text(text)}), rec.Revision
+		f.Observed, sh.Revision = shadow.ValuesOf(shadow.TupleFrom(map[string]value.Value{field: value.Text(text)})), rec.Revision
 		sh.Fields.Set(crdt.Field(field), f)
 		if n := len(rec.History); n > 0 {
 			sh.HistoryID = rec.History[n-1].ID

@@ -63,13 +63,13 @@ func (s *ConflictService) describeOverwritten(tx store.Tx, key crdt.Key, o *fiel
 	p := s.env.PactFor(key)
 	loser := Version(o.ID(s.env.Engine.Core()), 0)
 	loser.At, loser.User = Time(o.AtMillis), o.User
-	switch locals := slices.Collect(maps.Values(o.Locals)); {
+	switch {
 	case o.Converted:
 		loser.Value = RegisterValue(p, key, o.Value)
-	case len(locals) == 1 && !o.Reason.IsRoutine():
-		loser.Value = Value(locals[0])
+	case len(o.Locals) == 1 && !o.Reason.IsRoutine():
+		loser.Value = Value(o.Locals[0].Value)
 	default: // with the names of the local fields
-		loser.Value = Value(value.Map(o.Locals))
+		loser.Value = Value(value.Map(o.Locals.Map()))
 	}
 	out := &adminv1.Conflict{
 		Site: string(s.env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,

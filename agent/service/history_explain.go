@@ -248,7 +248,7 @@ func hasUnidentifiedPerson(tx store.Tx, p *pact.Pact, system *System, key crdt.K
 		return false, nil
 	}
 	observed := sh.Fields.Get(key.Field).Observed.Tuple()
-	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed[name]).IsNull() })
+	isSet := slices.ContainsFunc(b.Locals(key.Field), func(name string) bool { return !model.TrimTextValue(observed.Get(name)).IsNull() })
 	v, problem := b.Get(key.Field, observed)
 	return isSet && v.IsNull() && (problem == nil || problem.UnknownPerson), nil
 }

@@ -48,7 +48,7 @@ func (s *personSearch) searchShadows(system *System) (map[connectors.Key]crdt.Ke
 			}
 			linked[key] = system.RecordKey(sh.ID)
 			for _, f := range sh.Fields.All() {
-				s.searchFields(linked[key], system.Name, f.Observed.Tuple())
+				s.searchFields(linked[key], system.Name, f.Observed.Tuple().Map())
 			}
 			return nil
 		})

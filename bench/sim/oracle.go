@@ -308,7 +308,7 @@ func (f *finalState) checkScalars(sys *system, id crdt.RecordID) {
 				f.fail("hub", f.traceFilter(id), "%s: %v", r.Op.Key, err)
 			}
 		}
-		got, problem := sys.binding.Get(name, rec.Fields)
+		got, problem := sys.binding.Get(name, model.Pick(rec.Fields, sys.binding.Locals(name)))
 		if problem == nil && got.Equal(want) || f.isReadBack(sys, name, want, &rec) || isUnassignable(sys, name, want) {
 			continue
 		}
@@ -322,7 +322,7 @@ func (f *finalState) isReadBack(sys *system, name crdt.Field, want value.Value, 
 	if problem != nil {
 		return false
 	}
-	for local, v := range writes {
+	for local, v := range writes.All() {
 		observed := rec.Fields[local]
 		if !equalNormalized(sys, local, observed, sys.normalize(local, v, false)) && !equalNormalized(sys, local, observed, sys.normalize(local, v, true)) {
 			return false

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/builtin"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/category"
@@ -22,7 +23,7 @@ func checkReadsEveryValue(t *testing.T, b *binding.Binding, account connectors.S
 		if locals := b.Locals(name); len(locals) == 1 {
 			f, _ := account.Field(locals[0])
 			for _, v := range f.Values {
-				if _, problem := b.Get(name, map[string]value.Value{f.Name: value.Text(v)}); problem != nil {
+				if _, problem := b.Get(name, shadow.TupleFrom(map[string]value.Value{f.Name: value.Text(v)})); problem != nil {
 					t.Errorf("%s %s cannot be read: %v", name, v, problem)
 				}
 			}

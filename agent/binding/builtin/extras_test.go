@@ -54,7 +54,7 @@ func checkWaiting(t *testing.T, b *binding.Binding) {
 	before, _ := b.Put("status", waiting, nil)
 	after, _ := b.Put("status", inProgress, nil)
 	if slices.ContainsFunc(b.Meanings("status", after), waiting.Equal) { // the system has no waiting status
-		if writes, _ := b.Put("status", waiting, after); len(writes) > 0 {
+		if writes, _ := b.Put("status", waiting, after.Map()); len(writes) > 0 {
 			t.Errorf("waiting changes a ticket in progress to %v", writes)
 		}
 		return

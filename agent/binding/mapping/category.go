@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
@@ -133,7 +134,7 @@ func (r *Rule) Detour(from, to string, next []string) string {
 
 // afterWaiting returns in progress if a ticket has stopped waiting, and its status stands for both open and in
 // progress. A system without a waiting status has shown the ticket as in progress, and must not start over.
-func (r *Rule) afterWaiting(base value.Value, local map[string]value.Value) (v value.Value, ok bool) {
+func (r *Rule) afterWaiting(base value.Value, local model.Tuple) (v value.Value, ok bool) {
 	if r.Field.Type != pact.TypeEnum || base.AsText() != string(connectors.CategoryWaiting) {
 		return v, false
 	}

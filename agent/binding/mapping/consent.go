@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt/pact"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -25,6 +26,6 @@ func (r *Rule) keepsUnsubscribe(current, v value.Value) bool {
 }
 
 // isOptIn reports whether a user changed an opt-out boolean from true to false.
-func (r *Rule) isOptIn(before, after map[string]value.Value) bool {
-	return r.OptOut && before[r.Locals[0]].AsBool() && after[r.Locals[0]].Equal(value.Bool(false))
+func (r *Rule) isOptIn(before, after model.Tuple) bool {
+	return r.OptOut && before.Get(r.Locals[0]).AsBool() && after.Get(r.Locals[0]).Equal(value.Bool(false))
 }

@@ -209,7 +209,7 @@ func asNumber(v value.Value) value.Value {
 }
 
 // put is Put for an exact field.
-func (r exactRule) put(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (r exactRule) put(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if err := r.Checker.Check(v); err != nil {
 		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
@@ -219,9 +219,9 @@ func (r exactRule) put(v value.Value, local map[string]value.Value) (map[string]
 	}
 	name := r.Locals[0]
 	if local == nil && out.IsNull() && !r.defaultsNull() || r.holds(local, v, out) {
-		return map[string]value.Value{}, nil
+		return model.Tuple{}, nil
 	}
-	return map[string]value.Value{name: out}, nil
+	return model.Tuple{{Name: name, Value: out}}, nil
 }
 
 // holds reports whether local has v, or out, which is v in the system's form.

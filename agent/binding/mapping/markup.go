@@ -80,15 +80,15 @@ func (r *Rule) toMarkup(out []value.Value, local map[string]value.Value) *model.
 // that before represented. If the system stores less than base, because of its format or its length
 // limit, the edit is applied to base, so that the rest is kept. Otherwise Merge is the same as Get
 // of after.
-func (r *Rule) Merge(base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if r.isOptIn(before, after) {
 		return value.Text(pact.Subscribed), nil
 	}
 	if v, ok := r.afterWaiting(base, after); ok {
 		return v, nil
 	}
-	_, wasLong := r.overlong(before) // then the system has more than base, not less
-	_, isLong := r.overlong(after)
+	_, wasLong := r.overlong(before.Map()) // then the system has more than base, not less
+	_, isLong := r.overlong(after.Map())
 	if !r.isText() || base.Kind() != value.KindText || wasLong || isLong {
 		return r.Get(after)
 	}
@@ -102,8 +102,8 @@ func (r *Rule) Merge(base value.Value, before, after map[string]value.Value) (va
 	return v, nil
 }
 
-func (r *Rule) merge(base string, before, after map[string]value.Value) (value.Value, *model.Problem) {
-	if old, edited := before[r.Locals[0]], after[r.Locals[0]]; r.Format == markup.Plain && edited.Kind() == value.KindText {
+func (r *Rule) merge(base string, before, after model.Tuple) (value.Value, *model.Problem) {
+	if old, edited := before.Get(r.Locals[0]), after.Get(r.Locals[0]); r.Format == markup.Plain && edited.Kind() == value.KindText {
 		text, err := mergePlain(base, old.AsText(), edited.AsText())
 		if err != nil {
 			return value.Null(), textProblem("the edit cannot be merged", err)
@@ -121,8 +121,8 @@ func (r *Rule) merge(base string, before, after map[string]value.Value) (value.V
 	if r.Format == "" || r.Field.Type != pact.TypeRichText || edited.IsNull() || old.AsText() == base {
 		return edited, nil
 	}
-	stored := before[r.Locals[0]].AsText()
-	text, err := r.files.MergeEdit(r.Format, r.mentions.FromNames(base, r.Format, stored), stored, after[r.Locals[0]].AsText())
+	stored := before.Get(r.Locals[0]).AsText()
+	text, err := r.files.MergeEdit(r.Format, r.mentions.FromNames(base, r.Format, stored), stored, after.Get(r.Locals[0]).AsText())
 	if err != nil {
 		return value.Null(), textProblem("the edit cannot be merged", err)
 	}
@@ -154,7 +154,7 @@ func (r *Rule) ForRecord(files markup.Attachments, mentions markup.Mentions) *Ru
 // LinkImages returns the write that gives the images the URLs of their
 // attachments. v is the field's value in the pact. The result is nil if no image lacks
 // its URL, or if writing v would change anything else.
-func (r *Rule) LinkImages(v value.Value, local map[string]value.Value) map[string]value.Value {
+func (r *Rule) LinkImages(v value.Value, local map[string]value.Value) model.Tuple {
 	if len(r.files) == 0 || !r.isText() || !strings.Contains(v.AsText(), markup.AttachmentScheme) {
 		return nil
 	}
@@ -162,5 +162,5 @@ func (r *Rule) LinkImages(v value.Value, local map[string]value.Value) map[strin
 	if r.toMarkup(out, local) != nil || !r.files.DiffersOnlyInURLs(r.Format, local[r.Locals[0]].AsText(), out[0].AsText()) {
 		return nil
 	}
-	return map[string]value.Value{r.Locals[0]: out[0]}
+	return model.Tuple{{Name: r.Locals[0], Value: out[0]}}
 }

@@ -82,7 +82,7 @@ func (r *Rule) decodeItems(list value.Value) (value.Value, *model.Problem) {
 }
 
 // putParts is Put for a rule with Parts. It keeps the local parts that are unchanged or not mapped.
-func (r *Rule) putParts(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (r *Rule) putParts(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if !r.Nested {
 		return r.putMap(v, local)
 	}
@@ -99,19 +99,19 @@ func (r *Rule) putParts(v value.Value, local map[string]value.Value) (map[string
 		return nil, p
 	}
 	if !changed {
-		return map[string]value.Value{}, nil
+		return model.Tuple{}, nil
 	}
-	return map[string]value.Value{name: next}, nil
+	return model.Tuple{{Name: name, Value: next}}, nil
 }
 
 // putMap returns the writes of all nested rules.
-func (r *Rule) putMap(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
-	writes := map[string]value.Value{}
+func (r *Rule) putMap(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
+	writes := model.Tuple{}
 	for _, part := range r.Parts {
 		name := string(part.Field.Name)
 		e, _ := v.Get(name)
 		if r.Field.Type == pact.TypeMoney && name == pact.PartCurrency {
-			if current, _ := part.Get(local); v.IsNull() || strings.EqualFold(current.AsText(), e.AsText()) {
+			if current, _ := part.Get(model.Pick(local, part.Locals)); v.IsNull() || strings.EqualFold(current.AsText(), e.AsText()) {
 				continue // it is never cleared, because other amounts of the record may depend on it
 			}
 		}
@@ -119,7 +119,7 @@ func (r *Rule) putMap(v value.Value, local map[string]value.Value) (map[string]v
 		if p != nil {
 			return nil, within(name, p)
 		}
-		maps.Copy(writes, w)
+		writes.SetAll(w)
 	}
 	return writes, nil
 }
@@ -134,7 +134,7 @@ func (r *Rule) putInto(v, old value.Value) (next value.Value, changed bool, p *m
 		}
 	}
 	writes, p := r.putMap(v, local)
-	for name, w := range writes {
+	for name, w := range writes.All() {
 		if parts[name] = w; w.IsNull() {
 			delete(parts, name)
 		}

@@ -95,10 +95,10 @@ type Rule struct {
 }
 
 // Get converts local values to the pact's value and validates it.
-func (r *Rule) Get(local map[string]value.Value) (value.Value, *model.Problem) {
+func (r *Rule) Get(local model.Tuple) (value.Value, *model.Problem) {
 	current := make([]value.Value, 0, 4)
-	for _, name := range r.Locals {
-		v, ok := local[name]
+	for i, name := range r.Locals {
+		v, ok := local.At(i, name)
 		if !ok {
 			return value.Null(), &model.Problem{
 				Code: CodeNotReturned, Keep: true,
@@ -220,11 +220,11 @@ func (r *Rule) readInput(current []value.Value) value.Value {
 // Put returns the local values to write for the pact's value v. local holds the current values, or
 // is nil before a create. The result has only the fields that differ. For a create, it has no empty
 // ones, except for columns that would get a default instead. It is empty if local already stands for v.
-func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (r *Rule) Put(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	// Checks.CheckSchema reports a field that is not on the screen once, instead of a hold for each
 	// record. The elements of a set are converted in the same way for a create and an update.
 	if f := r.account; f != nil && f.NoUpdate && (f.NoCreate || local != nil || r.Field.Type.IsSet()) {
-		return map[string]value.Value{}, nil
+		return model.Tuple{}, nil
 	}
 	if r.Field.Type.IsSet() {
 		return r.putSet(v, local)
@@ -240,8 +240,9 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 		v = value.Int(max(v.AsInt(), math.MinInt64+r.SafetyStock) - r.SafetyStock)
 	}
 	if local != nil {
-		if current, p := r.Get(local); p == nil && (current.Equal(v) || r.Table != nil && r.Table.keeps(v, r.tupleOf(local)) || r.keepsUnsubscribe(current, v)) {
-			return map[string]value.Value{}, nil
+		own := model.Pick(local, r.Locals)
+		if current, p := r.Get(own); p == nil && (current.Equal(v) || r.Table != nil && r.Table.keeps(v, r.tupleOf(own)) || r.keepsUnsubscribe(current, v)) {
+			return model.Tuple{}, nil
 		}
 	}
 	if r.Parts != nil {
@@ -254,17 +255,17 @@ func (r *Rule) Put(v value.Value, local map[string]value.Value) (map[string]valu
 	if p != nil {
 		return nil, p
 	}
-	writes := make(map[string]value.Value, len(out))
+	writes := make(model.Tuple, 0, len(out))
 	for i, name := range r.Locals {
 		if local == nil && out[i].IsNull() && !(exactRule{r}).defaultsNull() {
 			continue // a create has nothing to clear
 		}
 		if current, ok := local[name]; !ok || !SameLocal(current, out[i]) {
-			writes[name] = out[i]
+			writes.Set(name, out[i])
 		}
 	}
 	if len(writes) > 0 && v.Kind() == value.KindText {
-		r.addConstants(writes, v, local)
+		r.addConstants(&writes, v, local)
 	}
 	return writes, nil
 }
@@ -279,16 +280,16 @@ func Translates(r *Rule) bool {
 func IsUnwritable(r *Rule) bool { return r.account != nil && r.account.NoUpdate }
 
 // tupleOf returns the values of the rule's local fields, as a table has them.
-func (r *Rule) tupleOf(local map[string]value.Value) []value.Value {
+func (r *Rule) tupleOf(local model.Tuple) []value.Value {
 	tuple := make([]value.Value, len(r.Locals))
 	for i, name := range r.Locals {
-		_, tuple[i] = r.forValue(local[name])
+		_, tuple[i] = r.forValue(local.Get(name))
 	}
 	return tuple
 }
 
 // Meanings returns all values of an enum that the local values stand for in the rule's table.
-func (r *Rule) Meanings(local map[string]value.Value) (all []value.Value) {
+func (r *Rule) Meanings(local model.Tuple) (all []value.Value) {
 	if r.Table == nil || r.Field.Type != pact.TypeEnum {
 		return nil
 	}
@@ -302,10 +303,10 @@ func (r *Rule) Meanings(local map[string]value.Value) (all []value.Value) {
 }
 
 // addConstants adds to writes the constants that go with v, for the fields that no user has filled.
-func (r *Rule) addConstants(writes map[string]value.Value, v value.Value, local map[string]value.Value) {
+func (r *Rule) addConstants(writes *model.Tuple, v value.Value, local map[string]value.Value) {
 	for name, constant := range r.With[v.AsText()] {
 		if current, ok := local[name]; !ok || !SameLocal(current, constant) && r.isUnfilled(name, current) {
-			writes[name] = constant
+			writes.Set(name, constant)
 		}
 	}
 }
@@ -401,13 +402,13 @@ func (r *Rule) IsWriteOnly(v value.Value) bool {
 
 // IntermediateWrite returns the write for a status on a transition path, with the constants of
 // its row. local holds the current values. The status is written as a number if it is one there.
-func (r *Rule) IntermediateWrite(status string, local map[string]value.Value) map[string]value.Value {
-	writes := map[string]value.Value{r.Locals[0]: value.Text(status)}
+func (r *Rule) IntermediateWrite(status string, local map[string]value.Value) model.Tuple {
+	writes := model.Tuple{{Name: r.Locals[0], Value: value.Text(status)}}
 	if n, err := strconv.ParseInt(status, 10, 64); err == nil && local[r.Locals[0]].Kind() == value.KindInt {
-		writes[r.Locals[0]] = value.Int(n)
+		writes.Set(r.Locals[0], value.Int(n))
 	}
 	if v, p := r.Get(writes); p == nil {
-		r.addConstants(writes, v, local)
+		r.addConstants(&writes, v, local)
 	}
 	return writes
 }

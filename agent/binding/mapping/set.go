@@ -61,7 +61,7 @@ func (r *Rule) getSet(current value.Value) (value.Value, *model.Problem) {
 
 // putSet keeps the local elements that do not sync or that represent an element of v, and adds the
 // missing ones.
-func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (r *Rule) putSet(v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	if err := CheckValue(r.Checker, r.Field, v); err != nil {
 		return nil, &model.Problem{Code: CodeInvalid, Message: err.Error()}
 	}
@@ -84,9 +84,9 @@ func (r *Rule) putSet(v value.Value, local map[string]value.Value) (map[string]v
 		}
 	}
 	if !changed {
-		return map[string]value.Value{}, nil
+		return model.Tuple{}, nil
 	}
-	return map[string]value.Value{r.Locals[0]: SetOf(next)}, nil
+	return model.Tuple{{Name: r.Locals[0], Value: SetOf(next)}}, nil
 }
 
 // CheckValue validates a value of f. It validates each element of a set.

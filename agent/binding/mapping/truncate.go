@@ -84,13 +84,13 @@ func cutAtBreak(text string, n int) string {
 
 // Shortened returns the local values that represent v, if v exceeds the limit that the
 // system declares.
-func (r *Rule) Shortened(v value.Value) (local map[string]value.Value, ok bool) {
+func (r *Rule) Shortened(v value.Value) (local model.Tuple, ok bool) {
 	if r.limit == (limit{}) || !r.isText() {
 		return nil, false
 	}
 	unlimited := *r
 	unlimited.limit = limit{}
-	if full, p := unlimited.Put(v, nil); p != nil || r.limit.allows(full[r.Locals[0]].AsText()) {
+	if full, p := unlimited.Put(v, nil); p != nil || r.limit.allows(full.Get(r.Locals[0]).AsText()) {
 		return nil, false
 	}
 	local, p := r.Put(v, nil)
@@ -98,11 +98,11 @@ func (r *Rule) Shortened(v value.Value) (local map[string]value.Value, ok bool) 
 }
 
 // Truncated reports whether local has the start of the text v, without its end.
-func (r *Rule) Truncated(v value.Value, local map[string]value.Value) bool {
+func (r *Rule) Truncated(v value.Value, local model.Tuple) bool {
 	return r.isText() && r.truncated(v, local)
 }
 
-func (r *Rule) truncated(v value.Value, local map[string]value.Value) bool {
+func (r *Rule) truncated(v value.Value, local model.Tuple) bool {
 	visible, p := r.Get(local)
 	if p != nil {
 		return false
@@ -112,7 +112,7 @@ func (r *Rule) truncated(v value.Value, local map[string]value.Value) bool {
 		if err != nil {
 			return false
 		}
-		v, visible = value.Text(text), asPlain(local[r.Locals[0]])
+		v, visible = value.Text(text), asPlain(local.Get(r.Locals[0]))
 	}
 	_, ok := findCut(v.AsText(), visible.AsText())
 	return ok
@@ -120,11 +120,11 @@ func (r *Rule) truncated(v value.Value, local map[string]value.Value) bool {
 
 // Clipped returns the local text cut to the pact's limit. ok is false unless the text exceeds that
 // limit.
-func (r *Rule) Clipped(local map[string]value.Value) (v value.Value, ok bool) {
+func (r *Rule) Clipped(local model.Tuple) (v value.Value, ok bool) {
 	if !r.isText() {
 		return v, false
 	}
-	full, p := r.Decode([]value.Value{local[r.Locals[0]]})
+	full, p := r.Decode([]value.Value{local.Get(r.Locals[0])})
 	// The byte limit is half of the largest op value, which leaves room for the encoding.
 	v = value.Text(limit{characters: r.Field.MaxLength, bytes: crdt.ValueBytesMax / 2}.cut(full.AsText()))
 	return v, p == nil && !full.IsNull() && !v.Equal(full) && r.Checker.Check(v) == nil
@@ -233,15 +233,15 @@ func pushedOut(before, after string) (end string, ok bool) {
 
 // keepPushedOut handles a text that fit the system's limit until a user's insertion pushed its end
 // out. It returns after with that end appended again.
-func (r *Rule) keepPushedOut(base value.Value, before, after map[string]value.Value) map[string]value.Value {
+func (r *Rule) keepPushedOut(base value.Value, before, after model.Tuple) model.Tuple {
 	name := r.Locals[0]
-	old, edited := before[name].AsText(), after[name].AsText()
+	old, edited := before.Get(name).AsText(), after.Get(name).AsText()
 	atLimit := !r.limit.allows(edited+"x") || r.limit.bytes > 0 && len(edited) > r.limit.bytes-utf8.UTFMax
 	if !atLimit || r.Format != "" && r.Format != markup.Plain || r.truncated(base, before) {
 		return after
 	}
 	end, _ := pushedOut(old, edited)
-	return map[string]value.Value{name: value.Text(edited + end)}
+	return model.Tuple{{Name: name, Value: value.Text(edited + end)}}
 }
 
 // joinRest appends rest to a text whose end was edited. It does not join two words, and

@@ -279,7 +279,7 @@ func emitNewEntry(p *plan.Planner, l *collectionCtx, c *connectors.Entry, proble
 }
 
 // entryValue returns the pact value of a local entry.
-func entryValue(p *plan.Planner, site crdt.Site, field *pact.Field, c *connectors.Entry, content model.Tuple, at time.Time) value.Value {
+func entryValue(p *plan.Planner, site crdt.Site, field *pact.Field, c *connectors.Entry, content map[string]value.Value, at time.Time) value.Value {
 	author := map[string]value.Value{"name": value.Text(c.Author.Name)}
 	if c.Author.Email != "" && slices.Contains(field.Share, "email") {
 		author["email"] = value.Text(c.Author.Email)

@@ -133,7 +133,7 @@ func captureEntryChange(p *plan.Planner, l *collectionCtx, c *connectors.Entry, 
 
 // emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
 // reports false if the update is held or not permitted.
-func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content model.Tuple, changed bool) bool {
+func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.Entry, e *entry, content map[string]value.Value, changed bool) bool {
 	field, ok := p.Pact.Field(rule.Field())
 	if !ok || !field.MayWrite(p.Config.Site) {
 		return false
@@ -167,7 +167,7 @@ func emitEntryUpdate(p *plan.Planner, rule model.CollectionRule, c *connectors.E
 }
 
 // withContent returns the value of an entry's register with its editable parts replaced.
-func withContent(p *plan.Planner, r *crdt.Register, content model.Tuple) value.Value {
+func withContent(p *plan.Planner, r *crdt.Register, content map[string]value.Value) value.Value {
 	whole, _ := p.Readable(r)
 	parts := maps.Clone(content)
 	for _, part := range whole.Keys() {

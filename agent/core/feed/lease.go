@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/scan"
@@ -161,17 +160,17 @@ func AnnouncedPauses(tx store.Tx, keys *keyring.Keyring, p *pact.Pact, nowMillis
 
 // buildLeaseValue returns the value that this agent's lease in a pact should have.
 func buildLeaseValue(t *txn.Txn, name crdt.Pact) (value.Value, error) {
-	bySystem := model.Tuple{}
+	bySystem := map[string]value.Value{}
 	for _, system := range t.SystemsOf(name) {
 		p, _, err := scan.GetPause(t.Tx, system)
 		if err != nil {
 			return value.Null(), err
 		}
-		notifier, parts := intents.LocalNotifier(t.Config, system), model.Tuple{}
+		notifier, parts := intents.LocalNotifier(t.Config, system), map[string]value.Value{}
 		if p.Notice != "" {
-			parts = model.Tuple{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
+			parts = map[string]value.Value{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
 		}
-		if maps.Copy(parts, notifier.LeaseParts()); len(parts) > 0 {
+		if maps.Insert(parts, notifier.LeaseParts().All()); len(parts) > 0 {
 			bySystem[system] = value.Map(parts)
 		}
 	}

@@ -1,7 +1,6 @@
 package fields
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -64,7 +63,7 @@ func (o *Overwritten) row() table.Row[Overwritten] {
 var overwrittenValues = table.Convert(table.OverwrittenValues, encodeOverwritten, decodeOverwritten)
 
 func encodeOverwritten(o Overwritten) *agentv1.OverwrittenValue {
-	m := &agentv1.OverwrittenValue{Reason: string(o.Reason), AtMillis: o.AtMillis, User: o.User, Locals: table.EncodeValues(o.Locals)}
+	m := &agentv1.OverwrittenValue{Reason: string(o.Reason), AtMillis: o.AtMillis, User: o.User, Locals: table.EncodeValues(o.Locals.Map())}
 	if o.Converted {
 		m.Value = table.EncodeValue(o.Value)
 	}
@@ -72,7 +71,7 @@ func encodeOverwritten(o Overwritten) *agentv1.OverwrittenValue {
 }
 
 func decodeOverwritten(d *table.Decoder, m *agentv1.OverwrittenValue) Overwritten {
-	o := Overwritten{Reason: shadow.Unshared(m.Reason), AtMillis: m.AtMillis, User: m.User, Locals: d.Values(m.Locals), Converted: len(m.Value) > 0}
+	o := Overwritten{Reason: shadow.Unshared(m.Reason), AtMillis: m.AtMillis, User: m.User, Locals: shadow.TupleFrom(d.Values(m.Locals)), Converted: len(m.Value) > 0}
 	if o.Converted {
 		o.Value = d.Value(m.Value)
 	}
@@ -126,7 +125,7 @@ func KeepOverwritten(t *txn.Txn, rc *plan.Context, o *Overwritten) error {
 		return err
 	}
 	o.System, o.Record, o.Number, o.AtMillis = rc.System, rc.Shadow.ID, uint64(t.Self.NextIntent), t.Now
-	for _, v := range o.Locals {
+	for _, v := range o.Locals.All() {
 		t.SpendBytes(2 * v.Size())
 	}
 	t.AddJournalLine(rc.Pact.Name, o.Record, journal.Line{
@@ -221,8 +220,8 @@ func restoreLocally(t *txn.Txn, o *Overwritten, current *crdt.Register) (effect.
 		return effect.RefuseForNow(effect.RefusedBusy, "the field's current version has not been written yet; try again shortly"), nil
 	}
 	local := f.Observed.Tuple()
-	next := shadow.Field{Version: f.Version, Reverting: model.Digest(local), Unshared: o.Reason}
-	maps.Copy(local, o.Locals)
+	next := shadow.Field{Version: f.Version, Reverting: local.Digest(), Unshared: o.Reason}
+	local.SetAll(o.Locals)
 	if next.Observed = shadow.ValuesOf(local); o.Reason == shadow.UnsharedWith {
 		next.Unshared = f.Unshared
 	}

@@ -107,10 +107,10 @@ func WriteInFlight(t *txn.Txn, system string, key connectors.Key) (bool, error) 
 // valueBytes returns the size of the field values in an intent.
 func valueBytes(in *plan.Intent) (n int) {
 	for _, f := range in.Fields.All() {
-		for _, v := range f.Before {
+		for _, v := range f.Before.All() {
 			n += v.Size()
 		}
-		for _, v := range f.Writes {
+		for _, v := range f.Writes.All() {
 			n += v.Size()
 		}
 	}

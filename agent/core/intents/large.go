@@ -2,6 +2,7 @@ package intents
 
 import (
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -13,8 +14,8 @@ import (
 // addLargeValues sets the fields Large and Replaced of the effect of an intent.
 func addLargeValues(t *txn.Txn, in *plan.Intent, e *effect.Write) error {
 	b := t.Config.Systems[e.System].Binding
-	replace := func(f crdt.Field, before map[string]value.Value) {
-		if locals := b.Locals(f); len(locals) == 1 && before[locals[0]].Abbreviated().Kind() == value.KindLarge {
+	replace := func(f crdt.Field, before model.Tuple) {
+		if locals := b.Locals(f); len(locals) == 1 && before.Get(locals[0]).Abbreviated().Kind() == value.KindLarge {
 			e.Replaced = append(e.Replaced, f)
 		}
 	}

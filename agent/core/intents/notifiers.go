@@ -98,7 +98,7 @@ func (n *Notifier) LeaseParts() model.Tuple {
 	if len(n.writes) == 0 {
 		return nil
 	}
-	return model.Tuple{"notifies": connectors.SetOf(n.writes), "advice": value.Text(n.Advice)}
+	return model.Tuple{{Name: "notifies", Value: connectors.SetOf(n.writes)}, {Name: "advice", Value: value.Text(n.Advice)}}
 }
 
 // ListNotifiers returns the systems of a pact that cannot suppress all notifications, and the

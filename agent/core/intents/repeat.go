@@ -31,8 +31,8 @@ func StartDeltas(t *txn.Txn, system string, attempts uint64, in *plan.Intent) er
 func deltaWrite(in *plan.Intent) connectors.Write {
 	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Correlation: in.Correlation, Deltas: map[string]connectors.Delta{}}
 	for _, f := range in.Fields.All() {
-		for local, total := range f.Writes {
-			w.Deltas[local] = connectors.Delta{By: total.AsInt() - f.Before[local].AsInt()}
+		for local, total := range f.Writes.All() {
+			w.Deltas[local] = connectors.Delta{By: total.AsInt() - f.Before.Get(local).AsInt()}
 		}
 	}
 	return w

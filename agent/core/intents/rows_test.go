@@ -26,8 +26,8 @@ func TestRowsRoundTrip(t *testing.T) {
 		Fields: shadow.SortedMapOf(map[crdt.Field]plan.FieldWrite{
 			"status": {},
 			"title": {
-				Before:  model.Tuple{"subject": value.Text("a"), "prefix": value.Null()},
-				Writes:  model.Tuple{"subject": value.Text("b")},
+				Before:  model.Tuple{{Name: "prefix", Value: value.Null()}, {Name: "subject", Value: value.Text("a")}},
+				Writes:  model.Tuple{{Name: "subject", Value: value.Text("b")}},
 				Version: shadow.Version{ID: op, Stamp: 5, Origin: crdt.Position{Epoch: 1, Offset: 2}},
 			},
 		}),

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // SyncRemoteRecord handles the shared record p.ID, which may have no local key yet, and creates it once it is live and complete.
@@ -169,11 +170,11 @@ func hasOpenKeylessCreate(p *plan.Planner) bool {
 // startCreate starts the write of a planned create.
 func startCreate(p *plan.Planner, in *plan.Intent) {
 	placement := p.Shared.Placement
-	writes := model.Tuple{}
+	writes := map[string]value.Value{}
 	maps.Copy(writes, p.Sys.Binding.OnCreate())
 	maps.Copy(writes, placement.Set)
 	for _, field := range in.Fields.All() {
-		maps.Copy(writes, field.Writes)
+		maps.Insert(writes, field.Writes.All())
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
 	plan.CollapseSets(p.Context, &w)

@@ -1,9 +1,6 @@
 package lifecycle
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/connectors"
@@ -111,7 +108,7 @@ func mismatches(p *plan.Planner, create *plan.Intent) (n int) {
 		if f.IsPart() {
 			continue // systems spell the elements of sets in their own way
 		}
-		locals := slices.Collect(maps.Keys(w.Writes))
+		locals := w.Writes.Names()
 		observed, complete := model.TupleOf(p.Rec.Fields, locals)
 		if !complete || !plan.Equivalent(p, f, plan.InitialValues(p.Rec.History, locals, observed), w.Writes) {
 			n++
@@ -128,12 +125,12 @@ func matchesCreate(p *plan.Planner, in *plan.Intent) bool {
 			continue // systems respell set elements
 		}
 		w := field
-		observed, complete := model.TupleOf(p.Rec.Fields, slices.Collect(maps.Keys(w.Writes)))
+		observed, complete := model.TupleOf(p.Rec.Fields, w.Writes.Names())
 		if !complete {
 			return false
 		}
-		for name, first := range plan.InitialValues(p.Rec.History, slices.Collect(maps.Keys(w.Writes)), observed) {
-			if !model.TrimTextValue(first).Equal(model.TrimTextValue(w.Writes[name])) {
+		for name, first := range plan.InitialValues(p.Rec.History, w.Writes.Names(), observed).All() {
+			if !model.TrimTextValue(first).Equal(model.TrimTextValue(w.Writes.Get(name))) {
 				return false
 			}
 		}

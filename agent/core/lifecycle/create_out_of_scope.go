@@ -6,6 +6,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -129,12 +130,12 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 		return abandoned
 	}
 	b := p.Sys.Binding
-	local := model.Overlay(p.Rec.Fields, b.OnCreate())
+	local := model.OverlayFields(p.Rec.Fields, shadow.TupleFrom(b.OnCreate()))
 	for _, f := range b.Fields() {
 		r := p.Desired(plan.RegisterKey(p.Pact, id, f))
 		if val, ok := p.Readable(&r); ok && !val.IsNull() && b.Receives(f) {
 			writes, _ := b.Put(f, val, local) // a value that does not convert would not be written
-			maps.Copy(local, writes)
+			maps.Insert(local, writes.All())
 		}
 	}
 	matches, problem := b.InScope(local)
@@ -143,8 +144,8 @@ func isRetired(p *plan.Planner, id crdt.RecordID, sibling string) bool {
 
 // planUnsubscribe returns the newest unsubscribe of a shared record that the binding receives, or a
 // zero register, and the local values that p.Rec lacks for all of them.
-func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, writes model.Tuple) {
-	b, writes := p.Sys.Binding, model.Tuple{}
+func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, writes map[string]value.Value) {
+	b, writes := p.Sys.Binding, map[string]value.Value{}
 	for _, f := range b.Fields() {
 		r := p.Desired(plan.RegisterKey(p.Pact, id, f))
 		if !b.Receives(f) || !plan.Prevails(p, &r) {
@@ -154,7 +155,7 @@ func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, w
 		if problem != nil {
 			continue
 		}
-		maps.Copy(writes, model.ChangedValues(local, p.Rec.Fields))
+		maps.Insert(writes, model.ChangedValues(local, p.Rec.Fields).All())
 		if r.Op.Stamp >= newest.Op.Stamp {
 			newest = r
 		}
@@ -163,7 +164,7 @@ func planUnsubscribe(p *plan.Planner, id crdt.RecordID) (newest crdt.Register, w
 }
 
 // startUnsubscribe starts the write of the unsubscribe r to p.Rec, unless the brake stops it.
-func startUnsubscribe(p *plan.Planner, r *crdt.Register, writes model.Tuple) {
+func startUnsubscribe(p *plan.Planner, r *crdt.Register, writes map[string]value.Value) {
 	stopped := p.ApplyBrake(model.BrakeChangeIn, model.Hold{
 		Record: r.Op.Key.Record, Field: r.Op.Key.Field, Key: p.Rec.Key, Number: p.Rec.Number, Version: r.Op.ID(),
 		Message: "incoming edits exceeded the brake's hourly limit",

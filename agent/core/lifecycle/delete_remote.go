@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // Reconcile brings the existence of a local record in line with its lifecycle register, and reports
@@ -190,7 +191,7 @@ func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
 		return
 	}
 	version := p.VersionOf(life)
-	var unblocking model.Tuple
+	var unblocking map[string]value.Value
 	if policy.Delete && retried {
 		unblocking = planUnblocking(p)
 	}
@@ -198,7 +199,7 @@ func applyDeletePolicy(p *plan.Planner, life *crdt.Register) {
 		writes = unblocking
 	}
 	in.Kind = connectors.WriteUpdate
-	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: writes, Version: version})
+	in.Fields.Set(crdt.FieldLifecycle, plan.FieldWrite{Writes: shadow.TupleFrom(writes), Version: version})
 	if policy.Delete && len(unblocking) == 0 {
 		if deferDeleteIfReferenced(p, life) {
 			return
@@ -250,7 +251,7 @@ func retryDelete(p *plan.Planner, h model.Hold, attempts uint64, reason string) 
 
 // keepDeletedRecord pauses a record after the delete policy was applied to it. written holds the
 // local fields that the policy set; they must not count as edits.
-func keepDeletedRecord(p *plan.Planner, written model.Tuple) {
+func keepDeletedRecord(p *plan.Planner, written map[string]value.Value) {
 	for _, f := range p.Sys.Binding.Fields() {
 		locals := p.Sys.Binding.Locals(f)
 		wrote := slices.ContainsFunc(locals, func(name string) bool { _, ok := written[name]; return ok })
@@ -284,7 +285,7 @@ func ConfirmDeleteWrite(p *plan.Planner, in *plan.Intent) {
 	} else if in.Kind == connectors.WriteUpdate {
 		p.CloseWrite(in)
 		if in.State == plan.IntentDone || len(model.ChangedValues(writes, p.Rec.Fields)) == 0 {
-			keepDeletedRecord(p, writes)
+			keepDeletedRecord(p, writes.Map())
 		}
 		return
 	}

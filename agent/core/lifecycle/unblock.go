@@ -19,8 +19,8 @@ import (
 // then updates the row first. That update is never sent, and is undone if the row is restored.
 
 // planUnblocking returns the update that must precede the next attempt to delete the row in rc, if any.
-func planUnblocking(p *plan.Planner) model.Tuple {
-	writes := model.Tuple{}
+func planUnblocking(p *plan.Planner) map[string]value.Value {
+	writes := map[string]value.Value{}
 	if !p.Sys.Capabilities.Conditional {
 		return writes
 	}
@@ -36,7 +36,7 @@ func planUnblocking(p *plan.Planner) model.Tuple {
 			continue
 		}
 		if local, problem := p.Sys.Binding.Put(name, value.Null(), p.Rec.Fields); problem == nil {
-			maps.Copy(writes, local)
+			maps.Insert(writes, local.All())
 		}
 	}
 	return writes
@@ -76,7 +76,7 @@ func freeUniqueValue(p *plan.Planner, constraint []crdt.Field, seed uint64) map[
 		}
 		for _, v := range candidates {
 			if local, problem := b.Put(name, v, p.Rec.Fields); problem == nil {
-				return local
+				return local.Map()
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func adoptUnblocking(p *plan.Planner, in *plan.Intent) (applied bool) {
 		if !complete || p.Shadow.Fields.Get(f).Observed.Matches(p.Rec.Fields, locals) {
 			continue
 		}
-		if written, ok := model.TupleOf(writes, locals); untouched || ok && len(model.ChangedValues(written, p.Rec.Fields)) == 0 {
+		if written, ok := writes.Only(locals); untouched || ok && len(model.ChangedValues(written, p.Rec.Fields)) == 0 {
 			p.EditShadow().Fields.Set(f, shadow.Field{Observed: shadow.ValuesOf(observed), WroteMillis: model.Millis(p.Rec.Updated)})
 			applied = true
 		}

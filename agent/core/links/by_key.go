@@ -78,7 +78,7 @@ func keyPart(b model.Binding, f crdt.Field, v value.Value) (text string, ok bool
 		if problem != nil {
 			return "", false
 		}
-		v = written[locals[0]]
+		v = written.Get(locals[0])
 	}
 	if v.Kind() == value.KindInt {
 		return strconv.FormatInt(v.AsInt(), 10), true

@@ -122,7 +122,7 @@ func emitAnnouncement(t *txn.Txn, system string, loading bool) error {
 	}
 	_, err = record.Overwrite(t, system, &r, &plan.Op{
 		Key: loadKey(t, system), When: plan.EditTime{Class: crdt.EvidencePoll},
-		Value: value.Map(model.Tuple{"loading": value.Bool(loading), "choice": value.Text(choice), "link_by": value.List(linkBy...)}),
+		Value: value.Map(map[string]value.Value{"loading": value.Bool(loading), "choice": value.Text(choice), "link_by": value.List(linkBy...)}),
 	})
 	return err
 }

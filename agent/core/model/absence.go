@@ -17,7 +17,7 @@ type Absence struct {
 
 // Value encodes a.
 func (a Absence) Value() value.Value {
-	parts := Tuple{"merged": value.Bool(a.Merged)}
+	parts := map[string]value.Value{"merged": value.Bool(a.Merged)}
 	if a.Moved {
 		parts["moved"] = value.Bool(true)
 	}

@@ -21,10 +21,10 @@ type Binding interface {
 	Sends(f crdt.Field) bool
 	Receives(f crdt.Field) bool
 	// Get converts local values to the pact's value of f.
-	Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem)
+	Get(f crdt.Field, local Tuple) (value.Value, *Problem)
 	// Put returns the local values to write for the pact's value v. local holds the current values,
 	// or is nil before a create.
-	Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem)
+	Put(f crdt.Field, v value.Value, local map[string]value.Value) (Tuple, *Problem)
 	// InScope reports whether a local record satisfies the binding's match.
 	InScope(local map[string]value.Value) (bool, *Problem)
 	// IsRestricted reports whether rec must stay at this site because its system limits who may see
@@ -39,7 +39,7 @@ type Binding interface {
 	// transitions. NextTransition returns the next write toward goal, a result of Put, avoiding the
 	// statuses in passed.
 	UsesTransitions(f crdt.Field) bool
-	NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
+	NextTransition(f crdt.Field, goal Tuple, rec *connectors.Record, passed []value.Value) (Tuple, *Problem)
 	// Debounce returns how long a local value of f must stay unchanged before it is sent. The
 	// result is at most an hour.
 	Debounce(f crdt.Field) time.Duration
@@ -104,7 +104,7 @@ type PeopleRule interface {
 // status does for both open and in progress. Its Get returns the first.
 type EnumBinding interface {
 	// Meanings returns the values of f that local stands for, or nil if f is not an enum with a table.
-	Meanings(f crdt.Field, local map[string]value.Value) []value.Value
+	Meanings(f crdt.Field, local Tuple) []value.Value
 }
 
 // LossyBinding is a Binding that can tell why a system does not get a value as it is.
@@ -134,7 +134,7 @@ type PersonBinding interface {
 	// PersonPolicy returns the policy of the person field f.
 	PersonPolicy(f crdt.Field) PersonPolicy
 	// PutUser is like Put, for a user as the system names it. f must have one local field.
-	PutUser(f crdt.Field, user string, local map[string]value.Value) (map[string]value.Value, *Problem)
+	PutUser(f crdt.Field, user string, local map[string]value.Value) (Tuple, *Problem)
 }
 
 // RuleDigestBytes is the size of the digest of one rule.
@@ -153,7 +153,7 @@ func RuleDigests(b Binding) string {
 type Merger interface {
 	// Merge applies a local edit of f, from before to after, to base, the pact's value that before
 	// represented.
-	Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem)
+	Merge(f crdt.Field, base value.Value, before, after Tuple) (value.Value, *Problem)
 }
 
 // PartMapper is a Binding that may map only some parts of an address or of items. Its Get leaves
@@ -169,12 +169,12 @@ type Truncater interface {
 	Merger
 	// Shortened returns the local fields that represent v as field f, if v exceeds the limit that
 	// the system declares.
-	Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool)
+	Shortened(f crdt.Field, v value.Value) (local Tuple, ok bool)
 	// Truncated reports whether local has the start of the text v, without its end.
-	Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool
+	Truncated(f crdt.Field, v value.Value, local Tuple) bool
 	// Clipped returns the value of the text field f cut to the pact's max, if it
 	// exceeds it.
-	Clipped(f crdt.Field, local map[string]value.Value) (v value.Value, ok bool)
+	Clipped(f crdt.Field, local Tuple) (v value.Value, ok bool)
 }
 
 // ShortenedMark ends a rich text of which an op or a system has only the beginning.
@@ -212,7 +212,7 @@ type ImageBinding interface {
 	ForRecord(rec *connectors.Record) Binding
 	// LinkImages returns the write that gives the images in field f their missing URLs
 	// and changes nothing else, or nil. v is the field's value in the pact.
-	LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) map[string]value.Value
+	LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) Tuple
 }
 
 // ImageRule is a CollectionRule of an ImageBinding.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/keys/keyring"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/pact"
@@ -239,14 +240,14 @@ type DeletePolicy struct {
 }
 
 // Writes returns those values of Set that must be written to a record with the given fields.
-func (p *DeletePolicy) Writes(local Tuple) Tuple {
-	writes := Tuple{}
+func (p *DeletePolicy) Writes(local map[string]value.Value) map[string]value.Value {
+	writes := map[string]value.Value{}
 	for name, v := range p.Set {
 		if !slices.Contains(p.IfEmpty, name) || IsEmpty(local[name]) {
 			writes[name] = v
 		}
 	}
-	return ChangedValues(writes, local)
+	return ChangedValues(shadow.TupleFrom(writes), local).Map()
 }
 
 // NeedsOperator reports whether the policy is the zero value, which opens a hold.

@@ -21,7 +21,7 @@ type Intake interface {
 type Placement struct {
 	Interest Interest
 	// Set has local values for the create. They replace those of Binding.OnCreate.
-	Set Tuple
+	Set map[string]value.Value
 }
 
 // Interest is how much a system wants a record. Of several peers, the one with the highest gets it.

@@ -1,8 +1,6 @@
 package model
 
 import (
-	"cmp"
-	"crypto/sha256"
 	"slices"
 	"strings"
 	"unicode"
@@ -12,24 +10,30 @@ import (
 )
 
 // Tuple holds local values by field name, usually those that make up one field of the pact.
-type Tuple = map[string]value.Value
+type Tuple = shadow.Tuple
 
 // TupleOf selects the local fields that make up one shared field. ok is false if any of them is
 // missing.
-func TupleOf(observed Tuple, locals []string) (t Tuple, ok bool) {
-	t = make(Tuple, len(locals))
-	for _, name := range locals {
-		v, ok := observed[name]
-		if !ok {
-			return nil, false
-		}
-		t[name] = v
+func TupleOf(observed map[string]value.Value, locals []string) (t Tuple, ok bool) {
+	if t = Pick(observed, locals); len(t) < len(locals) {
+		return nil, false
 	}
 	return t, true
 }
 
+// Pick is like TupleOf, but leaves out the missing fields.
+func Pick(observed map[string]value.Value, locals []string) Tuple {
+	t := make(Tuple, 0, len(locals))
+	for _, name := range locals {
+		if v, ok := observed[name]; ok {
+			t = append(t, shadow.Local{Name: name, Value: v})
+		}
+	}
+	return t
+}
+
 // HasAll reports whether observed has all of locals.
-func HasAll(observed Tuple, locals []string) bool {
+func HasAll(observed map[string]value.Value, locals []string) bool {
 	for _, name := range locals {
 		if _, ok := observed[name]; !ok {
 			return false
@@ -43,8 +47,8 @@ func EqualTuple(a, b Tuple) bool {
 	if len(a) != len(b) {
 		return false
 	}
-	for name, v := range a {
-		w, ok := b[name]
+	for name, v := range a.All() {
+		w, ok := b.Lookup(name)
 		if !ok || !v.Equal(w) {
 			return false
 		}
@@ -54,14 +58,18 @@ func EqualTuple(a, b Tuple) bool {
 
 // Overlay returns a copy of base with the values that over has for the same names.
 func Overlay(base, over Tuple) Tuple {
-	out := make(Tuple, len(base))
-	for name, v := range base {
-		if w, ok := over[name]; ok {
-			v = w
+	out := append(Tuple{}, base...)
+	for name, v := range over.All() {
+		if _, ok := base.Lookup(name); ok {
+			out.Set(name, v)
 		}
-		out[name] = v
 	}
 	return out
+}
+
+// OverlayFields is Overlay for the fields of a record.
+func OverlayFields(base map[string]value.Value, over Tuple) map[string]value.Value {
+	return Overlay(shadow.TupleFrom(base), over).Map()
 }
 
 // EqualNormalized compares two tuples, applying NormalizeText to the named fields.
@@ -69,8 +77,8 @@ func EqualNormalized(a, b Tuple, normalizes []string) bool {
 	if len(a) != len(b) {
 		return false
 	}
-	for name, v := range a {
-		w, ok := b[name]
+	for name, v := range a.All() {
+		w, ok := b.Lookup(name)
 		if !ok {
 			return false
 		}
@@ -137,21 +145,18 @@ func TrimText(s string) string {
 }
 
 // ChangedValues returns the writes that differ from the observed values.
-func ChangedValues(writes, observed map[string]value.Value) Tuple {
+func ChangedValues(writes Tuple, observed map[string]value.Value) Tuple {
 	out := Tuple{}
-	for name, w := range writes {
+	for name, w := range writes.All() {
 		if current, ok := observed[name]; !ok || !current.Equal(w) {
-			out[name] = w
+			out.Set(name, w)
 		}
 	}
 	return out
 }
 
 // Digest returns the SHA-256 of a tuple.
-func Digest(values Tuple) string {
-	sum := sha256.Sum256([]byte(cmp.Or(shadow.ValuesOf(values), shadow.ValuesOf(Tuple{}))))
-	return string(sum[:])
-}
+func Digest(values map[string]value.Value) string { return shadow.TupleFrom(values).Digest() }
 
 // IsEmpty reports whether a local value is null, a blank text or an unchecked box.
 func IsEmpty(v value.Value) bool {

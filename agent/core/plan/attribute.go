@@ -104,7 +104,7 @@ func indexOfWrite(p *Planner, in *Intent, f crdt.Field, own []int) int {
 	}
 	for _, i := range own { // the system stored something else
 		c := &p.Rec.History[i]
-		if v, ok := w.Writes[c.Field]; ok && !c.Old.Equal(v) && (isDuringWrite(p, in, c.At) || in.Kind == connectors.WriteUpdate && in.State == IntentDone) {
+		if v, ok := w.Writes.Lookup(c.Field); ok && !c.Old.Equal(v) && (isDuringWrite(p, in, c.At) || in.Kind == connectors.WriteUpdate && in.State == IntentDone) {
 			return i
 		}
 	}
@@ -113,12 +113,12 @@ func indexOfWrite(p *Planner, in *Intent, f crdt.Field, own []int) int {
 
 // setsWrittenValue reports whether c sets the value of w, which the system may have normalized or truncated.
 func setsWrittenValue(p *Planner, f crdt.Field, c *connectors.Change, w FieldWrite) bool {
-	v, ok := w.Writes[c.Field]
+	v, ok := w.Writes.Lookup(c.Field)
 	if !ok || v.Equal(c.New) {
 		return ok
 	}
 	stored := model.NormalizeText(c.New).AsText()
-	return equivalent(p, f, model.Tuple{c.Field: c.New}, model.Tuple{c.Field: v}) ||
+	return equivalent(p, f, model.Tuple{{Name: c.Field, Value: c.New}}, model.Tuple{{Name: c.Field, Value: v}}) ||
 		len(stored) >= MinTruncatedBytes && strings.HasPrefix(model.NormalizeText(v).AsText(), stored)
 }
 
@@ -131,7 +131,7 @@ func isStepOfWrite(p *Planner, in *Intent, f crdt.Field, c, written *connectors.
 
 // isEarlierWrite reports whether c is a transition or an unconfirmed update that took effect late.
 func isEarlierWrite(p *Planner, f crdt.Field, c *connectors.Change) bool {
-	return atIntermediateStatus(p, f, model.Tuple{c.Field: c.New}) || slices.ContainsFunc(p.Unconfirmed(), func(in *Intent) bool {
+	return atIntermediateStatus(p, f, model.Tuple{{Name: c.Field, Value: c.New}}) || slices.ContainsFunc(p.Unconfirmed(), func(in *Intent) bool {
 		return in.Updates(f) && setsWrittenValue(p, f, c, in.Fields.Get(f))
 	})
 }

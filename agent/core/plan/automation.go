@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -35,15 +34,16 @@ func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from 
 	if !Covers(&p.Sys.Capabilities, locals) {
 		return a, false
 	}
-	before, undone := maps.Clone(observed), []int{}
+	before, undone := slices.Clone(observed), []int{}
 	for i, c := range slices.Backward(p.Rec.History) {
 		if !slices.Contains(locals, c.Field) {
 			continue
 		}
-		if i < from || model.EqualTuple(before, stop) || !c.Actor.Automation || !c.New.Equal(before[c.Field]) {
+		if i < from || model.EqualTuple(before, stop) || !c.Actor.Automation || !c.New.Equal(before.Get(c.Field)) {
 			break
 		}
-		before[c.Field], undone = c.Old, append(undone, i)
+		before.Set(c.Field, c.Old)
+		undone = append(undone, i)
 	}
 	if len(undone) == 0 || differsOnlyInForm(p, f, before, observed) {
 		return a, false
@@ -59,7 +59,7 @@ func undoAutomations(p *Planner, f crdt.Field, observed, stop model.Tuple, from 
 // withFields returns a copy of the record in which some fields have other values.
 func withFields(p *Planner, fields model.Tuple) *connectors.Record {
 	rec := *p.Rec
-	rec.Fields = model.Overlay(rec.Fields, fields)
+	rec.Fields = model.OverlayFields(rec.Fields, fields)
 	return &rec
 }
 
@@ -70,7 +70,7 @@ func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated,
 		return a, false
 	}
 	sh, locals := p.Shadow.Fields.Get(f), p.Sys.Binding.Locals(f)
-	stop, complete := model.TupleOf(sh.Observed.Tuple(), locals)
+	stop, complete := sh.Observed.Tuple().Only(locals)
 	if p.Released || sh.Observed == "" || !complete {
 		return a, false
 	}
@@ -83,8 +83,8 @@ func findAutomated(p *Planner, f crdt.Field, observed model.Tuple) (a automated,
 	if a, ok = undoAutomations(p, f, observed, stop, 0); !ok || sh.Reverting == "" {
 		return a, ok
 	}
-	if before, _ := model.TupleOf(a.before.Fields, locals); model.Digest(before) == sh.Reverting {
-		a.before.Fields = model.Overlay(a.before.Fields, sh.Observed.Tuple())
+	if before, _ := model.TupleOf(a.before.Fields, locals); before.Digest() == sh.Reverting {
+		a.before.Fields = model.OverlayFields(a.before.Fields, sh.Observed.Tuple())
 	}
 	return a, true
 }

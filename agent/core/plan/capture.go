@@ -341,7 +341,7 @@ func emitFieldOp(p *Planner, f crdt.Field, val value.Value, base editBase, when 
 		version = p.VersionOf(&onto.Register)
 	}
 	op := &Op{Key: fieldKey(p, f), Value: val, Base: version.Base(), Above: max(version.Stamp, base.above), When: when, Ahead: p.ClockAhead}
-	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, p.Rec.Fields) {
+	if field.Type == pact.TypePerson && val.IsNull() && hasUnmappedPerson(p, f, model.Pick(p.Rec.Fields, p.Sys.Binding.Locals(f))) {
 		op.Code = codeUnidentified
 	}
 	if covers(p, op.Base, want) || base.inDoubt || kindOfType(field.Type).rank(val) == RankPrevails {
@@ -384,7 +384,7 @@ func outgoingValue(p *Planner, f crdt.Field, local model.Tuple) (value.Value, *m
 // debounce time do not make them newer.
 func editTimeOf(p *Planner, f crdt.Field, observed model.Tuple) EditTime {
 	rec, before := p.Rec, p.Shadow.Updated
-	if d := p.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == model.Digest(observed) {
+	if d := p.Shadow.Fields.Get(f).Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == observed.Digest() {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis

@@ -39,7 +39,7 @@ func syncNewColumn(p *Planner, f crdt.Field, observed model.Tuple, val value.Val
 	case p.Sys.OnInitialSync != "":
 		return false
 	}
-	if writes, problem := p.Sys.Binding.Put(f, shared, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
+	if needsNoWrite(p, f, shared, observed) {
 		return false // writing it would change nothing
 	}
 	holdMismatch(p, f)
@@ -57,8 +57,8 @@ func followRename(p *Planner, f crdt.Field) bool {
 		len(before) != 1 || len(locals) != 1 || !p.Sys.Binding.Sends(f) {
 		return false
 	}
-	for _, old := range before {
-		sh.Observed = shadow.ValuesOf(model.Tuple{locals[0]: old})
+	for _, old := range before.All() {
+		sh.Observed = shadow.ValuesOf(model.Tuple{{Name: locals[0], Value: old}})
 	}
 	if val, problem := p.Sys.Binding.Get(f, observed); !sh.Observed.Equal(observed) && problem == nil && isDefault(field, val) {
 		return false

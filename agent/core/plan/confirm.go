@@ -208,7 +208,7 @@ func inspectReadBack(p *Planner, f crdt.Field, in *Intent, trace *WriteTrace, ob
 	r.PersonDropped = personWasDropped(p, f, w, stored, want)
 	r.Kept = !create && !isRevert(p, f, w) && r.Unchanged && r.Match == MatchNone && differsInSubstance(p, f, observed, want)
 	r.Replaced = create && (valueIgnored(p, f, stored, want) && !replacedByRule(p, f, w, stored) || textWasDropped(p, f, stored, want))
-	r.Repeated = sh.EchoWritten == model.Digest(want) && sh.EchoObserved == model.Digest(observed)
+	r.Repeated = sh.EchoWritten == want.Digest() && sh.EchoObserved == observed.Digest()
 	return r
 }
 
@@ -319,7 +319,7 @@ func captureAmbiguousEdit(p *Planner, f crdt.Field, w FieldWrite, observed model
 func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want model.Tuple) {
 	recordReadBack(p, f, w, want, p.SystemNow(p.ClockAhead))
 	sh := p.Shadow.Fields.Get(f)
-	sh.EchoWritten, sh.EchoObserved = model.Digest(want), model.Digest(observed)
+	sh.EchoWritten, sh.EchoObserved = want.Digest(), observed.Digest()
 	setShadow(p, f, sh)
 }
 
@@ -328,7 +328,7 @@ func confirmUnexplained(p *Planner, f crdt.Field, w FieldWrite, observed, want m
 // only to free text, because a user may well pick the same enum value twice.
 func keepEchoPair(p *Planner, f crdt.Field, next shadow.Field) shadow.Field {
 	was := p.Shadow.Fields.Get(f)
-	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed.Tuple()) {
+	if was.EchoObserved == "" || was.EchoObserved != next.Observed.Tuple().Digest() {
 		return next
 	}
 	if isFreeText(p, f) {

@@ -82,7 +82,7 @@ func captureHiddenUnsubscribe(p *Planner, f crdt.Field, observed model.Tuple) {
 		if c.ID == "" || c.ID == p.Shadow.HistoryID || !slices.Contains(b.Locals(f), c.Field) {
 			continue
 		}
-		if local := model.Overlay(observed, model.Tuple{c.Field: c.New}); c.Actor.Self {
+		if local := model.Overlay(observed, model.Tuple{{Name: c.Field, Value: c.New}}); c.Actor.Self {
 			unsubscribed = nil // Confirm has captured what the agent's write replaced
 		} else if prevails(p, f, local) {
 			unsubscribed = local

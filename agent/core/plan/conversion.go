@@ -69,15 +69,15 @@ func isShortened(p *Planner, f crdt.Field, full value.Value, observed model.Tupl
 		return false
 	}
 	local := p.Sys.Binding.Locals(f)[0]
-	start, end, marked := strings.Cut(observed[local].AsText(), model.ShortenedMark)
+	start, end, marked := strings.Cut(observed.Get(local).AsText(), model.ShortenedMark)
 	return truncater.Truncated(f, full, observed) || marked && strings.HasSuffix(lettersOf(full.AsText()), lettersOf(end)) &&
-		truncater.Truncated(f, full, model.Tuple{local: value.Text(start + model.ShortenedMark)})
+		truncater.Truncated(f, full, model.Tuple{{Name: local, Value: value.Text(start + model.ShortenedMark)}})
 }
 
 // explainWrite returns Converted if observed is the given writes in the system's form, Unsupported if the system cannot
 // store them exactly, and otherwise Drifted.
 func explainWrite(p *Planner, f crdt.Field, observed, writes model.Tuple) verified.Reason {
-	want, _ := model.TupleOf(model.Overlay(observed, writes), p.Sys.Binding.Locals(f))
+	want, _ := model.Overlay(observed, writes).Only(p.Sys.Binding.Locals(f))
 	stored, unreadable := p.Sys.Binding.Get(f, observed)
 	written, problem := p.Sys.Binding.Get(f, want)
 	switch {

@@ -86,7 +86,7 @@ func (c counter) capture(p *Planner, f crdt.Field) {
 	switch action, delta := change.Decide(); action {
 	case CounterEmit:
 		// If the delta is held, the next read no longer has its history, and must find it as the difference.
-		setSynced(p, f, model.Tuple{b.Locals(f)[0]: value.Int(change.Current - delta)}, sh.Version)
+		setSynced(p, f, model.Tuple{{Name: b.Locals(f)[0], Value: value.Int(change.Current - delta)}}, sh.Version)
 		emitCounterDelta(p, f, observed, delta)
 		return
 	case CounterAmbiguous:
@@ -317,7 +317,7 @@ func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 		unwritten += c.Baseline.Total
 	}
 	if p.Rec.CreatedBy.Self {
-		unwritten -= InitialValues(p.Rec.History, locals, observed)[locals[0]].AsInt()
+		unwritten -= InitialValues(p.Rec.History, locals, observed).Get(locals[0]).AsInt()
 	}
 	for _, h := range p.Rec.History {
 		if h.Actor.Self && h.Field == locals[0] {
@@ -330,8 +330,7 @@ func lags(p *Planner, f crdt.Field, c *CounterSum, observed model.Tuple) bool {
 // showsSum reports whether the local values of a counter are those that the binding writes for
 // sum. They are less than sum by the binding's safety stock.
 func showsSum(p *Planner, f crdt.Field, sum int64, local model.Tuple) bool {
-	writes, problem := p.Sys.Binding.Put(f, value.Int(sum), local)
-	return problem == nil && len(model.ChangedValues(writes, local)) == 0
+	return needsNoWrite(p, f, value.Int(sum), local)
 }
 
 // HoldAmbiguousCounter holds a number until an operator confirms or discards it.

@@ -18,8 +18,8 @@ func debounceEdit(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	if debounce == 0 || sh.Observed == "" || isEchoOfOwnWrite(p, f, sh, observed) {
 		return false
 	}
-	if d := sh.Debounce; d == nil || d.Digest != model.Digest(observed) || d.SeenMillis > p.Now {
-		sh.Debounce = &shadow.Debounce{Digest: model.Digest(observed), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
+	if d := sh.Debounce; d == nil || d.Digest != observed.Digest() || d.SeenMillis > p.Now {
+		sh.Debounce = &shadow.Debounce{Digest: observed.Digest(), SeenMillis: p.Now, BeforeMillis: p.Shadow.Updated, UpdatedMillis: model.Millis(p.Rec.Updated)}
 		setShadow(p, f, sh)
 	}
 	since := sh.Debounce.SeenMillis
@@ -45,7 +45,7 @@ func DebounceDeadline(p *Planner, fields []crdt.Field) (dueMillis int64) {
 		if debounce == 0 {
 			continue
 		}
-		at := EstimateEditTime(&p.Sys.Capabilities, p.Rec, b.Locals(f), p.Rec.Fields, 0).At
+		at := EstimateEditTime(&p.Sys.Capabilities, p.Rec, b.Locals(f), model.Pick(p.Rec.Fields, b.Locals(f)), 0).At
 		if since := at.Add(-p.ClockAhead).UnixMilli(); !at.IsZero() && since <= p.Now+debounce {
 			dueMillis = max(dueMillis, since+debounce)
 		}

@@ -30,7 +30,7 @@ func withDependents(p *Planner, status crdt.Field, writes model.Tuple) model.Tup
 	}
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
-		if statusOf(p, f) != status || !model.HasAll(writes, b.Locals(f)) {
+		if statusOf(p, f) != status || !model.HasAll(writes.Map(), b.Locals(f)) {
 			continue
 		}
 		if val, ok := desiredRegister(p, f).readable(); ok && !val.IsNull() {

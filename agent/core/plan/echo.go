@@ -38,7 +38,7 @@ func isEchoOfOwnWrite(p *Planner, f crdt.Field, sh shadow.Field, observed model.
 		return false // the system is the only source of the field
 	}
 	last, ok := LastChange(p.Rec.History, locals)
-	if !ok || !last.New.Equal(observed[last.Field]) {
+	if !ok || !last.New.Equal(observed.Get(last.Field)) {
 		return false
 	}
 	// Attribute has checked only the new changes. An older one that differs from the shadow is a held edit.
@@ -82,7 +82,7 @@ func editedBack(p *Planner, f crdt.Field, observed model.Tuple) bool {
 		return false
 	}
 	last, ok := LastChange(changes, locals)
-	return ok && !last.Actor.Self && !last.Actor.Automation && last.New.Equal(observed[last.Field]) &&
+	return ok && !last.Actor.Self && !last.Actor.Automation && last.New.Equal(observed.Get(last.Field)) &&
 		model.EqualTuple(InitialValues(changes, locals, observed), observed)
 }
 

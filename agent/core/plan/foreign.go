@@ -30,12 +30,12 @@ func foreignFields(rc *Context) (foreign []crdt.Field) {
 func hasWritten(rc *Context, f crdt.Field, written model.Tuple) bool {
 	if _, isElement := f.ElementOf(); !isElement {
 		return slices.ContainsFunc(rc.Sys.Binding.Locals(f), func(name string) bool {
-			v, ok := written[name]
+			v, ok := written.Lookup(name)
 			return ok && model.NormalizeText(v).Equal(model.NormalizeText(rc.Rec.Fields[name]))
 		})
 	}
 	_, items := DecodeElementValue(rc.Rec.Fields[string(f)])
-	for name, v := range written {
+	for name, v := range written.All() {
 		if _, isElement := crdt.Field(name).ElementOf(); isElement {
 			if _, theirs := DecodeElementValue(v); slices.ContainsFunc(theirs, func(item string) bool { return slices.Contains(items, item) }) {
 				return true

@@ -26,12 +26,12 @@ func UpdateFromShadow(p *Planner) (write shadow.SortedMap[crdt.Field, FieldWrite
 // updateAll plans the write of each field from its shadow, and reports whether that was possible.
 func updateAll(p *Planner, outdated []crdt.Field) bool {
 	for _, f := range outdated {
-		p.Rec.Fields = p.Shadow.Fields.Get(f).Observed.Tuple()
+		p.Rec.Fields = p.Shadow.Fields.Get(f).Observed.Tuple().Map()
 		w, ok := KindOf(p.Pact, f).update(p, f)
 		if !ok {
 			return false
 		}
-		for name := range w.Writes {
+		for name := range w.Writes.All() {
 			if _, known := p.Rec.Fields[name]; !known { // the rule sets a further field, unless that has the value
 				return false
 			}

@@ -104,7 +104,8 @@ func TraceWrite(c *connectors.Capabilities, changes []connectors.Change, mark st
 		switch {
 		case h.Actor.Self:
 			if (!t.Wrote || h.At.Equal(t.At)) && !slices.Contains(written, h.Field) { // an automation may change it again
-				observed[h.Field], written = h.Old, append(written, h.Field)
+				observed.Set(h.Field, h.Old)
+				written = append(written, h.Field)
 			}
 			t.Wrote, t.At, t.EditedAfter = true, h.At, false
 		case h.Actor.Automation:
@@ -112,7 +113,7 @@ func TraceWrite(c *connectors.Capabilities, changes []connectors.Change, mark st
 		case t.Wrote:
 			t.EditedAfter = true
 		default:
-			observed[h.Field] = h.New
+			observed.Set(h.Field, h.New)
 			t.EditedBefore, last = true, EditTime{At: h.At, Class: crdt.EvidenceHistory}
 		}
 	}
@@ -131,7 +132,7 @@ func InitialValues(changes []connectors.Change, locals []string, observed model.
 	out := model.Overlay(observed, nil)
 	for _, h := range slices.Backward(changes) {
 		if slices.Contains(locals, h.Field) {
-			out[h.Field] = h.Old
+			out.Set(h.Field, h.Old)
 		}
 	}
 	return out
@@ -145,7 +146,7 @@ func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 func EstimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals []string, observed model.Tuple, lastUpdated int64) EditTime {
 	if Covers(c, locals) {
 		last, ok := LastChange(r.History, locals)
-		if ok && last.New.Equal(observed[last.Field]) && !last.At.IsZero() {
+		if ok && last.New.Equal(observed.Get(last.Field)) && !last.At.IsZero() {
 			return EditTime{At: last.At, Class: crdt.EvidenceHistory, By: actorName(last.Actor)}
 		}
 		if !ok && lastUpdated == 0 && !r.Created.IsZero() {

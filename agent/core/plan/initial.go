@@ -68,7 +68,7 @@ func (element) initialSync(p *Planner, f crdt.Field, observed model.Tuple, val v
 	last, changed := LastChange(p.Rec.History, p.Sys.Binding.Locals(f))
 	facts := InitialElement{
 		Policy: p.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
-		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(p, last.At, want),
+		Newer:      changed && !last.Actor.Self && last.New.Equal(observed.Get(last.Field)) && isAfter(p, last.At, want),
 		BothFilled: set.BothFilled, SetSynced: set.SetSynced && !hasShadow, Rebuilt: p.IsRebuilding(),
 	}
 	switch facts.Decide() {

@@ -5,7 +5,6 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // IntentState is the progress of a write.
@@ -78,8 +77,8 @@ type Intent struct {
 
 // FieldWrite is one field of a write.
 type FieldWrite struct {
-	Before  map[string]value.Value // local values when the write was planned; nil for a create
-	Writes  map[string]value.Value
+	Before  model.Tuple // local values when the write was planned; nil for a create
+	Writes  model.Tuple
 	Version shadow.Version // the version being written
 }
 

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -130,10 +129,10 @@ func ownWrites(changes []connectors.Change, locals []string) (runs [][]connector
 
 // afterChanges returns before with the new values of changes.
 func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
-	out := maps.Clone(before)
+	out := slices.Clone(before)
 	for _, c := range changes {
-		if _, ok := out[c.Field]; ok {
-			out[c.Field] = c.New
+		if _, ok := out.Lookup(c.Field); ok {
+			out.Set(c.Field, c.New)
 		}
 	}
 	return out

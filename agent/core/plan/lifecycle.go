@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
@@ -174,11 +173,10 @@ func isOnlyWriter(p *Planner, field *pact.Field) bool {
 // otherwise get their defaults. A value under on_create takes precedence.
 func nullWrites(p *Planner, f crdt.Field) model.Tuple {
 	writes, _ := p.Sys.Binding.Put(f, value.Null(), nil) // with a problem, the field is left out
-	maps.DeleteFunc(writes, func(name string, v value.Value) bool {
-		_, isFixed := p.Sys.Binding.OnCreate()[name]
-		return isFixed || !v.IsNull()
+	return slices.DeleteFunc(writes, func(l shadow.Local) bool {
+		_, isFixed := p.Sys.Binding.OnCreate()[l.Name]
+		return isFixed || !l.Value.IsNull()
 	})
-	return writes
 }
 
 // addToCreate adds the local values of the version in r to a create.

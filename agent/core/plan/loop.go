@@ -35,7 +35,7 @@ func detectLoop(p *Planner, f crdt.Field, observed model.Tuple, when EditTime) (
 	if sh.WroteMillis == 0 {
 		return false // the edit follows another edit, not a write
 	}
-	s, digest := p.Loops[f], model.Digest(observed)
+	s, digest := p.Loops[f], observed.Digest()
 	_, hasHold := fieldHold(p, f)
 	// An unexplained read-back is a reaction even if a debounce delayed its capture.
 	reaction := cmp.Or(model.Millis(when.At), p.SystemNow(p.ClockAhead))-sh.WroteMillis <= maxLoopDelay.Milliseconds() || digest == sh.EchoObserved

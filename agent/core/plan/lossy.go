@@ -60,7 +60,7 @@ func isTruncationOf(p *Planner, f crdt.Field, full value.Value, observed model.T
 // truncatedBySystem reports whether the system truncated the text that was written.
 func truncatedBySystem(p *Planner, f crdt.Field, written, observed model.Tuple) bool {
 	locals := p.Sys.Binding.Locals(f)
-	if len(locals) != 1 || len(observed[locals[0]].AsText()) < MinTruncatedBytes {
+	if len(locals) != 1 || len(observed.Get(locals[0]).AsText()) < MinTruncatedBytes {
 		return false
 	}
 	full, problem := p.Sys.Binding.Get(f, written)
@@ -74,7 +74,7 @@ func storedBeforeEdit(p *Planner, f crdt.Field, written model.Tuple) model.Tuple
 	stored := InitialValues(p.Rec.History, locals, written)
 	for _, c := range p.Rec.History {
 		if c.Actor.Self && slices.Contains(locals, c.Field) {
-			stored[c.Field] = c.New
+			stored.Set(c.Field, c.New)
 		}
 	}
 	if truncatedBySystem(p, f, written, stored) {
@@ -104,7 +104,7 @@ func restoreTruncatedEnd(p *Planner, f crdt.Field, observed model.Tuple, val val
 		return val
 	}
 	local := p.Sys.Binding.Locals(f)[0]
-	if truncater.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
+	if truncater.Truncated(f, full, observed) && 2*len(observed.Get(local).AsText()) >= len(short.Get(local).AsText()) {
 		return full // cut near the limit, so by the system and not by a user
 	}
 	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {

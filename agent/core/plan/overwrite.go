@@ -14,9 +14,9 @@ import (
 // observed holds the values of f, and writes may have further fields.
 func keepUnshared(p *Planner, f crdt.Field, observed, writes model.Tuple) {
 	others := model.Tuple{}
-	for name := range writes {
+	for name := range writes.All() {
 		if old := p.Rec.Fields[name]; !slices.Contains(p.Sys.Binding.Locals(f), name) && !model.TrimTextValue(old).IsNull() {
-			others[name] = old
+			others.Set(name, old)
 		}
 	}
 	if len(others) > 0 {
@@ -41,7 +41,7 @@ func keepOverwritten(p *Planner, f crdt.Field, local model.Tuple, why shadow.Uns
 	if val, problem := p.Sys.Binding.Get(f, local); problem == nil {
 		o.Value, o.Converted = val, true
 	}
-	if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.New.Equal(local[last.Field]) {
+	if last, ok := LastChange(p.Rec.History, p.Sys.Binding.Locals(f)); ok && last.New.Equal(local.Get(last.Field)) {
 		o.User = cmp.Or(last.Actor.Email, last.Actor.Name)
 	}
 	p.Do(o)
@@ -66,7 +66,7 @@ func setFirstValue(p *Planner, f crdt.Field, observed model.Tuple, why shadow.Un
 }
 
 func isEmpty(local model.Tuple) bool {
-	for _, v := range local {
+	for _, v := range local.All() {
 		if !model.TrimTextValue(v).IsNull() {
 			return false
 		}

@@ -52,7 +52,7 @@ func personPolicy(p *Planner, f crdt.Field) model.PersonPolicy {
 }
 
 // putUser returns the write that assigns a local user, or nil if the binding forbids that.
-func putUser(p *Planner, f crdt.Field, user string, local model.Tuple) model.Tuple {
+func putUser(p *Planner, f crdt.Field, user string, local map[string]value.Value) model.Tuple {
 	b, ok := p.Config.Systems[p.System].Binding.(model.PersonBinding)
 	if !ok {
 		return nil
@@ -93,7 +93,7 @@ func RejectPerson(p *Planner, in *Intent, fault *model.Fault) (handled bool) {
 	beginFields(p)
 	onlyField := fault.Field == "" && in.Kind == connectors.WriteUpdate && in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes[fault.Field]; !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
+		if _, named := w.Writes.Lookup(fault.Field); !isPerson(p, f) || isEmpty(w.Writes) || !named && !onlyField {
 			continue
 		}
 		if reportUnknownPerson(p, model.Hold{Field: f, Key: in.Key, Version: w.Version.ID, Message: fault.Message}) {
@@ -232,7 +232,7 @@ func confirmSubstitute(p *Planner, f crdt.Field, w FieldWrite) {
 		return
 	}
 	state := shadow.PersonKept
-	if user := personPolicy(p, f).Fallback; user != "" && w.Writes[p.Sys.Binding.Locals(f)[0]].AsText() == user {
+	if user := personPolicy(p, f).Fallback; user != "" && w.Writes.Get(p.Sys.Binding.Locals(f)[0]).AsText() == user {
 		state = shadow.PersonFallback
 	}
 	setPersonState(p, f, state, true)
@@ -298,7 +298,7 @@ func holdDroppedPerson(p *Planner, in *Intent, f crdt.Field, observed model.Tupl
 	}
 	unknown := h
 	if locals := p.Sys.Binding.Locals(f); len(locals) == 1 && isEmpty(observed) {
-		unknown.Value = w.Before[locals[0]].AsText()
+		unknown.Value = w.Before.Get(locals[0]).AsText()
 	}
 	if reportUnknownPerson(p, unknown) {
 		return
@@ -313,7 +313,7 @@ func hasUnmappedPerson(p *Planner, f crdt.Field, local model.Tuple) bool {
 	}
 	val, problem := outgoingValue(p, f, local)
 	return problem == nil && val.IsNull() && slices.ContainsFunc(p.Sys.Binding.Locals(f), func(name string) bool {
-		return !model.TrimTextValue(local[name]).IsNull()
+		return !model.TrimTextValue(local.Get(name)).IsNull()
 	})
 }
 
@@ -335,7 +335,7 @@ func addressHidden(p *Planner, f crdt.Field, observed model.Tuple) bool {
 		}
 	}
 	// A history may leave out changes to hidden users, so the previous person must be absent too.
-	if last, ok := LastChange(p.Rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
+	if last, ok := LastChange(p.Rec.History, locals); !marked || ok && !last.New.Equal(observed.Get(last.Field)) {
 		return false
 	}
 	_, held := fieldHold(p, f) // a held edit also differs without a new change

@@ -65,7 +65,7 @@ func closeMappingHold(p *Planner, f crdt.Field) {
 // differs from the shared version, it emits an edit.
 func remapField(p *Planner, f crdt.Field, newRule bool) {
 	b, sh := p.Sys.Binding, p.Shadow.Fields.Get(f)
-	observed, complete := model.TupleOf(sh.Observed.Tuple(), b.Locals(f))
+	observed, complete := sh.Observed.Tuple().Only(b.Locals(f))
 	if sh.Observed == "" || !complete { // the rule now reads other local fields
 		if sh.Observed != "" && !followRename(p, f) {
 			setShadow(p, f, shadow.Field{}) // forces an initial sync
@@ -104,7 +104,7 @@ func remapField(p *Planner, f crdt.Field, newRule bool) {
 	if !newRule || val.Equal(wanted) || standsFor(p, f, observed, wanted) || isTruncationOf(p, f, wanted, observed) {
 		return
 	}
-	if writes, problem := p.Sys.Binding.Put(f, wanted, observed); problem == nil && len(model.ChangedValues(writes, observed)) == 0 {
+	if needsNoWrite(p, f, wanted, observed) {
 		return // writing wanted would change nothing
 	}
 	if !b.Sends(f) {

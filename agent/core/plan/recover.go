@@ -91,8 +91,8 @@ func markAsUnbasedEdit(p *Planner, f crdt.Field, observed model.Tuple) {
 		return
 	}
 	empty := model.Tuple{}
-	for name := range observed {
-		empty[name] = value.Null()
+	for name := range observed.All() {
+		empty.Set(name, value.Null())
 	}
 	setSynced(p, f, empty, shadow.Version{})
 }

@@ -115,7 +115,7 @@ type refBinding struct {
 }
 
 // refersTo reports whether the reference ref of field f points to key in the given local values.
-func (b *refBinding) refersTo(f crdt.Field, ref *pact.Field, key connectors.Key, local map[string]value.Value) bool {
+func (b *refBinding) refersTo(f crdt.Field, ref *pact.Field, key connectors.Key, local model.Tuple) bool {
 	field, _ := b.pact.Field(f)
 	current, _ := b.Binding.Get(f, local) // null if there is a problem
 	return slices.ContainsFunc(MappedRef{field, ref}.ValuesIn(current), func(v value.Value) bool { return v.AsText() == string(key) })
@@ -160,7 +160,7 @@ func (b *refBinding) translate(f crdt.Field, v value.Value, resolve resolver) (o
 }
 
 // Merge implements Merger if the wrapped binding does, and otherwise calls Get.
-func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+func (b *refBinding) Merge(f crdt.Field, had value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if field, ok := b.pact.Field(f); ok && len(field.Refs()) == 0 {
 		if m, ok := b.Binding.(model.Merger); ok {
 			return m.Merge(f, had, before, after)
@@ -254,7 +254,7 @@ func (b *refBinding) target(at Place) Target {
 }
 
 // Get implements Binding.
-func (b *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+func (b *refBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	v, problem := b.Binding.Get(f, local)
 	if problem != nil {
 		return v, problem
@@ -278,10 +278,10 @@ func (b *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Valu
 }
 
 // Put implements Binding.
-func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	v, missing := b.translate(f, v, func(ref *pact.Field, system string, v value.Value) (value.Value, *missingTarget) {
 		target := b.target(SharedPlace(system, RecordIDOf(v)))
-		if target.Key == "" || target.Unshared && !b.refersTo(f, ref, target.Key, local) {
+		if target.Key == "" || target.Unshared && !b.refersTo(f, ref, target.Key, model.Pick(local, b.Locals(f))) {
 			return value.Null(), &missingTarget{place: SharedPlace(system, target.ID), Target: target}
 		}
 		if IsOrdered(b.pact, ref) { // the write may take effect before a read shows it

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"maps"
-
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -18,7 +16,7 @@ const maxReverts = 3
 // startRevert makes Update write the shadow's values of f over observed.
 func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
-	sh.Reverting = model.Digest(observed)
+	sh.Reverting = observed.Digest()
 	setShadow(p, f, sh)
 	if p.unsettled.Reverts == nil {
 		p.unsettled.Reverts = map[crdt.Field]model.Tuple{}
@@ -30,7 +28,7 @@ func startRevert(p *Planner, f crdt.Field, observed model.Tuple) {
 func restoreOverwritten(p *Planner, f crdt.Field, observed, users model.Tuple) {
 	sh := p.Shadow.Fields.Get(f)
 	if sh.Observed.Equal(observed) && !model.EqualTuple(observed, users) {
-		sh.Observed, sh.Reverting = shadow.ValuesOf(users), model.Digest(observed)
+		sh.Observed, sh.Reverting = shadow.ValuesOf(users), observed.Digest()
 		setShadow(p, f, sh)
 	}
 }
@@ -38,7 +36,7 @@ func restoreOverwritten(p *Planner, f crdt.Field, observed, users model.Tuple) {
 // continueRevert reports whether a revert of f has begun, and no user has changed the field since.
 func continueRevert(p *Planner, f crdt.Field, observed model.Tuple) bool {
 	sh := p.Shadow.Fields.Get(f)
-	if sh.Reverting == "" || sh.Reverting != model.Digest(observed) || changedByUser(p, p.Sys.Binding.Locals(f)) {
+	if sh.Reverting == "" || sh.Reverting != observed.Digest() || changedByUser(p, p.Sys.Binding.Locals(f)) {
 		return false
 	}
 	startRevert(p, f, observed)
@@ -66,9 +64,9 @@ func planRevert(p *Planner, f crdt.Field, observed model.Tuple, r *Register) (w 
 	writes := model.Tuple{}
 	if val, ok := r.readable(); ok {
 		extras, _ := p.Sys.Binding.Put(f, val, p.Rec.Fields)
-		maps.Copy(writes, extras)
+		writes.SetAll(extras)
 	}
-	maps.Copy(writes, p.unsettled.Reverts[f])
+	writes.SetAll(p.unsettled.Reverts[f])
 	writes, problem := nextTransition(p, f, r.Op.ID(), model.ChangedValues(writes, p.Rec.Fields))
 	if problem != nil {
 		hold.Code, hold.Message = problem.Code, problem.Message

@@ -31,7 +31,7 @@ func Differing(p *Planner, origin crdt.Site) (differing []crdt.Field) {
 				differing = append(differing, f)
 			}
 		case readable && !shared.Equal(local):
-			if writes, problem := p.Sys.Binding.Put(f, shared, observed); problem != nil || len(model.ChangedValues(writes, observed)) > 0 || !b.Receives(f) {
+			if !needsNoWrite(p, f, shared, observed) || !b.Receives(f) {
 				differing = append(differing, f)
 			}
 		}

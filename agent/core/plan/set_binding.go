@@ -74,42 +74,42 @@ func (b *expandedBinding) Receives(f crdt.Field) bool {
 	return b.Binding.Receives(f)
 }
 
-func (b *expandedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
+func (b *expandedBinding) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	e := b.elements[f]
 	switch {
 	case e == nil:
 		return b.Binding.Get(f, local)
-	case local[string(f)].IsNull():
+	case local.Get(string(f)).IsNull():
 		return crdt.Absent(), nil
 	case e.problem != nil:
 		return value.Null(), e.problem
 	}
-	text, _ := DecodeElementValue(local[string(f)])
+	text, _ := DecodeElementValue(local.Get(string(f)))
 	return crdt.Present(text), nil
 }
 
-func (b *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
+func (b *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (model.Tuple, *model.Problem) {
 	e := b.elements[f]
 	if e == nil {
 		return b.Binding.Put(f, v, local)
 	}
 	if v.IsNull() {
 		if !e.set.refs && len(e.items) > 0 { // the binding may refuse the removal
-			if _, problem := b.Binding.Put(e.set.name, value.List(), model.Tuple{e.set.local: connectors.SetOf(e.items)}); problem != nil {
+			if _, problem := b.Binding.Put(e.set.name, value.List(), map[string]value.Value{e.set.local: connectors.SetOf(e.items)}); problem != nil {
 				return nil, problem
 			}
 		}
-		return model.Tuple{string(f): v}, nil
+		return model.Tuple{{Name: string(f), Value: v}}, nil
 	}
 	form, problem := b.localFormOf(e.set, v.AsText())
 	if problem != nil || form == "" { // private elements are not written
 		return nil, problem
 	}
-	return model.Tuple{string(f): encodeElementValue(v.AsText(), []string{form})}, nil
+	return model.Tuple{{Name: string(f), Value: encodeElementValue(v.AsText(), []string{form})}}, nil
 }
 
 // Merge implements Merger by delegating to the wrapped binding where possible.
-func (b *expandedBinding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
+func (b *expandedBinding) Merge(f crdt.Field, base value.Value, before, after model.Tuple) (value.Value, *model.Problem) {
 	if m, ok := b.Binding.(model.Merger); ok && b.elements[f] == nil {
 		return m.Merge(f, base, before, after)
 	}
@@ -119,7 +119,7 @@ func (b *expandedBinding) Merge(f crdt.Field, base value.Value, before, after ma
 // localFormOf returns the item to write for an element, or "" if the element is not written.
 func (b *expandedBinding) localFormOf(s *boundSet, text string) (string, *model.Problem) {
 	writes, problem := b.Binding.Put(s.name, value.List(value.Text(text)), nil)
-	forms := model.TextsOf(writes[s.local])
+	forms := model.TextsOf(writes.Get(s.local))
 	if problem != nil || len(forms) == 0 {
 		return "", problem
 	}
@@ -165,7 +165,7 @@ func (b *expandedBinding) addObservedElements(p *Planner) {
 			continue
 		}
 		for _, item := range set.items {
-			val, problem := b.Binding.Get(name, model.Tuple{set.local: value.List(value.Text(item))})
+			val, problem := b.Binding.Get(name, model.Tuple{{Name: set.local, Value: value.List(value.Text(item))}})
 			text := item
 			if problem == nil {
 				read := model.TextsOf(val)
@@ -282,7 +282,7 @@ func (b *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 	rec, sys := *b.rec, b.sys
 	rec.Fields = maps.Clone(rec.Fields)
 	if rec.Fields == nil {
-		rec.Fields = model.Tuple{}
+		rec.Fields = map[string]value.Value{}
 	}
 	c.HistoryFields = slices.Clone(c.HistoryFields)
 	recorded := map[string][]crdt.Field{}

@@ -94,7 +94,7 @@ func addIntentElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
 	for _, late := range unconfirmed {
 		for f, w := range late.Fields.All() {
 			if e := b.elements[f]; e != nil {
-				e.adoptSpelling(w.Writes[string(f)])
+				e.adoptSpelling(w.Writes.Get(string(f)))
 			}
 		}
 	}
@@ -106,7 +106,7 @@ func addIntentElements(p *Planner, b *expandedBinding, id crdt.RecordID) {
 		if e := b.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == IntentDone || in.Kind == connectors.WriteCreate
-			if forms, adopted := e.adoptSpelling(w.Writes[string(f)]); !adopted && e.set.refs { // its target may have another key by now
+			if forms, adopted := e.adoptSpelling(w.Writes.Get(string(f))); !adopted && e.set.refs { // its target may have another key by now
 				e.oldItems = forms
 			}
 		}

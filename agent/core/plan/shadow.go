@@ -75,7 +75,7 @@ func LacksSyncedField(rc *Context) bool {
 func DiffersFromShadow(rc *Context) bool {
 	return slices.ContainsFunc(rc.Sys.Binding.Fields(), func(f crdt.Field) bool {
 		locals := rc.Sys.Binding.Locals(f)
-		old, sameLocals := model.TupleOf(rc.Shadow.Fields.Get(f).Observed.Tuple(), locals)
+		old, sameLocals := rc.Shadow.Fields.Get(f).Observed.Tuple().Only(locals)
 		now, returned := model.TupleOf(rc.Rec.Fields, locals)
 		return sameLocals && returned && !model.EqualTuple(old, now)
 	})

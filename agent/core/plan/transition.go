@@ -34,8 +34,8 @@ func nextTransition(p *Planner, f crdt.Field, toward crdt.OpID, goal model.Tuple
 	switch {
 	case problem != nil:
 		path.Visited = nil // a retry may take any path
-	case !writes[local].Equal(goal[local]):
-		path.Via = writes[local]
+	case !writes.Get(local).Equal(goal.Get(local)):
+		path.Via = writes.Get(local)
 	}
 	if sh.Transition != nil || !path.Via.IsNull() {
 		sh.Transition = path
@@ -54,7 +54,7 @@ func atIntermediateStatus(p *Planner, f crdt.Field, local model.Tuple) bool {
 // statusValue returns the status in local, or null if the active binding does not map f.
 func statusValue(p *Planner, f crdt.Field, local model.Tuple) value.Value {
 	if locals := p.Sys.Binding.Locals(f); len(locals) > 0 {
-		return local[locals[0]]
+		return local.Get(locals[0])
 	}
 	return value.Null()
 }
@@ -66,7 +66,7 @@ func recordIntermediateStatus(p *Planner, f crdt.Field, observed model.Tuple, at
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed, sh.Unshared, sh.Reverting = shadow.ValuesOf(observed), "", ""
 	} else {
-		sh.Reverting = model.Digest(observed)
+		sh.Reverting = observed.Digest()
 	}
 	sh.WroteMillis = atMillis
 	setShadow(p, f, sh)
@@ -95,5 +95,5 @@ func holdStuckTransition(p *Planner, f crdt.Field, w FieldWrite, observed model.
 // isInitialStatus reports whether observed is the status at which the transition path of a record
 // created by the agent starts: the one in on_create, or any if that sets none.
 func isInitialStatus(p *Planner, f crdt.Field, observed model.Tuple) bool {
-	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, p.Sys.Binding.OnCreate()))
+	return p.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, shadow.TupleFrom(p.Sys.Binding.OnCreate())))
 }

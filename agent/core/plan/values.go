@@ -29,7 +29,7 @@ func Equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 }
 
 func equivalent(p *Planner, f crdt.Field, a, b model.Tuple) bool {
-	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameConverted(p, f, a, b)
+	return model.EqualNormalized(a, b, a.Names()) || sameConverted(p, f, a, b)
 }
 
 // hasValue reports whether the register r has the value val.
@@ -114,7 +114,7 @@ func sameConverted(p *Planner, f crdt.Field, a, b model.Tuple) bool {
 
 // hasSQLForm reports whether local values have a form that only a database returns.
 func hasSQLForm(local model.Tuple) bool {
-	for _, v := range local {
+	for _, v := range local.All() {
 		if literal.Contains(v) || v.Kind() == value.KindText && v.AsText() == "" {
 			return true
 		}
@@ -124,7 +124,7 @@ func hasSQLForm(local model.Tuple) bool {
 
 // sameDocuments reports whether local values are the same JSON documents, which a database may reformat.
 func sameDocuments(a, b model.Tuple) bool {
-	return len(a) > 0 && maps.EqualFunc(a, b, literal.SameJSON)
+	return len(a) > 0 && maps.EqualFunc(a.Map(), b.Map(), literal.SameJSON)
 }
 
 // valueIgnored reports whether the system stored a different value from the written one, not just a
@@ -179,7 +179,7 @@ func lettersOf(text string) string {
 
 // textWasDropped reports whether a text was written, but the system stored none.
 func textWasDropped(p *Planner, f crdt.Field, stored, want model.Tuple) bool {
-	for _, v := range stored {
+	for _, v := range stored.All() {
 		if !v.IsNull() {
 			return false
 		}
@@ -231,4 +231,11 @@ func addUnmapped(v, full value.Value, mapped []string) value.Value {
 		parts[name], _ = v.Get(name)
 	}
 	return value.Map(parts)
+}
+
+// needsNoWrite reports whether the local values of f would stay as they are if the pact had the value v.
+func needsNoWrite(p *Planner, f crdt.Field, v value.Value, observed model.Tuple) bool {
+	local := observed.Map()
+	writes, problem := p.Sys.Binding.Put(f, v, local)
+	return problem == nil && len(model.ChangedValues(writes, local)) == 0
 }

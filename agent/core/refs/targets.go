@@ -22,7 +22,7 @@ func LoadTargets(t *txn.Txn, p *plan.Planner, rec *connectors.Record) error {
 		system := plan.TargetSystem(&t.Env, p.Pact, p.System, r.Ref)
 		todo := table.Map(sharedValues(p, r), func(id crdt.RecordID) plan.Place { return plan.SharedPlace(system, id) })
 		for _, local := range localValues(p, r.Field, rec) {
-			todo = append(todo, localTargets(t, p.System, r, local)...)
+			todo = append(todo, localTargets(t, p.System, r, local.Map())...)
 		}
 		for i := 0; i < len(todo); i++ {
 			if _, loaded := p.Targets[todo[i]]; loaded {
@@ -57,7 +57,7 @@ func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (al
 	locals := p.Config.Systems[p.System].Binding.Locals(field.Name)
 	if field.Type.IsSet() {
 		for _, item := range model.TextsOf(rec.Fields[locals[0]]) {
-			all = append(all, model.Tuple{locals[0]: value.List(value.Text(item))})
+			all = append(all, model.Tuple{{Name: locals[0], Value: value.List(value.Text(item))}})
 		}
 		return all
 	}
@@ -68,7 +68,7 @@ func localValues(p *plan.Planner, field *pact.Field, rec *connectors.Record) (al
 	}
 	for _, c := range rec.History {
 		if slices.Contains(locals, c.Field) {
-			all = append(all, model.Overlay(current, model.Tuple{c.Field: c.Old}), model.Overlay(current, model.Tuple{c.Field: c.New}))
+			all = append(all, model.Overlay(current, model.Tuple{{Name: c.Field, Value: c.Old}}), model.Overlay(current, model.Tuple{{Name: c.Field, Value: c.New}}))
 		}
 	}
 	for _, in := range writesOf(p) {
@@ -106,7 +106,7 @@ func sharedValues(p *plan.Planner, r plan.MappedRef) (ids []crdt.RecordID) {
 	}
 	for _, in := range writesOf(p) {
 		for f, w := range in.Fields.All() {
-			addElement(f, w.Writes[string(f)])
+			addElement(f, w.Writes.Get(string(f)))
 		}
 	}
 	return ids

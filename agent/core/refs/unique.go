@@ -53,7 +53,7 @@ func uniqueValues(t *txn.Txn, system string, local func(crdt.Field) map[string]v
 
 // ClaimUniqueValues asks the rows that have offered a unique value of the refused create in to give it up.
 func ClaimUniqueValues(t *txn.Txn, system string, in *plan.Intent) error {
-	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes }) {
+	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return in.Fields.Get(f).Writes.Map() }) {
 		offers, _, err := u.place.Until(wait.Claimed).End(t.Tx, maxRefWakeups)
 		if err != nil {
 			return err
@@ -80,7 +80,7 @@ func WithdrawUniqueValues(t *txn.Txn, system string, id crdt.RecordID) error {
 	if err != nil || sh == nil {
 		return err
 	}
-	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple() }) {
+	for _, u := range uniqueValues(t, system, func(f crdt.Field) map[string]value.Value { return sh.Fields.Get(f).Observed.Tuple().Map() }) {
 		for _, until := range []wait.Event{wait.Claimed, wait.Freed} {
 			if _, err := u.place.Until(until).At(0, subjectOf(plan.LocalPlace(system, sh.Key))).Remove(t.Tx); err != nil {
 				return err

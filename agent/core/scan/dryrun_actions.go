@@ -104,9 +104,9 @@ func actionsOfWrite(t *txn.Txn, w *effect.Write, in *plan.Intent) (out []Planned
 		return []PlannedAction{action}
 	}
 	for f, field := range in.Fields.All() {
-		v := value.Map(field.Writes)
+		v := value.Map(field.Writes.Map())
 		if f.IsPart() {
-			v = field.Writes[string(f)]
+			v = field.Writes.Get(string(f))
 		} else if in.AppliesDelete() {
 			v = value.Map(w.Write.Fields)
 		}

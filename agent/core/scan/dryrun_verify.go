@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/verified"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // Verdict is the result of comparing one record with the pact.
@@ -129,9 +130,9 @@ func VerifyUnread(t *txn.Txn, system string, sh *shadow.Record) (v Verdict, need
 // recordOf returns the record as the last read has left it in its shadow. Its sets are left out, because a shadow has
 // only their elements.
 func recordOf(t *txn.Txn, system string, sh *shadow.Record) *connectors.Record {
-	rec := &connectors.Record{Key: sh.Key, Number: sh.Number, Revision: sh.Revision, Fields: model.Tuple{}}
+	rec := &connectors.Record{Key: sh.Key, Number: sh.Number, Revision: sh.Revision, Fields: map[string]value.Value{}}
 	for _, f := range t.Config.Systems[system].Binding.Fields() {
-		maps.Copy(rec.Fields, sh.Fields.Get(f).Observed.Tuple())
+		maps.Insert(rec.Fields, sh.Fields.Get(f).Observed.Tuple().All())
 	}
 	return rec
 }

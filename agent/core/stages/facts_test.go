@@ -61,19 +61,19 @@ func (sameNames) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	return local["title"].AsText() != "other", nil
 }
 
-func (sameNames) NextTransition(crdt.Field, map[string]value.Value, *connectors.Record, []value.Value) (map[string]value.Value, *model.Problem) {
+func (sameNames) NextTransition(crdt.Field, model.Tuple, *connectors.Record, []value.Value) (model.Tuple, *model.Problem) {
 	return nil, nil
 }
 
-func (sameNames) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
-	if local[string(f)].AsText() == "bad" {
+func (sameNames) Get(f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+	if local.Get(string(f)).AsText() == "bad" {
 		return value.Null(), &model.Problem{Code: "value.unmapped"}
 	}
-	return local[string(f)], nil
+	return local.Get(string(f)), nil
 }
 
-func (b sameNames) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *model.Problem) {
-	writes := model.Tuple{string(f): v}
+func (b sameNames) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (model.Tuple, *model.Problem) {
+	writes := model.Tuple{{Name: string(f), Value: v}}
 	if _, problem := b.Get(f, writes); problem != nil {
 		return nil, problem
 	}
@@ -132,7 +132,7 @@ func syncedRecord(changes given) *plan.Planner {
 					connectors.Comments: {Add: true}, connectors.Attachments: {Add: true},
 				},
 			}},
-			Rec: &connectors.Record{Key: "1", Revision: "r1", Fields: model.Tuple{}, Children: map[connectors.Collection][]connectors.Entry{
+			Rec: &connectors.Record{Key: "1", Revision: "r1", Fields: map[string]value.Value{}, Children: map[connectors.Collection][]connectors.Entry{
 				connectors.Comments: {}, connectors.Attachments: {},
 			}},
 		},
@@ -151,7 +151,7 @@ func syncedRecord(changes given) *plan.Planner {
 	s.receive(s.Key(crdt.FieldLifecycle), crdt.Lifecycle{}.Value())
 	for f, v := range map[crdt.Field]value.Value{"consent": value.Text(pact.Subscribed), "stock": value.Int(5), "title": value.Text("printer")} {
 		s.Rec.Fields[string(f)] = v
-		sh := shadow.Field{Observed: shadow.ValuesOf(model.Tuple{string(f): v})}
+		sh := shadow.Field{Observed: shadow.ValuesOf(model.Tuple{{Name: string(f), Value: v}})}
 		if f != "stock" {
 			r := s.receive(s.Key(f), v)
 			sh.Version = shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}

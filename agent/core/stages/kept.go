@@ -115,7 +115,7 @@ func blockedRedaction(p *plan.Planner, f crdt.Field, observed model.Tuple) crdt.
 func historyShowsMore(p *plan.Planner, f crdt.Field, observed model.Tuple) bool {
 	locals := p.Sys.Binding.Locals(f)
 	return plan.Covers(&p.Sys.Capabilities, locals) && slices.ContainsFunc(p.Rec.History, func(c connectors.Change) bool {
-		return slices.Contains(locals, c.Field) && lossOf(p, f, model.Overlay(observed, model.Tuple{c.Field: c.Old}), observed) >= plan.TextCut
+		return slices.Contains(locals, c.Field) && lossOf(p, f, model.Overlay(observed, model.Tuple{{Name: c.Field, Value: c.Old}}), observed) >= plan.TextCut
 	})
 }
 

@@ -94,7 +94,7 @@ func TestConfirm(t *testing.T) {
 			s.record(s.ID).Write = &plan.Intent{
 				Kind: connectors.WriteUpdate, State: state, Record: s.ID, Key: "1", Revision: "r1", CalledMillis: nowMillis, SinceMillis: nowMillis,
 				Fields: shadow.SortedMapOf(map[crdt.Field]plan.FieldWrite{"title": {
-					Before: model.Tuple{"title": value.Text("printer")}, Writes: model.Tuple{"title": scanner},
+					Before: model.Tuple{{Name: "title", Value: value.Text("printer")}}, Writes: model.Tuple{{Name: "title", Value: scanner}},
 					Version: shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin},
 				}}),
 			}
@@ -154,7 +154,7 @@ func TestResolve(t *testing.T) {
 			winner := s.receive(s.Key(f), theirs).Op
 			loser := crdt.Op{Key: winner.Key, Author: acme, Seq: 7, Stamp: winner.Stamp - 1}
 			s.editShadow(f, func(sh *shadow.Field) {
-				sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{string(f): mine}), shadow.Version{ID: loser.ID(), Stamp: loser.Stamp}
+				sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{{Name: string(f), Value: mine}}), shadow.Version{ID: loser.ID(), Stamp: loser.Stamp}
 			})
 			s.NextSeq, s.Lost = 8, []plan.Conflict{{Restorable: true, Value: mine, Conflict: crdt.Conflict{
 				State: crdt.ConflictOpen, Loser: loser, Winner: crdt.OpRef{ID: winner.ID(), Field: f, Stamp: winner.Stamp},
@@ -245,7 +245,7 @@ func TestDelete(t *testing.T) {
 		{"the brake stops that", given{deletedHere, func(s *facts) { s.Allowed.DeleteOut = 0 }}, "hold " + model.BrakeDeleteOut.Code()},
 		{"a partner's delete is applied", given{deletedElsewhere, deletes}, "delete"},
 		{"it is ignored", given{deletedElsewhere, policy(model.DeletePolicy{Ignore: true})}, ""},
-		{"it sets a field", given{deletedElsewhere, policy(model.DeletePolicy{Set: model.Tuple{"state": value.Text("closed")}})}, "update state=closed"},
+		{"it sets a field", given{deletedElsewhere, policy(model.DeletePolicy{Set: map[string]value.Value{"state": value.Text("closed")}})}, "update state=closed"},
 		{"the brake stops it", given{deletedElsewhere, deletes, func(s *facts) { s.Allowed.DeleteIn = 0 }}, "hold " + model.BrakeDeleteIn.Code()},
 		{"another record refers to this one", given{deletedElsewhere, deletes, func(s *facts) { s.Deletion.Referrer = "order 7" }}, "hold " + model.CodeReferenced + "; wait"},
 	}.run(t, sync)
@@ -311,7 +311,7 @@ func TestWriteEnded(t *testing.T) {
 		return func(s *facts) {
 			in := &plan.Intent{Kind: connectors.WriteUpdate, State: plan.IntentInFlight, Record: s.ID, Key: "1"}
 			for _, f := range fields {
-				in.Fields.Set(f, plan.FieldWrite{Writes: model.Tuple{string(f): scanner}})
+				in.Fields.Set(f, plan.FieldWrite{Writes: model.Tuple{{Name: string(f), Value: scanner}}})
 			}
 			s.Rec, s.record(s.ID).Write, s.Call.Write = &connectors.Record{Key: "1"}, in, in
 		}
@@ -393,7 +393,7 @@ func TestSystemThatChangesAWrittenValue(t *testing.T) {
 				field.Type = row.kind
 				r := s.receive(s.Key("title"), row.written)
 				s.editShadow("title", func(sh *shadow.Field) {
-					sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{"title": row.stored}), shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
+					sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{{Name: "title", Value: row.stored}}), shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
 				})
 			})
 			if len(got) != 1 || got[0].Reason != row.want {

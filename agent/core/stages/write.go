@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // writeFields adopts the versions that the record already has, and starts or schedules one update for the other fields. It reports
@@ -39,9 +40,9 @@ func writeFields(p *plan.Planner) (outdated bool) {
 
 // updateOf returns the write of an intent's fields.
 func updateOf(p *plan.Planner, in *plan.Intent) connectors.Write {
-	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Fields: model.Tuple{}}
+	w := connectors.Write{Kind: connectors.WriteUpdate, Key: in.Key, Fields: map[string]value.Value{}}
 	for _, field := range in.Fields.All() {
-		maps.Copy(w.Fields, field.Writes)
+		maps.Insert(w.Fields, field.Writes.All())
 	}
 	if p.Sys.Capabilities.Conditional {
 		w.IfRevision = in.Revision

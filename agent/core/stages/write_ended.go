@@ -63,7 +63,7 @@ func journalResult(p *plan.Planner, e *event.Written, in *plan.Intent) {
 	}
 	l := journal.Line{Kind: journal.Failed, Intent: uint64(in.ID), Binding: p.Sys.Binding.Revision(), Code: "system." + string(e.Fault.Class), Note: e.Fault.Message}
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes[e.Fault.Field]; named && l.Field == "" {
+		if _, named := w.Writes.Lookup(e.Fault.Field); named && l.Field == "" {
 			l.Field = f
 		}
 	}
@@ -213,7 +213,7 @@ func rejectPerson(p *plan.Planner, in *plan.Intent, fault *model.Fault) (handled
 func holdRefusedField(p *plan.Planner, in *plan.Intent, fault *model.Fault, code string) {
 	retried, alone := isRetry(p, in), in.Fields.Len() == 1
 	for f, w := range in.Fields.All() {
-		if _, named := w.Writes[fault.Field]; !alone && (!named || retried && !fault.IsBlocked()) {
+		if _, named := w.Writes.Lookup(fault.Field); !alone && (!named || retried && !fault.IsBlocked()) {
 			continue
 		}
 		h := model.Hold{Record: in.Record, Field: f, Key: in.Key, Code: code, Message: fault.Message, Version: w.Version.ID}

@@ -193,7 +193,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 }
 
 func (p *planner) heldFieldNote(h *model.Hold, f crdt.Field, why explanation, rec *connectors.Record) *note {
-	if _, problem := p.binding.Get(f, p.binding.WithNumberAndURL(rec).Fields); problem == nil && strings.HasPrefix(h.Code, "value.") {
+	if _, problem := p.binding.Get(f, model.Pick(p.binding.WithNumberAndURL(rec).Fields, p.binding.Locals(f))); problem == nil && strings.HasPrefix(h.Code, "value.") {
 		return nil // the user has corrected it
 	}
 	return heldNote(string(f), "The change to "+p.label(f), p.showLocal(f, rec.Fields), why)

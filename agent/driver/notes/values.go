@@ -45,7 +45,7 @@ func (p *planner) showShared(f crdt.Field, v value.Value) string {
 	}
 	if len(field.Choices()) > 0 {
 		if local, problem := p.binding.Put(f, v, nil); problem == nil && len(local) > 0 {
-			return p.showLocal(f, local)
+			return p.showLocal(f, local.Map())
 		}
 	}
 	return show(v)

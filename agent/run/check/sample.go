@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/run/spec"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
@@ -146,7 +147,7 @@ func checkValues(b *binding.Binding, records []connectors.Record) []*adminv1.Pro
 		matched++
 		forRecord := b.ForRecord(rec)
 		for _, f := range b.Fields() {
-			if _, p := forRecord.Get(f, rec.Fields); b.Sends(f) && p != nil && !p.Keep && !p.Transient && !p.UnknownPerson {
+			if _, p := forRecord.Get(f, model.Pick(rec.Fields, b.Locals(f))); b.Sends(f) && p != nil && !p.Keep && !p.Transient && !p.UnknownPerson {
 				key := cause{fmt.Sprintf("%s: %s: %s", f, p.Code, p.Message), cmp.Or(p.Suggestion, "correct the rule") + " (" + b.RulePosition(f) + ")"}
 				affected[key] = append(affected[key], nameOf(rec))
 			}
@@ -189,7 +190,7 @@ func checkStatuses(b *binding.Binding, f crdt.Field, choices []string, records [
 			fields := map[string]value.Value{}
 			maps.Copy(fields, sampled)
 			fields[local] = value.Text(status)
-			if v, p := b.Get(f, fields); p == nil && status != from {
+			if v, p := b.Get(f, model.Pick(fields, b.Locals(f))); p == nil && status != from {
 				reached[v.AsText()] = true
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding/mapping"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
@@ -51,7 +52,7 @@ func editChange(p *trialPlan, from *side) *change {
 		},
 		isReceivedBy: func(s *side) bool { return s.b.Receives(f) },
 		hasArrived: func(_ context.Context, to *side) bool {
-			got, _ := to.b.Get(f, to.rec.Fields) // a value that does not convert is not the edit
+			got, _ := to.b.Get(f, model.Pick(to.rec.Fields, to.b.Locals(f))) // a value that does not convert is not the edit
 			return strings.Contains(got.AsText(), word)
 		},
 	}
@@ -202,13 +203,13 @@ func (s *side) set(ctx context.Context, f crdt.Field, v value.Value) error {
 			return fmt.Errorf("%s: %s: %s", f, problem.Code, problem.Message)
 		}
 		passed = append(passed, s.rec.Fields[local])
-		if err := s.write(ctx, connectors.Write{Kind: connectors.WriteUpdate, Fields: step}); err != nil {
+		if err := s.write(ctx, connectors.Write{Kind: connectors.WriteUpdate, Fields: step.Map()}); err != nil {
 			return err
 		}
 		if s.rec.Fields[local].Equal(passed[len(passed)-1]) {
 			return fmt.Errorf("the system accepted the write, but has not changed %s", local)
 		}
-		if step[local].Equal(goal[local]) {
+		if step.Get(local).Equal(goal.Get(local)) {
 			return nil
 		}
 	}

@@ -264,7 +264,7 @@ func planRecord(c *spec.Config, s *side) (*trialPlan, error) {
 	maps.Copy(p.create, s.b.OnCreate())
 	for f, v := range p.shared {
 		writes, _ := s.b.Put(f, v, nil) // the system's default takes the place of a value that does not convert
-		maps.Copy(p.create, writes)
+		maps.Insert(p.create, writes.All())
 	}
 	return p, satisfyMatch(s.b, p.create)
 }
@@ -367,7 +367,7 @@ func inCategories(b *binding.Binding, f crdt.Field, choices []string, local *con
 	for _, category := range categories {
 		for _, choice := range choices {
 			writes, _ := b.Put(f, value.Text(choice), nil) // writableChoices has tried it
-			if local.CategoryOf(mapping.StatusText(writes[local.Name])) == category {
+			if local.CategoryOf(mapping.StatusText(writes.Get(local.Name))) == category {
 				found = append(found, choice)
 			}
 		}

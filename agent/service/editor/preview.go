@@ -216,7 +216,7 @@ func (d *draft) preview(resp *adminv1.PreviewDraftResponse, b *binding.Binding, 
 		if t.ReceiveHold != nil {
 			out.ReceiveProblem = t.ReceiveHold.Message
 		} else if t.Writes != nil {
-			maps.Copy(t.Local, t.Writes)
+			maps.Insert(t.Local, t.Writes.All())
 			out.Written = d.displayLocal(t.Local)
 		}
 		resp.Fields = append(resp.Fields, out)

@@ -59,7 +59,7 @@ func TestShadowsOfAnySize(t *testing.T) {
 	}
 	for _, size := range []int{10, shadowBytesMax, 10, shadowBytesMax} {
 		want := &shadow.Record{ID: id, Key: "12"}
-		want.Fields.Set("body", shadow.Field{Observed: shadow.ValuesOf(map[string]value.Value{"body": value.Text(strings.Repeat("x", size))})})
+		want.Fields.Set("body", shadow.Field{Observed: shadow.ValuesOf(shadow.TupleFrom(map[string]value.Value{"body": value.Text(strings.Repeat("x", size))}))})
 		update(func(tx store.Tx) error { return PutShadow(tx, "tracker", want) })
 		update(func(tx store.Tx) error {
 			if got, _, err := Shadow(tx, "tracker", id); err != nil || !reflect.DeepEqual(got, want) {

@@ -20,7 +20,7 @@ func sample() *Record {
 		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, state: OutOfScope, Exempt: true,
 		Fields: SortedMapOf(map[crdt.Field]Field{
 			"title": {
-				Observed: ValuesOf(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()}),
+				Observed: ValuesOf(TupleFrom(map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()})),
 				Version: Version{
 					ID:    crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: 2},
 					Stamp: 3, Origin: crdt.Position{Epoch: 4, Offset: 5},
@@ -28,7 +28,7 @@ func sample() *Record {
 				WroteMillis: 6, EchoWritten: "w", EchoObserved: "s",
 			},
 			"never": {},
-			"none":  {Observed: ValuesOf(map[string]value.Value{})},
+			"none":  {Observed: ValuesOf(TupleFrom(map[string]value.Value{}))},
 		}),
 	}
 }
@@ -73,14 +73,14 @@ func TestValues(t *testing.T) {
 		{"a": value.Text(huge + "y")},
 	}
 	for i, stored := range all {
-		v := ValuesOf(stored)
+		v := ValuesOf(TupleFrom(stored))
 		if ValuesOf(v.Tuple()) != v || !v.Get("b").Equal(stored["b"]) {
 			t.Errorf("tuple %d does not survive a round trip", i)
 		}
 		for j, read := range all {
 			fields := tuple{"unmapped": value.Int(2)}
 			maps.Copy(fields, read)
-			equal, matches := v.Equal(read), v.Matches(fields, slices.Collect(maps.Keys(read)))
+			equal, matches := v.Equal(TupleFrom(read)), v.Matches(fields, slices.Collect(maps.Keys(read)))
 			if equal != (i == j) || matches != (i == j) {
 				t.Errorf("tuples %d and %d: Equal is %t, and Matches is %t", i, j, equal, matches)
 			}

@@ -13,37 +13,36 @@ import (
 
 // Values holds local values by name, in their stored form. Most are only compared with a later read,
 // which needs no decoding. Checkpoints hash the form, so it is canonical and not protobuf: equal values
-// have equal forms. "" stands for a nil map.
+// have equal forms. "" stands for a nil Tuple.
 //
 // The form is a 1, followed by each name and its [table.EncodeValue] in the order of the names. Each
 // is preceded by its length as a varint.
 type Values string
 
 // ValuesOf encodes local values.
-func ValuesOf(values map[string]value.Value) Values {
+func ValuesOf(values Tuple) Values {
 	if values == nil {
 		return ""
 	}
-	names := make([]string, 0, 8)
-	for name := range values {
-		names = append(names, name)
+	if len(values) > 1 {
+		values = slices.Clone(values).sort()
 	}
-	slices.Sort(names)
 	b, scratch := append(make([]byte, 0, 256), 1), make([]byte, 0, 256)
-	for _, name := range names {
-		b = protowire.AppendBytes(protowire.AppendString(b, name), table.AppendValue(scratch, values[name]))
+	for name, v := range values.All() {
+		b = protowire.AppendBytes(protowire.AppendString(b, name), table.AppendValue(scratch, v))
 	}
 	return Values(b)
 }
 
-// Tuple decodes v into a new map. An invalid value becomes null.
-func (v Values) Tuple() map[string]value.Value {
+// Tuple decodes v into a new tuple. An invalid value becomes null.
+func (v Values) Tuple() Tuple {
 	if v == "" {
 		return nil
 	}
-	values := map[string]value.Value{}
+	values := Tuple{}
 	for name, encoded := range v.all() {
-		values[name], _ = value.Decode([]byte(encoded))
+		decoded, _ := value.Decode([]byte(encoded))
+		values = append(values, Local{name, decoded})
 	}
 	return values
 }
@@ -59,10 +58,11 @@ func (v Values) Get(name string) (found value.Value) {
 }
 
 // Equal reports whether v has exactly the given values.
-func (v Values) Equal(values map[string]value.Value) bool {
+func (v Values) Equal(values Tuple) bool {
 	n := 0
 	for name, encoded := range v.all() {
-		if n++; !hasValue(values, name, encoded) {
+		current, ok := values.At(n, name)
+		if n++; !ok || !isEncodedAs(current, encoded) {
 			return false
 		}
 	}
@@ -74,16 +74,16 @@ func (v Values) Equal(values map[string]value.Value) bool {
 func (v Values) Matches(fields map[string]value.Value, names []string) bool {
 	n := 0
 	for name, encoded := range v.all() {
-		if n++; !slices.Contains(names, name) || !hasValue(fields, name, encoded) {
+		current, ok := fields[name]
+		if n++; !ok || !slices.Contains(names, name) || !isEncodedAs(current, encoded) {
 			return false
 		}
 	}
 	return v != "" && n == len(names)
 }
 
-func hasValue(values map[string]value.Value, name, encoded string) bool {
-	current, ok := values[name]
-	return ok && string(table.AppendValue(make([]byte, 0, 256), current)) == encoded
+func isEncodedAs(v value.Value, encoded string) bool {
+	return string(table.AppendValue(make([]byte, 0, 256), v)) == encoded
 }
 
 // all returns each name with its encoded value.

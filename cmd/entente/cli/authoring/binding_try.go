@@ -207,7 +207,7 @@ func (f *tryFlags) mapRecord(out *tryResult, b *binding.Binding, record *connect
 	for _, t := range b.Checks().Try(record.Fields, arriving) {
 		one := tryField{
 			Field: string(t.Field), Rule: t.Position, Direction: t.Direction, Local: textsOf(t.Local), Held: t.SendHold,
-			Arriving: textOf(t.Received), Writes: textsOf(t.Writes), OnCreate: textsOf(t.CreateWrites), Refused: t.ReceiveHold,
+			Arriving: textOf(t.Received), Writes: textsOf(t.Writes.Map()), OnCreate: textsOf(t.CreateWrites.Map()), Refused: t.ReceiveHold,
 		}
 		if t.SendHold == nil {
 			one.Pact = textOf(t.Sent)
