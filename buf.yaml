@@ -20,4 +20,3 @@ breaking:
     - proto/entente/admin/v1/agent_mapping.proto
     - proto/entente/admin/v1/agent_pacts.proto
     - proto/entente/admin/v1/agent_setup.proto
-    - proto/entente/admin/v1/common.proto

@@ -67,6 +67,25 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 	}
 }
 
+// throttledAndMissing is an object whose check is throttled, and that cannot be listed.
+type throttledAndMissing struct{ connectors.Source }
+
+func (throttledAndMissing) Check(context.Context) error {
+	return &connectors.Error{Class: connectors.ClassThrottled}
+}
+
+func (throttledAndMissing) Scan(context.Context, connectors.Query) (connectors.Page, error) {
+	return connectors.Page{}, &connectors.Error{Class: connectors.ClassNotFound, Message: "no such project"}
+}
+
+func TestThrottledCheckHidesNoFailure(t *testing.T) {
+	c := newConfig(t, &hub{}, newDesk())
+	c.Systems[0].Object = throttledAndMissing{c.Systems[0].Object.(connectors.Source)}
+	if got := checked(t, &c, problem.Critical); !strings.Contains(got, "no such project") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // withCapabilities is an object that declares other capabilities.
 type withCapabilities struct {
 	connectors.Source

@@ -24,7 +24,8 @@ type Record struct {
 	Number string
 	// URL is the record's web page, or "".
 	URL string
-	// Revision changes whenever the content does. It is "" if the system has none.
+	// Revision changes whenever the content does, except for an entry that is edited or deleted in some systems; see
+	// Item.Revision. It is "" if the system has none.
 	Revision string
 	// Correlation is the Write.Correlation that the record was created with, or "".
 	Correlation string

@@ -307,14 +307,14 @@ func (o *object) pollComments(ctx context.Context, pos *position, size int) erro
 	if err != nil {
 		return err
 	}
+	self, err := o.self(ctx)
+	if err != nil {
+		return err
+	}
 	for _, c := range comments {
 		number := o.numberIn(c.IssueURL)
 		if number == 0 || strings.Contains(c.HTMLURL, "/pull/"+string(keyOf(number))+"#") {
 			continue
-		}
-		self, err := o.self(ctx)
-		if err != nil {
-			return err
 		}
 		// A new comment also updates the issue, which is then listed with its revision. That saves reading the agent's own comment again, and
 		// the call for the issue's labels, which a comment does not show.

@@ -42,7 +42,7 @@ func (o *object) issueFragment(sel connectors.Selection) string {
 		b.WriteString("\n " + parentField)
 	}
 	if o.selectsComments(sel) {
-		b.WriteString("\n comments(first: 100) { totalCount pageInfo { hasNextPage } nodes { fullDatabaseId body isMinimized createdAt updatedAt author " + actorFields + " } }")
+		b.WriteString("\n comments(first: 100) { pageInfo { hasNextPage } nodes { fullDatabaseId body isMinimized createdAt updatedAt author " + actorFields + " } }")
 	}
 	if o.selectsHistory(sel) {
 		var types, fragments []string
@@ -73,9 +73,8 @@ func (a graphActor) user() user {
 }
 
 type graphList[T any] struct {
-	Nodes      []T
-	PageInfo   struct{ HasNextPage bool }
-	TotalCount int // only of comments
+	Nodes    []T
+	PageInfo struct{ HasNextPage bool }
 }
 
 // complete reports whether the list was requested and fit one page.
@@ -131,7 +130,7 @@ func (g graphIssue) snapshot() snapshot {
 			ID: g.FullDatabaseID, NodeID: g.ID, Number: g.Number, HTMLURL: g.URL, RepositoryURL: "/repos/" + g.Repository.NameWithOwner,
 			ParentURL: fmt.Sprint("/repos/", g.Parent.Repository.NameWithOwner, "/issues/", g.Parent.Number),
 			Title:     g.Title, Body: *g.Body, State: strings.ToLower(g.State), StateReason: strings.ToLower(g.StateReason),
-			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone, Comments: g.Comments.TotalCount,
+			User: g.Author.user(), Labels: g.Labels.Nodes, Assignees: g.Assignees.Nodes, Milestone: g.Milestone,
 			CreatedAt: g.CreatedAt, UpdatedAt: g.UpdatedAt, ClosedAt: g.ClosedAt,
 		},
 		hasComments: g.Comments.complete(), hasEvents: g.TimelineItems.complete(),

@@ -113,6 +113,7 @@ func (o *object) record(ctx context.Context, s snapshot, sel connectors.Selectio
 			return connectors.Record{}, err
 		}
 	}
+	s.Comments = len(s.comments) // the revision must not count one that a lagging list lacks
 	o.targets.Put(s.Number, targetOf(s.issue, self))
 
 	body, m := cutMarker(s.Body, s.User, self)

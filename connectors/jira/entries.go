@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -212,7 +211,7 @@ func (o *object) entryBody(c connectors.Collection, in connectors.EntryInput) (m
 	}
 	text, err := o.richTextField("", "").Encode(value.Text(in.Body))
 	if err != nil {
-		return nil, o.client.Invalid(string(c), fmt.Sprintf("%v", err))
+		return nil, o.client.Invalid(string(c), err.Error())
 	}
 	body := map[string]any{}
 	if in.Internal && o.internal != nil {

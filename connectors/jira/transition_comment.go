@@ -2,7 +2,6 @@ package jira
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
@@ -39,7 +38,7 @@ func (o *object) transitionComment(text string) (body map[string]any, err error)
 		text, err = markup.Write(markup.Format(o.format), text, "")
 	}
 	if err != nil {
-		return nil, o.client.Invalid(fieldComment, fmt.Sprintf("%v", err))
+		return nil, o.client.Invalid(fieldComment, err.Error())
 	}
 	if body, err = o.entryBody(connectors.Comments, connectors.EntryInput{Body: text}); err != nil {
 		return nil, err

@@ -190,7 +190,7 @@ func (o *object) encode(ctx context.Context, table fieldTable, name string, v va
 	}
 	raw, err := f.Encode(v)
 	if err != nil {
-		return nil, o.client.Invalid(name, fmt.Sprintf("%v", err))
+		return nil, o.client.Invalid(name, err.Error())
 	}
 	if f.link != nil && slices.ContainsFunc(connectors.Elements(v), func(id string) bool { return !isID(id) }) {
 		return nil, o.client.Invalid(name, "a link must be the numeric id of an issue")

@@ -130,7 +130,7 @@ func (r reader) readJob(ctx context.Context, b *bulkState, limit int) (items []c
 	lines, err := csv.NewReader(bytes.NewReader(resp.Body)).ReadAll()
 	b.Locator = resp.Header.Get("Sforce-Locator")
 	if err != nil || b.Locator == "" || resp.Header.Get("Sforce-NumberOfRecords") != strconv.Itoa(max(len(lines)-1, 0)) {
-		return nil, false, r.client.Missing(op, "page of results")
+		return nil, false, r.client.Failure(op, connectors.ClassMalformed, "", "the response has no valid page of results")
 	}
 	for _, line := range lines[min(1, len(lines)):] { // after the header
 		if !isID(line[0], r.m.KeyPrefix) {

@@ -3,7 +3,6 @@ package servicenow
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -218,7 +217,7 @@ func (o *object) record(t *table, s *stored, sel connectors.Selection, users dir
 		}
 		v, err := decode(f, text)
 		if err != nil {
-			return connectors.Record{}, o.client.Failure("read "+o.name, connectors.ClassMalformed, f.Name, fmt.Sprintf("%v", err))
+			return connectors.Record{}, o.client.Failure("read "+o.name, connectors.ClassMalformed, f.Name, err.Error())
 		}
 		rec.Fields[f.Name] = v
 	}

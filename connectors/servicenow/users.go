@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -131,7 +130,7 @@ func (c *connection) userID(ctx context.Context, field, ref string) (string, err
 		return rows[0].id(), nil
 	})
 	if errors.Is(err, errNoUser) {
-		return "", c.client.Invalid(field, fmt.Sprintf("%v", err))
+		return "", c.client.Invalid(field, err.Error())
 	}
 	return id, err
 }

@@ -160,7 +160,7 @@ func (o *object) writeVariable(ctx context.Context, f schema.Field, answers []ro
 	raw, err := f.Encode(v)
 	switch {
 	case err != nil:
-		return o.client.Invalid(f.Name, fmt.Sprintf("%v", err))
+		return o.client.Invalid(f.Name, err.Error())
 	case len(answers) == 0 && v.IsNull():
 		return nil
 	case len(answers) != 1 || !isID(answers[0][tableAnswers]):

@@ -290,7 +290,7 @@ func (o *object) encodeVariety(ctx context.Context, old *resource, fields values
 	texts, hasOptions := fields["options"]
 	options, err := catalog.Parse(catalog.Texts(texts), false)
 	if err != nil {
-		return o.client.Invalid("options", fmt.Sprintf("%v", err))
+		return o.client.Invalid("options", err.Error())
 	}
 	hasChoice := len(s.SKUs.Texts) > 1 || slices.ContainsFunc(options, func(o catalog.Option) bool { return len(o.Values) > 1 })
 	if old.ID == 0 && body["type"] == nil && (hasChoice || s.SKU != "") {

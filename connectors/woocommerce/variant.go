@@ -200,7 +200,7 @@ func saveVariant(ctx context.Context, o *object, current *resource, w connectors
 		return nil, err
 	}
 	if _, err := catalog.Parse(catalog.Texts(w.Fields["options"]), true); err != nil {
-		return nil, o.client.Invalid("options", fmt.Sprintf("%v", err))
+		return nil, o.client.Invalid("options", err.Error())
 	}
 	key := connectors.Key(w.Fields["product"].AsText())
 	if current != nil {
@@ -272,7 +272,7 @@ func (o *object) encodeAmounts(ctx context.Context, old *resource, fields values
 		return connectors.NotWritten(err)
 	}
 	if body["weight"], err = catalog.Weight(grams, unit); err != nil {
-		return o.client.Invalid("weight", fmt.Sprintf("%v", err))
+		return o.client.Invalid("weight", err.Error())
 	}
 	return nil
 }
@@ -459,7 +459,7 @@ func (o *object) choicesOf(product, current *resource, fields values, s *variant
 		named = []catalog.Option{{Name: defaultAttribute}}
 	}
 	if choices, err = catalog.SplitTitle(cmp.Or(title.AsText(), s.Untitled), named); err != nil {
-		return nil, false, o.client.Invalid("title", fmt.Sprintf("%v", err))
+		return nil, false, o.client.Invalid("title", err.Error())
 	}
 	return choices, true, nil
 }

@@ -65,11 +65,11 @@ func (r *Rule) exceedsOp(v value.Value) bool {
 }
 
 // overlong returns the whole local text as CommonMark, if only its beginning is shared.
-func (r *Rule) overlong(local map[string]value.Value) (markdown string, ok bool) {
-	if r.Field.Type != pact.TypeRichText || !r.isText() || local[r.Locals[0]].Size() < maxSharedBytes/maxGrowth {
+func (r *Rule) overlong(local value.Value) (markdown string, ok bool) {
+	if r.Field.Type != pact.TypeRichText || !r.isText() || local.Size() < maxSharedBytes/maxGrowth {
 		return "", false
 	}
-	v, p := r.Decode([]value.Value{local[r.Locals[0]]})
+	v, p := r.Decode([]value.Value{local})
 	return v.AsText(), p == nil && r.exceedsOp(v)
 }
 
@@ -78,7 +78,7 @@ const maxGrowth = 4
 
 // withLocalEnd returns the text to write for v, which may be a partner's edit of the beginning of the local text.
 func (r *Rule) withLocalEnd(v value.Value, local map[string]value.Value) value.Value {
-	if full, ok := r.overlong(local); ok {
+	if full, ok := r.overlong(local[r.Locals[0]]); ok {
 		if text, ok := restoreEnd(full, beginning(full), v.AsText()); ok {
 			return value.Text(text)
 		}
@@ -88,7 +88,7 @@ func (r *Rule) withLocalEnd(v value.Value, local map[string]value.Value) value.V
 
 // FullText returns the local text without markup, if only its beginning is shared.
 func (r *Rule) FullText(local map[string]value.Value) (text string, ok bool) {
-	markdown, ok := r.overlong(local)
+	markdown, ok := r.overlong(local[r.Locals[0]])
 	if !ok {
 		return "", false
 	}

@@ -87,8 +87,8 @@ func (r *Rule) Merge(base value.Value, before, after model.Tuple) (value.Value, 
 	if v, ok := r.afterWaiting(base, after); ok {
 		return v, nil
 	}
-	_, wasLong := r.overlong(before.Map()) // then the system has more than base, not less
-	_, isLong := r.overlong(after.Map())
+	_, wasLong := r.overlong(before.Get(r.Locals[0])) // then the system has more than base, not less
+	_, isLong := r.overlong(after.Get(r.Locals[0]))
 	if !r.isText() || base.Kind() != value.KindText || wasLong || isLong {
 		return r.Get(after)
 	}

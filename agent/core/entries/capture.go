@@ -130,7 +130,7 @@ func captureEntry(p *plan.Planner, l *collectionCtx, in *plan.Intent, c *connect
 			p.WaitBriefly("the feed may show that an entry is a copy")
 			return
 		}
-		if waiting := p.KeyWaits; waiting.Entries > 0 { // it may be the copy of an entry that cannot be opened yet
+		if p.KeyWaits.GetEntries() > 0 { // it may be the copy of an entry that cannot be opened yet
 			p.WaitLonger("an entry may be the copy of one whose encryption key has not arrived")
 			return
 		}

@@ -10,7 +10,7 @@
 //
 // The package owns the table Erasures.
 //
-// Within agent, it may import store/..., effect, event, intents, lifecycle, links, model, plan, record, refs, txn
+// Within agent, it may import store/..., effect, event, intents, links, model, plan, record, txn
 // and waits.
 package erasure
 

@@ -170,7 +170,7 @@ func buildLeaseValue(t *txn.Txn, name crdt.Pact) (value.Value, error) {
 		if p.Notice != "" {
 			parts = map[string]value.Value{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
 		}
-		if maps.Insert(parts, notifier.LeaseParts().All()); len(parts) > 0 {
+		if maps.Copy(parts, notifier.LeaseParts()); len(parts) > 0 {
 			bySystem[system] = value.Map(parts)
 		}
 	}

@@ -7,7 +7,7 @@
 //
 // The package owns the tables Intents, SuspendedIntents, UnconfirmedIntents, Duplicates and BackfillTimes.
 //
-// Within agent, it may import store/..., effect, event, model, plan, txn and waits.
+// Within agent, it may import store/..., effect, model, plan, txn and waits.
 //
 // # Notifications
 //

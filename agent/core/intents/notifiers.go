@@ -94,11 +94,11 @@ func LocalNotifier(cfg *model.Config, system string) Notifier {
 }
 
 // LeaseParts returns the members that describe n in a lease, or nil if it has no writes.
-func (n *Notifier) LeaseParts() model.Tuple {
+func (n *Notifier) LeaseParts() map[string]value.Value {
 	if len(n.writes) == 0 {
 		return nil
 	}
-	return model.Tuple{{Name: "notifies", Value: connectors.SetOf(n.writes)}, {Name: "advice", Value: value.Text(n.Advice)}}
+	return map[string]value.Value{"notifies": connectors.SetOf(n.writes), "advice": value.Text(n.Advice)}
 }
 
 // ListNotifiers returns the systems of a pact that cannot suppress all notifications, and the

@@ -145,19 +145,19 @@ func changedSinceDelete(p *plan.Planner, life *crdt.Register) bool {
 	for _, f := range p.Shadow.Fields.All() {
 		own = max(own, f.WroteMillis)
 	}
-	return ChangedSince(p.Env, p.Context, own, life.Op.Stamp)
+	return ChangedSince(p, own, life.Op.Stamp)
 }
 
-// ChangedSince reports whether rc.Rec was changed after a stamp, and after the agent's last comment and its
+// ChangedSince reports whether p.Rec was changed after a stamp, and after the agent's last comment and its
 // last write of a field, which was at own on the system's clock.
-func ChangedSince(e *plan.Env, rc *plan.Context, own int64, stamp crdt.Stamp) bool {
-	for i := range rc.Rec.Comments() {
-		if c := &rc.Rec.Comments()[i]; c.Author.Self {
+func ChangedSince(p *plan.Planner, own int64, stamp crdt.Stamp) bool {
+	for i := range p.Rec.Comments() {
+		if c := &p.Rec.Comments()[i]; c.Author.Self {
 			own = max(own, model.Millis(c.At))
 		}
 	}
-	at := model.Millis(rc.Rec.Updated)
-	return at > own && at-rc.ClockAhead.Milliseconds()-e.Self.AheadMillis > stamp.Millis()
+	at := model.Millis(p.Rec.Updated)
+	return at > own && at-p.ClockAhead.Milliseconds()-p.Self.AheadMillis > stamp.Millis()
 }
 
 // applyDeletePolicy starts the next write that the delete policy requires: first the comment, then

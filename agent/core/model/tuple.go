@@ -15,7 +15,7 @@ type Tuple = shadow.Tuple
 // TupleOf selects the local fields that make up one shared field. ok is false if any of them is
 // missing.
 func TupleOf(observed map[string]value.Value, locals []string) (t Tuple, ok bool) {
-	if t = Pick(observed, locals); len(t) < len(locals) {
+	if t = Pick(observed, locals); len(t) < len(locals) && !HasAll(observed, locals) {
 		return nil, false
 	}
 	return t, true
@@ -26,7 +26,7 @@ func Pick(observed map[string]value.Value, locals []string) Tuple {
 	t := make(Tuple, 0, len(locals))
 	for _, name := range locals {
 		if v, ok := observed[name]; ok {
-			t = append(t, shadow.Local{Name: name, Value: v})
+			t.Set(name, v) // two parts of a rule may read the same field
 		}
 	}
 	return t

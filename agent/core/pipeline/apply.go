@@ -58,7 +58,7 @@ func apply(r *run) error {
 	if reload(r, r.ID); linked {
 		r.Shadow = loadRecord(r, r.ID).Shadow
 	}
-	return nil
+	return r.err
 }
 
 //nolint:cyclop,funlen,gocyclo // one case for each action

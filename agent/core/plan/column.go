@@ -57,9 +57,7 @@ func followRename(p *Planner, f crdt.Field) bool {
 		len(before) != 1 || len(locals) != 1 || !p.Sys.Binding.Sends(f) {
 		return false
 	}
-	for _, old := range before.All() {
-		sh.Observed = shadow.ValuesOf(model.Tuple{{Name: locals[0], Value: old}})
-	}
+	sh.Observed = shadow.ValuesOf(model.Tuple{{Name: locals[0], Value: before[0].Value}})
 	if val, problem := p.Sys.Binding.Get(f, observed); !sh.Observed.Equal(observed) && problem == nil && isDefault(field, val) {
 		return false
 	}

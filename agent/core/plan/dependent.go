@@ -30,7 +30,7 @@ func withDependents(p *Planner, status crdt.Field, writes model.Tuple) model.Tup
 	}
 	b := p.Sys.Binding
 	for _, f := range b.Fields() {
-		if statusOf(p, f) != status || !model.HasAll(writes.Map(), b.Locals(f)) {
+		if _, written := writes.Only(b.Locals(f)); statusOf(p, f) != status || !written {
 			continue
 		}
 		if val, ok := desiredRegister(p, f).readable(); ok && !val.IsNull() {

@@ -111,7 +111,7 @@ func reasonAgainstRemoteDelete(p *plan.Planner, c *plan.ErasedCopy) string {
 		return "the binding's on_delete is not delete"
 	case !c.Synced || plan.Admit(p.Context, plan.Claim{Linked: true, Exempt: c.Exempt}).Verdict != plan.Admitted:
 		return "it was not shared any more, or had unsent changes"
-	case lifecycle.ChangedSince(p.Env, p.Context, c.WroteMillis, c.Tombstones[i].Op.Stamp):
+	case lifecycle.ChangedSince(p, c.WroteMillis, c.Tombstones[i].Op.Stamp):
 		return "it was changed here since"
 	}
 	return ""

@@ -28,8 +28,8 @@ import (
 // Timeout limits the duration of [All].
 const Timeout = 30 * time.Second
 
-// MaxClockSkew is the largest clock difference that is not reported.
-const MaxClockSkew = time.Minute
+// maxClockSkew is the largest clock difference that is not reported.
+const maxClockSkew = time.Minute
 
 // The values of adminv1.Problem.Check, in the order in which they are reported for one subject.
 const (
@@ -87,7 +87,7 @@ func (r *report) addError(err error) {
 		return
 	}
 	p := result(problem.Critical, err.Error(), adviceFor(err))
-	if connectors.ClassOf(err) == connectors.ClassThrottled {
+	if isThrottled(err) {
 		p = result(problem.Warning, "some checks were left out, because the system limits the number of requests", "the sync keeps to that limit; to check again, wait a minute")
 	}
 	if r.err == nil {
@@ -98,6 +98,8 @@ func (r *report) addError(err error) {
 	}
 }
 
+func isThrottled(err error) bool { return connectors.ClassOf(err) == connectors.ClassThrottled }
+
 // canSync reports whether the agent can sync with the subject.
 func (r *report) canSync() bool { return r.err == nil && problem.Worst(r.results) < problem.Critical }
 
@@ -105,12 +107,14 @@ func (r *report) canSync() bool { return r.err == nil && problem.Worst(r.results
 func (r *report) addClock(ahead *time.Duration) {
 	var p *adminv1.Problem
 	switch {
+	case ahead == nil && isThrottled(r.err):
+		return
 	case ahead == nil && !r.canSync():
 		p = result(problem.Skipped, "did not report its time", "fix the connection first")
 	case ahead == nil:
 		p = result(problem.Skipped, "does not report its time", "check that the system's server uses NTP")
 		p.Party = r.owner
-	case ahead.Abs() <= MaxClockSkew:
+	case ahead.Abs() <= maxClockSkew:
 		p = result(problem.Passed, fmt.Sprintf("differs by %s", ahead.Abs().Round(time.Millisecond)), "")
 	case r.owner == problem.HubOperator:
 		p = result(problem.Critical, fmt.Sprintf("differs by %s; the hub rejects edits with timestamps in its future", ahead.Abs().Round(time.Second)), "enable NTP on this machine")
@@ -266,7 +270,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 	if source, ok := s.Object.(connectors.Source); ok {
 		var page connectors.Page
 		page, listErr = recording.Source(source).Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
-		if out.err == nil && listErr != nil {
+		if listErr != nil && (out.err == nil || isThrottled(out.err)) {
 			out.addError(listErr)
 		} else if out.err == nil && len(page.Items) == 0 && !page.More {
 			out.results[0].Message += ", has no records in this scope"
@@ -282,6 +286,7 @@ func checkSystem(ctx context.Context, c *spec.Config, s *spec.System, out *repor
 			out.results[0].Message += "; its binding was not checked"
 		}
 		out.remark(problem.Info, spec.DescribeWait(s.Header, c.Pact(s.Header.Pact())))
+	case isThrottled(listErr):
 	case listErr != nil && connectors.ClassOf(listErr) != connectors.ClassDenied:
 		out.add(bindingCheck, result(problem.Skipped, "the permissions and the binding were not checked", "fix the connection first"))
 	default:

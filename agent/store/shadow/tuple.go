@@ -32,13 +32,11 @@ func TupleFrom(fields map[string]value.Value) Tuple {
 	for name, v := range fields {
 		t = append(t, Local{name, v})
 	}
-	return t.sort()
-}
-
-func (t Tuple) sort() Tuple {
-	slices.SortFunc(t, func(a, b Local) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(t, byName)
 	return t
 }
+
+func byName(a, b Local) int { return strings.Compare(a.Name, b.Name) }
 
 // At returns the value with a name, which is expected at index i.
 func (t Tuple) At(i int, name string) (v value.Value, ok bool) {
@@ -81,12 +79,13 @@ func (t *Tuple) SetAll(other Tuple) {
 
 // Only returns the values with the given names, in that order. ok is false if one is missing.
 func (t Tuple) Only(names []string) (only Tuple, ok bool) {
-	only = make(Tuple, len(names))
+	only = make(Tuple, 0, len(names))
 	for i, name := range names {
-		only[i].Name = name
-		if only[i].Value, ok = t.At(i, name); !ok {
+		v, ok := t.At(i, name)
+		if !ok {
 			return nil, false
 		}
+		only.Set(name, v)
 	}
 	return only, true
 }

@@ -24,8 +24,8 @@ func ValuesOf(values Tuple) Values {
 	if values == nil {
 		return ""
 	}
-	if len(values) > 1 {
-		values = slices.Clone(values).sort()
+	if !slices.IsSortedFunc(values, byName) {
+		values = slices.SortedFunc(slices.Values(values), byName)
 	}
 	b, scratch := append(make([]byte, 0, 256), 1), make([]byte, 0, 256)
 	for name, v := range values.All() {

@@ -91,7 +91,7 @@ func (d *doctor) checkPeers(ctx context.Context, a *config.Agent) {
 		}
 		switch {
 		case !d.wants(p.Check):
-		case p.Check == "clock": // it quotes nothing
+		case p.Check == "clock", p.Check == "pact" && p.Severity != problem.Critical: // these quote nothing
 			d.report(p, p.Message)
 		default:
 			d.report(p, mask)

@@ -34,35 +34,35 @@ type Problem_Severity int32
 
 const (
 	Problem_SEVERITY_UNSPECIFIED Problem_Severity = 0
-	// A check has found nothing wrong. Only checks report this and the next.
-	Problem_SEVERITY_PASSED Problem_Severity = 1
+	// A check has found nothing wrong. Only checks report this and the next, which rank below the others.
+	Problem_SEVERITY_PASSED Problem_Severity = -2
 	// Something could not be checked.
-	Problem_SEVERITY_SKIPPED Problem_Severity = 2
+	Problem_SEVERITY_SKIPPED Problem_Severity = -1
 	// An ordinary wait, a limitation, or a fact. Nobody needs to act, and checks stay green.
-	Problem_SEVERITY_INFO Problem_Severity = 3
+	Problem_SEVERITY_INFO Problem_Severity = 1
 	// Somebody should act. Changes sync late or only in part, or soon will.
-	Problem_SEVERITY_WARNING Problem_Severity = 4
+	Problem_SEVERITY_WARNING Problem_Severity = 2
 	// Changes do not sync.
-	Problem_SEVERITY_CRITICAL Problem_Severity = 5
+	Problem_SEVERITY_CRITICAL Problem_Severity = 3
 )
 
 // Enum value maps for Problem_Severity.
 var (
 	Problem_Severity_name = map[int32]string{
-		0: "SEVERITY_UNSPECIFIED",
-		1: "SEVERITY_PASSED",
-		2: "SEVERITY_SKIPPED",
-		3: "SEVERITY_INFO",
-		4: "SEVERITY_WARNING",
-		5: "SEVERITY_CRITICAL",
+		0:  "SEVERITY_UNSPECIFIED",
+		-2: "SEVERITY_PASSED",
+		-1: "SEVERITY_SKIPPED",
+		1:  "SEVERITY_INFO",
+		2:  "SEVERITY_WARNING",
+		3:  "SEVERITY_CRITICAL",
 	}
 	Problem_Severity_value = map[string]int32{
 		"SEVERITY_UNSPECIFIED": 0,
-		"SEVERITY_PASSED":      1,
-		"SEVERITY_SKIPPED":     2,
-		"SEVERITY_INFO":        3,
-		"SEVERITY_WARNING":     4,
-		"SEVERITY_CRITICAL":    5,
+		"SEVERITY_PASSED":      -2,
+		"SEVERITY_SKIPPED":     -1,
+		"SEVERITY_INFO":        1,
+		"SEVERITY_WARNING":     2,
+		"SEVERITY_CRITICAL":    3,
 	}
 )
 
@@ -383,7 +383,7 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
-	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xb3\x05\n" +
+	"\x04hint\x18\x03 \x01(\tR\x04hint\"\xc5\x05\n" +
 	"\aProblem\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12>\n" +
 	"\bseverity\x18\x02 \x01(\x0e2\".entente.admin.v1.Problem.SeverityR\bseverity\x120\n" +
@@ -405,14 +405,14 @@ const file_entente_admin_v1_common_proto_rawDesc = "" +
 	"\x04line\x18\x11 \x01(\rR\x04line\x12\x16\n" +
 	"\x06column\x18\x12 \x01(\rR\x06column\x12\x12\n" +
 	"\x04path\x18\x13 \x01(\tR\x04path\x12\x12\n" +
-	"\x04side\x18\x14 \x01(\rR\x04side\"\x8f\x01\n" +
+	"\x04side\x18\x14 \x01(\rR\x04side\"\xa1\x01\n" +
 	"\bSeverity\x12\x18\n" +
-	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x13\n" +
-	"\x0fSEVERITY_PASSED\x10\x01\x12\x14\n" +
-	"\x10SEVERITY_SKIPPED\x10\x02\x12\x11\n" +
-	"\rSEVERITY_INFO\x10\x03\x12\x14\n" +
-	"\x10SEVERITY_WARNING\x10\x04\x12\x15\n" +
-	"\x11SEVERITY_CRITICAL\x10\x05B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
+	"\x14SEVERITY_UNSPECIFIED\x10\x00\x12\x1c\n" +
+	"\x0fSEVERITY_PASSED\x10\xfe\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x1d\n" +
+	"\x10SEVERITY_SKIPPED\x10\xff\xff\xff\xff\xff\xff\xff\xff\xff\x01\x12\x11\n" +
+	"\rSEVERITY_INFO\x10\x01\x12\x14\n" +
+	"\x10SEVERITY_WARNING\x10\x02\x12\x15\n" +
+	"\x11SEVERITY_CRITICAL\x10\x03B@Z>github.com/entente-sync/entente/proto/entente/admin/v1;adminv1b\x06proto3"
 
 var (
 	file_entente_admin_v1_common_proto_rawDescOnce sync.Once

@@ -99,7 +99,7 @@ type ErasedCopy struct {
 	KeyHash       []byte                 `protobuf:"bytes,2,opt,name=key_hash,json=keyHash" json:"key_hash,omitempty"` // a keyed hash of the local key
 	Key           string                 `protobuf:"bytes,3,opt,name=key" json:"key,omitempty"`                        // this and the number are cleared by the first purge after the copy was deleted or kept
 	Number        string                 `protobuf:"bytes,4,opt,name=number" json:"number,omitempty"`
-	State         uint32                 `protobuf:"varint,5,opt,name=state" json:"state,omitempty"`                                      // see package erasure
+	State         uint32                 `protobuf:"varint,5,opt,name=state" json:"state,omitempty"`                                      // see model.CopyState
 	CreatedMillis int64                  `protobuf:"varint,6,opt,name=created_millis,json=createdMillis" json:"created_millis,omitempty"` // on the system's clock; 0 if unknown
 	WroteMillis   int64                  `protobuf:"varint,7,opt,name=wrote_millis,json=wroteMillis" json:"wrote_millis,omitempty"`       // the agent's last write, on the system's clock
 	Synced        bool                   `protobuf:"varint,8,opt,name=synced" json:"synced,omitempty"`                                    // the copy was syncing, and had no unsent edit, when the tombstone arrived
