@@ -68,7 +68,7 @@ func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
 }
 
 // throttledAndMissing is an object whose check is throttled, and that cannot be listed.
-type throttledAndMissing struct{ connectors.Source }
+type throttledAndMissing struct{ withCapabilities }
 
 func (throttledAndMissing) Check(context.Context) error {
 	return &connectors.Error{Class: connectors.ClassThrottled}
@@ -80,7 +80,7 @@ func (throttledAndMissing) Scan(context.Context, connectors.Query) (connectors.P
 
 func TestThrottledCheckHidesNoFailure(t *testing.T) {
 	c := newConfig(t, &hub{}, newDesk())
-	c.Systems[0].Object = throttledAndMissing{c.Systems[0].Object.(connectors.Source)}
+	c.Systems[0].Object = throttledAndMissing{withCapabilities{Source: c.Systems[0].Object.(connectors.Source)}}
 	if got := checked(t, &c, problem.Critical); !strings.Contains(got, "no such project") {
 		t.Errorf("got %q", got)
 	}

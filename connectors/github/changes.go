@@ -307,9 +307,11 @@ func (o *object) pollComments(ctx context.Context, pos *position, size int) erro
 	if err != nil {
 		return err
 	}
-	self, err := o.self(ctx)
-	if err != nil {
-		return err
+	var self string
+	if len(comments) > 0 { // an idle poll costs no quota
+		if self, err = o.self(ctx); err != nil {
+			return err
+		}
 	}
 	for _, c := range comments {
 		number := o.numberIn(c.IssueURL)

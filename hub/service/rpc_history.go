@@ -7,7 +7,6 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
-	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -89,6 +88,6 @@ func versions(in []state.TimedVersion) []wire.Version {
 	return out
 }
 
-func historyBounds(r state.HistoryBounds) *syncv1.HistoryBounds {
-	return &syncv1.HistoryBounds{HorizonMs: r.Horizon, ClockMs: r.Clock, Head: uint64(r.Head)}
+func historyBounds(r state.HistoryBounds) *wire.HistoryBounds {
+	return &wire.HistoryBounds{HorizonMs: r.Horizon, ClockMs: r.Clock, Head: uint64(r.Head)}
 }

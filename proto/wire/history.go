@@ -28,11 +28,14 @@ type Version struct {
 	Replaced crdt.Offset // offset of the previous version; 0 if there is none or Millis is 0
 }
 
+// HistoryBounds is the range of time that the responding node's history covers.
+type HistoryBounds = syncv1.HistoryBounds
+
 // HistoryPage is one page of a register's versions.
 type HistoryPage struct {
 	Versions []Version // ascending by offset
 	Next     crdt.Offset
-	Bounds   *syncv1.HistoryBounds
+	Bounds   *HistoryBounds
 }
 
 // AsOfPage is one page of a record's registers at a point in time.
@@ -40,7 +43,7 @@ type AsOfPage struct {
 	Versions []Version    // sorted by field
 	Unknown  []crdt.Field // fields whose version at that time is older than the history
 	Next     crdt.Field
-	Bounds   *syncv1.HistoryBounds
+	Bounds   *HistoryBounds
 }
 
 func encodeHistoryQuery(query *HistoryQuery) *syncv1.HistoryRequest {
