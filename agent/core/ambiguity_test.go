@@ -44,20 +44,6 @@ func runUntilResult[E event.Event](t *testing.T, s *site) {
 	t.Fatal("the expected result event never came")
 }
 
-// A system's lookups may lag behind its writes by MaxStaleness. A lookup that started within that
-// time after a create does not prove that the create failed, even if its result arrives later.
-func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
-	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1},
-		memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second})
-	shareUnprocessed(acme, globex, "title", "second", "status", "open")
-	runUntilResult[event.Found](t, globex)
-	w.now += 60_000
-	w.runUntilIdle()
-	globex.wantWrites(connectors.WriteCreate, 1)
-}
-
 // Without correlation keys and history, an unlinked record that the agent's account created is
 // assumed to be the result of the create in doubt, even if a user has edited it since.
 func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {

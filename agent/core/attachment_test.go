@@ -134,22 +134,6 @@ func TestFileIsSyncedOnce(t *testing.T) {
 	w.checkInvariants(worldConfig{})
 }
 
-// Internal files and files above the binding's limit are not sent, and block nothing.
-func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	const internal = true
-	_, err := acme.sys.AddAttachment("jane", a, "secret", []byte("for us"), internal, time.Time{})
-	w.must(err)
-	w.runUntilIdle()
-	acme.attach(a, "large", strings.Repeat("x", fileBytesMax+1))
-	acme.attach(a, "small", "for all")
-	globex.wantFiles(b, "small=for all")
-	if h := acme.holds()["uploads"]; h.Code != "attachment.size" || !h.Quiet {
-		t.Errorf("hold %+v", h)
-	}
-}
-
 // An unavailable file gets a hold with the reason. Fields and comments keep syncing.
 func TestUnavailableFileBlocksNothing(t *testing.T) {
 	t.Parallel()

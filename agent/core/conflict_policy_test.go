@@ -56,20 +56,6 @@ func TestPreferredSiteWins(t *testing.T) {
 	acme.wantField(a, "title", "seen and changed")
 }
 
-func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("globex"))
-	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
-	w.runUntilIdle()
-	acme.wantField(a, "title", "theirs")
-	if r := globex.register(b, "title"); r.Op.Author.Site != "globex" || r.Op.Base.Pred.Author.Site == "globex" {
-		t.Errorf("globex emitted its winning edit again, with base %+v", r.Op.Base)
-	}
-	if open := acme.openConflictValues(); len(open) != 1 || open[0] != "mine" {
-		t.Errorf("open conflicts %q", open)
-	}
-}
-
 // Under the policy "ask", the losing site keeps its value and holds the field until someone chooses
 // a value.
 func TestAskHoldsTheLosingSide(t *testing.T) {

@@ -121,17 +121,6 @@ func TestOptInMustFollowTheWriteOfAnUnsubscribe(t *testing.T) {
 	})
 }
 
-func TestClearingDoesNotLiftAnUnsubscribe(t *testing.T) {
-	t.Parallel()
-	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex, _ := newConsentWorld(t, 1, caps, unsubscribed)
-		globex.setAnn("consent", value.Null())
-		w.runUntilIdle()
-		w.wantConsent(unsubscribed)
-		acme.wantWrites(connectors.WriteUpdate, 0)
-	})
-}
-
 // An opt-in that has seen one unsubscribe does not lift another, whether that is older or newer.
 func TestOptInMustHaveSeenEveryUnsubscribe(t *testing.T) {
 	t.Parallel()

@@ -455,14 +455,3 @@ func TestDeleteAfterBaselineWasReplacedIsNotHeld(t *testing.T) {
 		t.Errorf("globex still has %v", keys)
 	}
 }
-
-// A counter is not written to a system that has no history, conditional writes or deltas.
-func TestCountersAreNeverWrittenBlindly(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.Conditional, c.WriteRevision = false, false, false })
-	acme.setStock(a, 5)
-	w.runUntilIdle()
-	if rec, _ := globex.sys.Get(b); !rec.Fields["effort"].IsNull() {
-		t.Errorf("globex has %s", rec.Fields["effort"])
-	}
-}

@@ -5,7 +5,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
 // deliverAck passes the hub's result for one op to the agent.
@@ -73,26 +72,4 @@ func TestReleasedEditIsEmittedAgain(t *testing.T) {
 	acme.retryHold("title")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "refused once")
-}
-
-// An op in the outbox counts as current, so changing a field back to the hub's value is an edit.
-func TestRevertOfPendingOpIsAnEdit(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, 1, memory.All())
-	acme := w.sites[0]
-	a := acme.createRecord("", "printer")
-	acme.observe(a)
-	for acme.publish() || acme.feed() {
-		continue
-	}
-	for _, title := range []string{"scanner", "printer"} {
-		acme.edit(a, "title", title)
-		acme.observe(a)
-	}
-	for acme.publish() {
-		continue
-	}
-	if v, err := openOp(acme.register(a, "title").Op); err != nil || v.AsText() != "printer" {
-		t.Errorf("the hub has %s, %v", v, err)
-	}
 }

@@ -15,27 +15,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func TestUnmappedValueHoldsOneField(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.edit(a, "status", "escalated", "title", "second")
-	w.runUntilIdle()
-	globex.wantField(b, "title", "second") // other fields sync
-	globex.wantField(b, "status", "new")
-	if h := acme.holds()["status"]; h.Code != "value.unmapped" || !h.Outgoing || len(acme.holds()) != 1 {
-		t.Fatalf("holds %+v", acme.holds())
-	}
-	globex.edit(b, "status", "done")
-	w.runUntilIdle()
-	acme.wantField(a, "status", "escalated") // a held edit is not overwritten
-	acme.edit(a, "status", "open")
-	w.runUntilIdle()
-	globex.wantField(b, "status", "open")
-	if len(acme.holds()) > 0 {
-		t.Errorf("holds %+v", acme.holds())
-	}
-}
-
 // The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only once
 // it is encoded.
 func TestOversizeValueHoldsOneField(t *testing.T) {
@@ -117,26 +96,6 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	globex.wantField(b, "status", "open")
 	globex.wantField(b, "title", "printer")
 	if h := globex.holds()["title"]; h.Code != "system.invalid" || len(globex.holds()) != 1 {
-		t.Errorf("holds %+v", globex.holds())
-	}
-}
-
-func TestRejectedFieldIsHeldAlone(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
-	acme.edit(a, "title", "second", "description", "burns")
-	w.runUntilIdle()
-	globex.wantField(b, "title", "printer")
-	globex.wantField(b, "description", "burns")
-	if h := globex.holds()["title"]; h.Code != "system.invalid" || h.Outgoing {
-		t.Fatalf("holds %+v", globex.holds())
-	}
-	globex.sys.SetFaults()
-	acme.edit(a, "title", "third") // a newer value replaces the held one
-	w.runUntilIdle()
-	globex.wantField(b, "title", "third")
-	if len(globex.holds()) > 0 {
 		t.Errorf("holds %+v", globex.holds())
 	}
 }

@@ -129,18 +129,6 @@ func TestWiderAcceptCreatesTheDeclinedRecords(t *testing.T) {
 	globex.wantTitlesIn(globex.sys, "b")
 }
 
-func TestFailingAcceptHoldsTheRecord(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, _ := newIntakeWorld(t, 1, `accept: "int(it.title) > 5"`)
-	a := acme.openTicket("printer", "low")
-	w.runUntilIdle()
-	globex.wantTitlesIn(globex.sys)
-	globex.wantHoldCodes("accept.failed")
-	acme.edit(a, "title", "4")
-	w.runUntilIdle()
-	globex.wantHoldCodes()
-}
-
 // A field that was edited after the record was shared follows the lifecycle register in the feed.
 func TestRouteWaitsForTheWholeRecord(t *testing.T) {
 	t.Parallel()

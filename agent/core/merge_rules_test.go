@@ -187,16 +187,6 @@ func TestOpBaseIsTheObservedVersion(t *testing.T) {
 	}
 }
 
-func TestOwnOpInFeedWritesNothing(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.edit(a, "title", "second")
-	w.runUntilIdle()
-	globex.wantField(b, "title", "second")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-	globex.wantWrites(connectors.WriteUpdate, 1)
-}
-
 func TestOpWithRefusedStampIsReissued(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -359,21 +349,6 @@ func TestUndeclaredNormalizationConverges(t *testing.T) {
 	w.runUntilIdle() // fails if the sites never converge
 	if n := w.writes(); n > 4 {
 		t.Errorf("%d writes for one edit", n)
-	}
-}
-
-func TestDeleteWithoutGrantIsHeld(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	w.must(acme.sys.Delete(a))
-	w.runUntilIdle()
-	if h := acme.holds()[wholeRecord]; h.Code != "record.deleted_here" {
-		t.Errorf("holds %+v", acme.holds())
-	}
-	globex.edit(b, "title", "goes on")
-	w.runUntilIdle()
-	if len(globex.sys.Keys()) != 1 {
-		t.Error("a delete was synced without a grant")
 	}
 }
 

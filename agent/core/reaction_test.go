@@ -408,15 +408,6 @@ func TestRevertOfAPersistentRuleOpensAHold(t *testing.T) {
 	})
 }
 
-func TestIgnoredWriteOpensAHold(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.Ignore, Field: "status"})
-	acme.edit(a, "status", "done")
-	w.runUntilIdle()
-	acme.wantField(a, "status", "done")
-	globex.wantHolds("status:value.overridden")
-}
-
 func TestIgnoredTextOpensAHold(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Ignore, Field: "title"})

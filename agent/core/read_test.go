@@ -11,21 +11,6 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
 
-// A listed record whose first read fails as hidden or denied is read again.
-func TestUnreadableNewRecordIsRetried(t *testing.T) {
-	t.Parallel()
-	for _, kind := range []memory.Kind{memory.Hidden, memory.Denied} {
-		w := newWorld(t, 1, memory.All())
-		acme, globex := w.sites[0], w.sites[1]
-		acme.sys.SetFaults(memory.Fault{Kind: kind, Calls: []memory.Call{memory.CallRead}, Times: 1})
-		acme.sys.Create("jane", textFields("title", "printer", "status", "new"), time.Time{})
-		w.runUntilIdle()
-		if n := len(globex.sys.Keys()); n != 1 {
-			t.Errorf("%s: globex has %d tickets", kind, n)
-		}
-	}
-}
-
 // A coarse timestamp used as a revision must not hide a second edit with the same timestamp.
 func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
 	t.Parallel()

@@ -2,7 +2,6 @@ package core_test
 
 import (
 	"context"
-	"strings"
 	"testing"
 	"time"
 
@@ -96,24 +95,4 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 	if h := acme.holds()[wholeRecord]; h.Code != "record.replaced" {
 		t.Errorf("holds %+v", acme.holds())
 	}
-}
-
-func TestPermanentKeyOutlastsANewCreationTime(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.ReplacedAdvice = "set it" })
-	acme.edit(a, "title", "published")
-	observe := func() {
-		acme.observeAs(a, func(rec *connectors.Record) { rec.Created = rec.Created.Add(time.Second) })
-	}
-	observe()
-	if h := acme.holds()[wholeRecord]; h.Code != "record.replaced" || !strings.HasSuffix(h.Message, "; set it") {
-		t.Fatalf("holds %+v", acme.holds())
-	}
-	system := acme.cfg.Systems["desk"]
-	system.Capabilities.PermanentKeys = true
-	acme.cfg.Systems["desk"] = system
-	observe()
-	w.runUntilIdle()
-	globex.wantField(b, "title", "published")
-	acme.wantHoldCodes()
 }

@@ -31,7 +31,7 @@ var (
 )
 
 // sameNames maps each field to a local field of the same name. It cannot convert the text "bad", does not match the title "other",
-// and restricts the title "secret".
+// fails to match the title "broken", and restricts the title "secret".
 type sameNames struct {
 	debounce time.Duration
 	oneWay   bool // it sends nothing
@@ -58,6 +58,9 @@ func (sameNames) Collections() []model.CollectionRule {
 }
 
 func (sameNames) InScope(local map[string]value.Value) (bool, *model.Problem) {
+	if local["title"].AsText() == "broken" {
+		return false, &model.Problem{}
+	}
 	return local["title"].AsText() != "other", nil
 }
 

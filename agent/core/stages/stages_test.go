@@ -46,6 +46,7 @@ func TestIdentify(t *testing.T) {
 		{"the brake is engaged", given{unshared, braked}, "hold " + model.BrakeCreateOut.Code()},
 		{"an operator has released it", given{unshared, braked, approved("", model.BrakeCreateOut.Code())}, shared},
 		{"another agent has the system's name", given{unshared, func(s *facts) { s.State.OtherAgent = "second" }}, "hold " + model.CodeLinkOtherAgent},
+		{"a malformed one that was corrected", given{unshared, held(model.Hold{Code: model.CodeRecordInvalid})}, "close; " + shared},
 		{"the agent's own create", given{unlinked, byAgent, func(s *facts) {
 			s.Local.Creates = []*plan.Intent{{Kind: connectors.WriteCreate, State: plan.IntentInDoubt, Record: s.ID}}
 		}}, "link"},
@@ -105,12 +106,17 @@ func TestConfirm(t *testing.T) {
 		{"an ambiguous write took effect", wrote(plan.IntentInDoubt, "scanner"), ""},
 		{"an ambiguous write had no effect", wrote(plan.IntentInDoubt, "printer"), "update title=scanner"},
 		{"another value counts as an edit", wrote(plan.IntentDone, "copier"), "emit title=copier"},
+		{"the system has ignored the write", append(wrote(plan.IntentDone, "printer"), func(s *facts) { s.record(s.ID).Write.Receipt.Revision = "r1" }), "hold title value.overridden"},
 		{"the record no longer matches", given{edited("title", value.Text("other"))}, "stop sharing"},
 		{"it has become restricted", given{edited("title", value.Text("secret"))}, "stop sharing; hold " + model.CodeRestricted},
+		{"its match fails", given{edited("title", value.Text("broken")), received("consent", unsubscribed)}, "stop sharing; hold match.failed"},
 		{"it is erased", given{edited("title", scanner), func(s *facts) { s.record(s.ID).Registers[0].Received.Erased = true }}, ""},
 		{"its key belongs to another record now", given{edited("title", scanner), func(s *facts) {
 			s.Shadow.Created, s.Rec.Created = nowMillis-time.Hour.Milliseconds(), time.UnixMilli(nowMillis)
 		}}, "hold " + model.CodeReplaced},
+		{"the same in a system that never reuses keys", given{edited("title", scanner), func(s *facts) {
+			s.Shadow.Created, s.Rec.Created, s.Sys.Capabilities.PermanentKeys = nowMillis-time.Hour.Milliseconds(), time.UnixMilli(nowMillis), true
+		}}, "emit title=scanner"},
 		{"its system was restored", given{edited("title", scanner), func(s *facts) {
 			s.Shadow.Updated, s.Rec.Updated = nowMillis, time.UnixMilli(nowMillis).Add(-24*time.Hour)
 		}}, "hold " + model.BrakeRestored.Code() + "; wait"},
@@ -127,6 +133,15 @@ func TestCapture(t *testing.T) {
 		{"an edit to the pact's value", given{edited("title", scanner), received("title", scanner)}, ""},
 		{"a field that the system did not return", given{func(s *facts) { delete(s.Rec.Fields, "title") }}, ""},
 		{"a value without a mapping", given{edited("title", value.Text("bad"))}, "hold title value.unmapped"},
+		{"it holds no other field", given{edited("title", value.Text("bad")), edited("stock", value.Int(7))}, "emit stock=2; hold title value.unmapped"},
+		{"a held edit that was corrected", given{held(model.Hold{Field: "title", Code: "value.unmapped", Outgoing: true}), edited("title", scanner)}, "emit title=scanner; close title"},
+		{"an edit back to the hub's value, while another is in the outbox", given{func(s *facts) {
+			own := &outbox.Entry{Op: crdt.Op{Key: s.Key("title"), Author: acme, Seq: 1, Stamp: 150, PactVersion: 1, Value: crdt.Plain(scanner)}}
+			s.record(s.ID).Registers[0].Pending, s.NextSeq = []*outbox.Entry{own}, 2
+			s.editShadow("title", func(sh *shadow.Field) {
+				sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{{Name: "title", Value: scanner}}), shadow.Version{ID: own.Op.ID(), Stamp: own.Op.Stamp}
+			})
+		}}, "emit title=printer"},
 		{"a held edit that was undone", given{held(model.Hold{Field: "title", Code: "value.unmapped", Outgoing: true})}, "close title"},
 		{"a debounced edit", given{edited("title", scanner), bound(sameNames{debounce: time.Minute})}, "wait"},
 		{"a field that is not sent", given{edited("title", scanner), bound(sameNames{oneWay: true})}, ""},
@@ -141,6 +156,12 @@ func TestCapture(t *testing.T) {
 
 		{"a counter sends its delta, and gets that of others", given{edited("stock", value.Int(3)), sold(9)}, "emit stock=-2; update stock=7"},
 		{"an unsubscribe", given{edited("consent", unsubscribed)}, "emit consent=" + pact.Unsubscribed},
+		{"clearing does not lift one", given{edited("consent", value.Null()), func(s *facts) {
+			r := s.receive(s.Key("consent"), unsubscribed)
+			s.editShadow("consent", func(sh *shadow.Field) {
+				sh.Observed, sh.Version = shadow.ValuesOf(model.Tuple{{Name: "consent", Value: unsubscribed}}), shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
+			})
+		}}, "update consent=" + pact.Unsubscribed},
 		{"an edit that has not seen an unsubscribe", given{edited("consent", value.Null()), received("consent", unsubscribed)}, "update consent=" + pact.Unsubscribed},
 	}.run(t, sync)
 }
@@ -196,6 +217,13 @@ func TestWrite(t *testing.T) {
 			s.editShadow("title", func(sh *shadow.Field) { sh.Unshared = shadow.UnsharedOneWay })
 		}}, "keep printer; update title=scanner"},
 		{"a counter gets the sum", given{newer, sold(9)}, "update stock=9 title=scanner"},
+		{"a counter is never written blindly", given{sold(9), func(s *facts) { s.Sys.Capabilities.Conditional = false }}, ""},
+		{"a refused value is not written again", given{func(s *facts) {
+			held(model.Hold{Field: "title", Code: "system.invalid", Version: new(s.receive(s.Key("title"), scanner).Op).ID()})(s)
+		}, sold(9)}, "update stock=9"},
+		{"a newer one is", given{func(s *facts) {
+			held(model.Hold{Field: "title", Code: "system.invalid", Version: new(s.receive(s.Key("title"), value.Text("copier")).Op).ID()})(s)
+		}, newer}, "update title=scanner"},
 		{"one field at a time", given{newer, sold(9), func(s *facts) { s.Shadow.SplitWrites = true }}, "update stock=9"},
 		{"one write at a time", given{newer, func(s *facts) {
 			s.record(s.ID).Write = &plan.Intent{Kind: connectors.WriteUpdate, State: plan.IntentInFlight, Record: s.ID, Key: "1"}
@@ -218,6 +246,9 @@ func TestCreate(t *testing.T) {
 		{"one that is no longer shared", given{unread, received(crdt.UnsharedField("globex", "crm"), value.Bool(true))}, ""},
 		{"a binding that only links", given{unread, func(s *facts) { s.Sys.LinkOnly = true }}, ""},
 		{"a binding that declines it", given{unread, func(s *facts) { s.Sys.Intake, s.Shared.Placement.Interest = declining{}, model.Declined }}, ""},
+		{"one whose condition fails", given{unread, func(s *facts) {
+			s.Sys.Intake, s.Shared.Placement.Problem = declining{}, &model.Problem{Code: "accept.failed"}
+		}}, "hold accept.failed"},
 		{"the brake is engaged", given{unread, func(s *facts) { s.Allowed.CreateIn = 0 }}, "hold " + model.BrakeCreateIn.Code()},
 		{"a local record may have its natural key", given{unread, func(s *facts) { s.Shared.HasKey = true }}, "wait"},
 		{"a create that timed out", given{unread, ambiguous}, "look up"},
@@ -243,6 +274,8 @@ func TestDelete(t *testing.T) {
 	scenarios{
 		{"a user deletes the record", given{deletedHere}, "emit ticket deleted"},
 		{"the brake stops that", given{deletedHere, func(s *facts) { s.Allowed.DeleteOut = 0 }}, "hold " + model.BrakeDeleteOut.Code()},
+		{"the pact does not let this site delete", given{func(s *facts) { s.Rec.Deleted, s.Pact.Deletes = true, nil }}, "hold record.deleted_here"},
+		{"a partner's delete is held by default", given{deletedElsewhere}, "hold " + model.CodeDeletedElsewhere},
 		{"a partner's delete is applied", given{deletedElsewhere, deletes}, "delete"},
 		{"it is ignored", given{deletedElsewhere, policy(model.DeletePolicy{Ignore: true})}, ""},
 		{"it sets a field", given{deletedElsewhere, policy(model.DeletePolicy{Set: map[string]value.Value{"state": value.Text("closed")}})}, "update state=closed"},
@@ -282,6 +315,7 @@ func TestEntries(t *testing.T) {
 		{"a file that was read", given{local(connectors.Attachments, file), func(s *facts) {
 			s.Entries.Sums[plan.FileKey{Record: "1", Attachment: "e1"}] = &agentv1.FileSum{Bytes: 7, Sha256: sum}
 		}}, "emit entry=plan.txt; emit ticket.attachments live"},
+		{"an internal file", given{local(connectors.Attachments, connectors.Entry{Name: "secret", Bytes: 7, Internal: true})}, ""},
 		{"a file that is too large", given{local(connectors.Attachments, connectors.Entry{Name: "film", Bytes: 2000})}, "hold attachments " + model.CodeFileSize},
 		{"a partner's file is fetched first", given{remoteFile}, "download"},
 		{"a file that was fetched", given{remoteFile, func(s *facts) { s.Entries.Fetched[child] = true }}, "add entry"},
@@ -296,6 +330,12 @@ func TestReadFailed(t *testing.T) {
 		}
 	}
 	scenarios{{"an outage", given{unread}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassUnavailable}))
+	scenarios{{"a refused request", given{unread}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassInvalid}))
+	scenarios{
+		{"a malformed record", given{unread}, "hold " + model.CodeRecordInvalid + "; wait"},
+		{"a malformed new one", given{unshared, unread}, "hold " + model.CodeRecordInvalid},
+	}.run(t, failed(model.Fault{Class: connectors.ClassInvalid, Field: "title"}))
+	scenarios{{"a new record that is denied", given{unshared, unread}, "wait"}}.run(t, failed(model.Fault{Class: connectors.ClassDenied}))
 	scenarios{{"a lost permission", given{unread}, "hold " + model.CodeDenied + "; wait"}}.run(t, failed(model.Fault{Class: connectors.ClassDenied}))
 	scenarios{
 		{"a linked record is not deleted", given{unread}, "hold " + model.CodeNotFound + "; wait"},
@@ -332,6 +372,24 @@ func TestWriteEnded(t *testing.T) {
 		{"a missing record", given{writing("title")}, "hold " + model.CodeNotFound + "; wait"},
 		{"one whose deletion was listed", given{writing("title"), func(s *facts) { s.Call.Tombstone = true }}, "wait"},
 	}.run(t, failed(model.Fault{Class: connectors.ClassNotFound}))
+}
+
+func TestFound(t *testing.T) {
+	// lookup leaves a create open that was sent an hour ago, and whose lookup began so long after it.
+	lookup := func(after time.Duration, found ...plan.FoundRecord) given {
+		return given{unlinked, func(s *facts) {
+			sent := nowMillis - time.Hour.Milliseconds()
+			s.Rec, s.Call.Found, s.Sys.Capabilities.MaxStaleness = &connectors.Record{}, found, 30*time.Second
+			s.record(s.ID).Write = &plan.Intent{Kind: connectors.WriteCreate, State: plan.IntentInDoubt, Record: s.ID, SinceMillis: sent, CalledMillis: sent + after.Milliseconds()}
+		}}
+	}
+	const created = "create consent=subscribed stock=5 title=printer"
+	scenarios{
+		{"the record exists", lookup(time.Second, plan.FoundRecord{Key: "1"}), "link; wait"},
+		{"a lookup that may have lagged proves nothing, however late its result is", lookup(25 * time.Second), "wait"},
+		{"a later one does", lookup(time.Hour), created},
+		{"an operator has unlinked what it finds", lookup(time.Hour, plan.FoundRecord{Key: "1", Excluded: true}), created},
+	}.run(t, func(p *plan.Planner) { stages.Found(p, nil) })
 }
 
 // differences returns the result of CompareFields, with the code of any hold.
