@@ -168,6 +168,9 @@ func TestABreakageIsOneProblemWithItsCauseWithinThreeMinutes(t *testing.T) {
 		"unmapped value": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "value.unmapped", Field: "priority", Message: "no mapping", Since: start, Alerting: 1000}}
 		}, "warning value.unmapped", "1000 holds of field priority: no mapping"},
+		"copy of an erased record": {func(a *agent) {
+			a.Holds = []health.Holds{{System: "desk", Code: "record.erased", Since: start, Alerting: 1}}
+		}, "warning record.erased", "1 erased record still in the system"},
 		"deleted at the partner": {func(a *agent) {
 			a.Holds = []health.Holds{{System: "desk", Code: "record.missing_elsewhere", Field: "~absent/globex/jira", Message: "gone", Since: start, Alerting: 1}}
 		}, "warning record.missing_elsewhere", "1 hold: gone"},

@@ -45,6 +45,9 @@ func (l *list) addHolds() {
 		switch {
 		case strings.HasPrefix(h.Code, brakePrefix):
 			continue
+		case h.Alerting > 0 && h.Code == model.CodeErased:
+			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "erased record")+" still in the system"
+			p.Remedy = "Delete each copy there, or skip its hold if it must be kept."
 		case h.Alerting > 0:
 			p.Count, p.Message = uint32(h.Alerting), count(h.Alerting, "hold")
 			p.Remedy = "These changes wait until you fix their cause. Everything else keeps syncing."

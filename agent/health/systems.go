@@ -113,8 +113,8 @@ func (l *list) addShared(label string, grace time.Duration, p *adminv1.Problem) 
 
 // remedies has the next step for each class of a connector's error.
 var remedies = map[connectors.Class]string{
-	connectors.ClassUnavailable: "Check that the system runs and that nothing locks it.",
-	connectors.ClassAmbiguous:   "Check that the system runs and that nothing locks it.",
+	connectors.ClassUnavailable: "Check the URL, that the system runs, and that nothing locks it.",
+	connectors.ClassAmbiguous:   "Check the URL, that the system runs, and that nothing locks it.",
 	connectors.ClassThrottled:   "The agent waits as long as the system asks. If this lasts, poll less often or raise the system's limit.",
 	connectors.ClassDenied:      "Grant the account the permission.",
 	connectors.ClassMalformed:   "Check the connection's URL and proxy.",

@@ -1,6 +1,7 @@
 package githubsim
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"path"
@@ -12,12 +13,13 @@ import (
 	"github.com/entente-sync/entente/connectors/sim/simkit"
 )
 
-// AttachFile implements simkit.FileKeeper. It adds a comment that links the file, so it needs GitHub.WebURL.
+// AttachFile implements simkit.FileKeeper. It adds a comment that links the file, so it needs GitHub.WebURL or f.Origin.
 func (g *GitHub) AttachFile(key connectors.Key, f simkit.File) error {
-	if g.WebURL == "" {
+	origin := cmp.Or(g.WebURL, f.Origin)
+	if origin == "" {
 		return errors.New("the simulator does not know its address")
 	}
-	return g.Comment(key, "["+f.Name+"]("+g.WebURL+g.Upload(specialCharacters.ReplaceAllString(f.Name, "."), f.Content)+")")
+	return g.Comment(key, "["+f.Name+"]("+origin+g.Upload(specialCharacters.ReplaceAllString(f.Name, "."), f.Content)+")")
 }
 
 var uploadedFile = regexp.MustCompile(`/user-attachments/files/[^\s)]+`)

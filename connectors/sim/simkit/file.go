@@ -8,6 +8,8 @@ type File struct {
 	Content []byte
 	// Internal is set if customers cannot open the file.
 	Internal bool
+	// Origin is the simulator's address as the person has used it, or "".
+	Origin string
 }
 
 // FileKeeper is a Tracker whose tickets have files.

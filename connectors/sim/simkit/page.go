@@ -149,6 +149,7 @@ func (s *Server) submitPage(w http.ResponseWriter, r *http.Request) {
 			err = addComment(t, key, text, r.PostForm)
 		}
 		if keeper, ok := t.(FileKeeper); err == nil && ok && file != nil {
+			file.Origin = "http://" + r.Host
 			err = keeper.AttachFile(key, *file)
 		}
 	})

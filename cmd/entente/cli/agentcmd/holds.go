@@ -153,6 +153,8 @@ func writeNextSteps(w io.Writer, agent *client, g *adminv1.HoldGroup, byCause bo
 	case "initial_sync.existing":
 		fmt.Fprintln(w, "if the two sides have different records:", agent.command("holds choose copy", "--system", g.System))
 		fmt.Fprintln(w, "if they have copies of the same records:", agent.command("holds choose link", "--system", g.System))
+	case model.CodeErased: // it closes by itself once the copy is deleted
+		fmt.Fprintln(w, "delete each copy in its system; to keep one:", agent.command("holds skip", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
 	case "entry.not_removed", "entry.kept_elsewhere":
 		fmt.Fprintln(w, "if a hold stays open after the content was removed:", agent.command("holds ack", "--code", g.Code, "--record", admin.RecordName(g.Oldest)))
 	default:

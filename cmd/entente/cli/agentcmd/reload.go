@@ -42,6 +42,9 @@ func newReload() *cobra.Command {
 			return report(c, summary, resp, exitCode, func(w io.Writer) error {
 				writeReload(w, resp)
 				_, err := fmt.Fprintln(w, summary)
+				if len(resp.Findings) == 0 { // a reload calls no system, so that it works during an outage
+					fmt.Fprintln(w, "to check that the bindings fit their systems: entente doctor")
+				}
 				return err
 			})
 		},
