@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/entries"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -194,6 +195,8 @@ func (s *facts) receive(key crdt.Key, v value.Value) crdt.Register {
 
 func (s *facts) finish() {
 	s.Config.Systems["desk"] = s.Sys
+	s.Sys.Binding = model.ForRecord(s.Sys.Binding, s.Rec)
+	s.Rec = s.Sys.Binding.WithNumberAndURL(s.Rec)
 	for collection, all := range s.Rec.Children {
 		for i := range all {
 			s.record(entries.LocalEntryID(s.Planner, s.Rec.Key, collection, &all[i], false))
@@ -292,6 +295,10 @@ func show(f crdt.Field, v value.Value) string {
 		return v.AsText()
 	case value.KindBool:
 		return fmt.Sprint(v.AsBool())
+	case value.KindNull:
+		return "null"
+	case value.KindList, value.KindMap:
+		return v.String()
 	}
 	return fmt.Sprint(v.AsInt())
 }
@@ -306,7 +313,7 @@ func describe(actions []plan.Action) string {
 			add("emit", op.Key.Type, show(f, op.Value))
 
 		case !op.Private:
-			add("emit " + string(model.VisibleField(f)) + "=" + show(f, op.Value))
+			add("emit " + string(model.VisibleField(fieldName(f))) + "=" + show(f, op.Value))
 		}
 	}
 	for _, a := range actions {
@@ -316,13 +323,13 @@ func describe(actions []plan.Action) string {
 		case plan.EmitAfter:
 			emit(a.Op)
 		case plan.OpenHold:
-			add("hold", a.Field, a.Code)
+			add("hold", fieldName(a.Field), a.Code)
 		case plan.Refuse:
 			add("refused", a.Field, a.Code)
 		case plan.DoubtWrite:
 			add("in doubt")
 		case plan.CloseHold:
-			add("close", a.Field)
+			add("close", fieldName(a.Field))
 		case plan.KeepOverwritten:
 			add("keep", show("", a.Value))
 		case plan.AwaitHub:
@@ -346,6 +353,51 @@ func describe(actions []plan.Action) string {
 	return strings.Join(lines, "; ")
 }
 
+// describeInDetail is describe with the kind of each hold, the audience of entries, and the end of writes.
+func describeInDetail(actions []plan.Action) string {
+	var lines []string
+	for _, a := range actions {
+		line := describe([]plan.Action{a})
+		switch a := a.(type) {
+		case plan.Emit:
+			if internal, _ := a.Value.Get("internal"); internal.AsBool() {
+				line += " internal"
+			}
+		case plan.OpenHold:
+			if a.Outgoing {
+				line += " outgoing"
+			}
+			if a.Quiet {
+				line += " quiet"
+			}
+		case plan.KeepOverwritten:
+			line += " " + string(a.Reason)
+		case plan.StartWrite:
+			if a.Write.Entry.Internal {
+				line += " internal"
+			}
+		case plan.CloseWrite:
+			line = "settled"
+		case plan.Notify:
+			if a.Kind == effect.NoticeUnsent {
+				line = "report unsent " + string(a.Field)
+			}
+		}
+		if line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines, "; ")
+}
+
+// fieldName omits the hash that names an element of a set.
+func fieldName(f crdt.Field) crdt.Field {
+	if set, ok := f.ElementOf(); ok {
+		return set + "[]"
+	}
+	return f
+}
+
 func describeWrite(w *connectors.Write) []any {
 	words := []any{w.Kind, w.Entry.Body}
 	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
@@ -361,8 +413,18 @@ type scenarios []struct {
 	want    string
 }
 
-// run also checks that the rules leave the stored shadow and the read as they are.
 func (rows scenarios) run(t *testing.T, rules func(*plan.Planner)) {
+	t.Helper()
+	rows.check(t, rules, describe)
+}
+
+func (rows scenarios) runInDetail(t *testing.T) {
+	t.Helper()
+	rows.check(t, sync, describeInDetail)
+}
+
+// check also checks that the rules leave the stored shadow and the read as they are.
+func (rows scenarios) check(t *testing.T, rules func(*plan.Planner), describe func([]plan.Action) string) {
 	t.Helper()
 	for _, row := range rows {
 		p, untouched := syncedRecord(row.changes), syncedRecord(row.changes)
