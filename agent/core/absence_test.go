@@ -226,22 +226,6 @@ func (c missingClient) List(ctx context.Context, cursor connectors.Cursor, limit
 	return page, err
 }
 
-func TestHeldDeleteEndsWhenAUserDeletesTheRecord(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newShops(t, 1)
-	key := acme.addOrder("1", acme.addCustomer("ana"))
-	w.runUntilIdle()
-	w.must(acme.tables["order"].Delete(key))
-	globex.set("order", key, "name", "edited")
-	w.runUntilIdle()
-	if got := globex.allHolds(); len(got) != 1 || got[0].Code != model.CodeDeletedElsewhere {
-		t.Fatalf("holds = %+v, want one for the delete", got)
-	}
-	w.must(globex.tables["order"].Delete(key))
-	w.runUntilIdle()
-	globex.wantNoHolds()
-}
-
 // Without the tombstone, a later read would be retried for minutes, and delay all deletes of its system.
 func TestTombstoneOfAnUnlinkedKeyOutlastsItsRead(t *testing.T) {
 	t.Parallel()

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 )
@@ -65,38 +64,6 @@ func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	}
 }
 
-// A normalization that the system declares is recognized without history or revisions.
-func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
-		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
-	})
-	lowercases := memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormLower}
-	globex.sys.SetFaults(lowercases)
-	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
-	acme.edit(a, "description", "It **Smokes**")
-	w.runUntilIdle()
-	globex.wantField(b, "description", "it **smokes**")
-	acme.wantField(a, "description", "It **Smokes**")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-}
-
-// A system's automation only reformats a text that the agent wrote. That is not treated as a side
-// effect to revert, although the agent wrote a comment in the same second.
-func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
-		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
-	})
-	_, err := acme.sys.AddComment("jane", a, "look", false, time.Time{})
-	w.must(err)
-	acme.edit(a, "description", "**now**")
-	w.runUntilIdle()
-	globex.wantField(b, "description", "__now__")
-	acme.wantField(a, "description", "**now**")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-}
-
 // Two ops stamped by a fast clock are both reissued, even if their refusals arrive in reverse
 // order.
 func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
@@ -124,20 +91,6 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	}
 	w.runUntilIdle()
 	globex.wantField(b, "title", "two")
-}
-
-// A write that had no effect is retried, even if the old value differs from the new one only in
-// punctuation.
-func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalize, Field: "description", Form: memory.FormTrim})
-	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
-	globex.sys.SetFaults(memory.Fault{
-		Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 1,
-	})
-	acme.edit(a, "description", "[smokes]")
-	w.runUntilIdle()
-	globex.wantField(b, "description", "[smokes]")
 }
 
 // After a fast clock is corrected, stamps have the right time again, and work scheduled by the

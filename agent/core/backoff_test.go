@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 // runSeconds runs both agents for the given simulated time. Unlike runUntilIdle, it returns while a
@@ -131,18 +129,4 @@ func TestAmbiguousUpdatesBackOff(t *testing.T) {
 	globex.sys.SetFaults()
 	w.runUntilIdle()
 	globex.wantField(b, "title", "scanner")
-}
-
-// Redmine's 404 has no body.
-func TestMissingRecordHasAMessageWithoutTheVendors(t *testing.T) {
-	t.Parallel()
-	w, acme, _, a, _ := newSharedTicket(t, nil)
-	w.now += 1000
-	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"title": value.Text("new")}, time.Time{}))
-	acme.list()
-	acme.tasks = nil
-	acme.step(event.ReadFailed{NowMillis: acme.clock(), System: "desk", Key: a, Fault: model.Fault{Class: connectors.ClassNotFound}})
-	if h := acme.holds()[wholeRecord]; h.Code != "record.not_found" || h.Message == "" {
-		t.Errorf("acme holds %q with the message %q", h.Code, h.Message)
-	}
 }

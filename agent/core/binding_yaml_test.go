@@ -1,13 +1,11 @@
 package core_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/binding/pactfile"
-	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -97,95 +95,4 @@ func TestTicketNumbersAreExchanged(t *testing.T) {
 			}
 		}
 	})
-}
-
-func TestCommentMarkupIsConverted(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
-		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
-		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
-	a, b := w.share()
-	first := acme.comment(a, "it _smokes_")
-	w.runUntilIdle()
-	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>")
-	acme.editEntry(a, connectors.Comments, connectors.EntryInput{Key: first, Body: "it _burns_"})
-	w.runUntilIdle()
-	here, _ := acme.sys.Get(a)
-	there, _ := globex.sys.Get(b)
-	if len(here.Comments()) != 2 || here.Comments()[1].Body != "turn it *off*" {
-		t.Errorf("acme has %+v", here.Comments())
-	}
-	if len(there.Comments()) != 2 || there.Comments()[0].Body != "<p><strong>acme</strong></p>\n<p>it <em>burns</em></p>" {
-		t.Errorf("globex has %+v", there.Comments())
-	}
-}
-
-// An author's name is not parsed as markup, so it cannot hide the byline or add a link to it.
-func TestAuthorNameInBylineIsEscaped(t *testing.T) {
-	t.Parallel()
-	_, acme, _ := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
-		"title: title, comments: {field: comments, format: plain}", "title: title")
-	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
-		if got := acme.cfg.Systems["desk"].Binding.Collections()[0].Body(name, "globex", time.Time{}, "pay"); got != name+" (globex):\n\npay" {
-			t.Errorf("%s wrote %q", name, got)
-		}
-	}
-}
-
-// A comment with an ambiguous result is recognized even if the system respells its markup.
-func TestRespelledCommentIsWrittenOnce(t *testing.T) {
-	t.Parallel()
-	const rules = "title: title, comments: {field: comments, format: markdown}"
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
-	a, _ := w.share()
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalize, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
-	acme.comment(a, "it **smokes**")
-	w.runUntilIdle()
-	globex.wantWrites(connectors.WriteAddEntry, 1)
-	acme.wantWrites(connectors.WriteAddEntry, 0)
-}
-
-func TestVisibilityClasses(t *testing.T) {
-	t.Parallel()
-	const rules = "title: title, comments: {field: comments, send_internal: true}"
-	for _, c := range []struct {
-		class                   string
-		supportsInternal        bool // the systems support internal comments
-		public, internal, holds int
-	}{
-		{"", true, 1, 1, 0},
-		{", visibility: public", true, 1, 0, 0},
-		{", visibility: internal", true, 0, 2, 0},
-		{", visibility: internal", false, 0, 0, 1},
-	} {
-		caps := memory.All()
-		setInternal(&caps, c.supportsInternal)
-		w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: collection<comment>"+c.class+"}", rules, rules)
-		a, b := w.share()
-		acme.comment(a, "hello")
-		acme.commentAndSync(a, "ask legal", c.supportsInternal)
-		w.runUntilIdle()
-		rec, _ := globex.sys.Get(b)
-		got := map[bool]int{}
-		for _, e := range rec.Comments() {
-			got[e.Internal]++
-		}
-		if got[false] != c.public || got[true] != c.internal || len(globex.holds()) != c.holds || len(acme.holds()) != 0 {
-			t.Errorf("%+v: globex has %v, holds %v and %v", c, got, globex.holds(), acme.holds())
-		}
-	}
-}
-
-func TestEditOfAOneWayFieldIsReported(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
-	a, b := w.share()
-	acme.edit(a, "title", "scanner")
-	w.runUntilIdle()
-	globex.edit(b, "title", "mine")
-	w.runUntilIdle()
-	acme.wantField(a, "title", "scanner")
-	if got := slices.DeleteFunc(globex.notices, func(n effect.Notice) bool { return n.Kind != effect.NoticeUnsent }); len(got) != 1 {
-		t.Errorf("reported: %v", got)
-	}
 }

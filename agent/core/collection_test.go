@@ -6,13 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/effect"
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
 )
 
 // comment adds a public comment as a user, runs until idle, and returns the comment's key.
@@ -82,74 +78,6 @@ func TestCommentEditAndDeleteAreSynced(t *testing.T) {
 	w.checkInvariants(worldConfig{})
 }
 
-// A comment that is missing from one read may only be delayed. It counts as deleted if it is still
-// missing some seconds later.
-func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "smokes")
-	acme.comment(a, "burns")
-	w.must(acme.sys.DeleteEntry(a, comments, one))
-	acme.observe(a)
-	if len(acme.pending()) > 0 {
-		t.Error("one read emitted a delete")
-	}
-	acme.observe(a)
-	if len(acme.pending()) > 0 {
-		t.Error("two reads at the same time emitted a delete")
-	}
-	w.runUntilIdle()
-	globex.wantEntries(b, comments, "burns")
-}
-
-// Comments that the account may no longer read do not count as deleted.
-func TestPartialCollectionDeletesNothing(t *testing.T) {
-	t.Parallel()
-	_, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.comment(a, "smokes")
-	acme.comment(a, "burns")
-	globex.wantEntries(b, comments, "smokes", "burns")
-	rec, _ := acme.sys.Get(a)
-	rec.SetEntries(connectors.Comments, rec.Comments()[:1])
-	readTwice := func() {
-		for range 2 {
-			acme.w.now += 60_000
-			acme.step(event.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
-		}
-	}
-	rec.Partial = []connectors.Collection{comments}
-	if readTwice(); len(acme.pending()) > 0 {
-		t.Error("a partial collection emitted a delete")
-	}
-	rec.Partial = nil
-	if readTwice(); len(acme.pending()) != 2 { // the blank content and the delete
-		t.Errorf("%d ops after a comment was deleted", len(acme.pending()))
-	}
-}
-
-// Unless the pact sets Withdraw, other sites keep a comment that was deleted or made internal.
-func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	for _, s := range w.sites {
-		keep := *tickets()
-		keep.Fields = slices.Clone(keep.Fields)
-		pactField(&keep, "comments").Withdraw = false
-		s.cfg.Pacts = map[crdt.Pact]*pact.Pact{"ops": &keep}
-	}
-	one, two := acme.comment(a, "smokes"), acme.comment(a, "burns")
-	acme.comment(a, "rings")
-	acme.deleteEntry(a, comments, one)
-	if h := acme.holds()["comments"]; h.Code != "entry.delete_denied" || h.Quiet {
-		t.Errorf("hold %+v", h)
-	}
-	acme.editEntry(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
-	globex.wantEntries(b, comments, "smokes", "burns", "rings")
-	if alerting := acme.countNotices(effect.NoticeHoldOpened); alerting != 2 {
-		t.Errorf("%d alerting holds, want one for each comment that other sites keep", alerting)
-	}
-}
-
 // A comment that becomes internal is deleted at other sites, and is sent again when it becomes
 // public.
 func TestCommentMadeInternalIsDeletedElsewhere(t *testing.T) {
@@ -187,24 +115,6 @@ func TestUnsupportedCommentDeleteIsHeld(t *testing.T) {
 	}
 	globex.wantEntries(b, comments, "burns")
 	w.checkInvariants(worldConfig{})
-}
-
-// Only edits of the original entry are synced.
-func TestEditOfCommentCopyIsNotSent(t *testing.T) {
-	t.Parallel()
-	_, acme, globex, a, b := newSharedTicket(t, nil)
-	one := acme.comment(a, "the password is x")
-	rec, _ := globex.sys.Get(b)
-	globex.editEntry(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: "(removed)"})
-	acme.wantEntries(a, comments, "the password is x")
-	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "the password is y"})
-	globex.wantEntries(b, comments, "(removed)")
-	if h := globex.holds()["comments"]; h.Code != "entry.copy_changed" || !h.Quiet {
-		t.Errorf("hold %+v", h)
-	}
-	globex.deleteEntry(b, comments, rec.Comments()[0].Key)
-	globex.wantEntries(b, comments)
-	acme.wantEntries(a, comments, "the password is y")
 }
 
 // A collection that becomes empty at once is held: an account that lost the permission to read

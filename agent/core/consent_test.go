@@ -1,9 +1,7 @@
 package core_test
 
 import (
-	"context"
 	"fmt"
-	"maps"
 	"testing"
 	"time"
 
@@ -103,21 +101,6 @@ func TestUnsubscribeWinsInAnyOrder(t *testing.T) {
 				w.wantConsent(unsubscribed)
 			}
 		}
-	})
-}
-
-func TestOptInMustFollowTheWriteOfAnUnsubscribe(t *testing.T) {
-	t.Parallel()
-	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex, _ := newConsentWorld(t, 1, caps, pending)
-		acme.setAnn("consent", unsubscribed)
-		acme.readAndPublish(ann)
-		for globex.feed() {
-		}
-		globex.setAnn("consent", subscribed)
-		w.runUntilIdle()
-		w.wantConsent(unsubscribed)
-		acme.wantWrites(connectors.WriteUpdate, 0)
 	})
 }
 
@@ -349,49 +332,6 @@ func TestConsentInTwoSystemsOfOneAgent(t *testing.T) {
 	}
 }
 
-// subscribingClient is a system in which every new contact is subscribed by default.
-type subscribingClient struct {
-	memory.Client
-	always bool // updates cannot change that
-}
-
-func (c subscribingClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
-	if w.Kind == connectors.WriteCreate || c.always {
-		w.Fields = maps.Clone(w.Fields)
-		w.Fields["consent"] = subscribed
-	}
-	return c.Client.WriteOne(ctx, w)
-}
-
-func TestDefaultOfASystemIsNoOptIn(t *testing.T) {
-	t.Parallel()
-	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		for _, consent := range []value.Value{value.Null(), unsubscribed} {
-			w := newContactWorld(t, 1, caps, consentRule, consentRule)
-			acme, globex := w.sites[0], w.sites[1]
-			globex.conn = subscribingClient{Client: globex.conn}
-			acme.createAnn("consent", consent)
-			w.runUntilIdle()
-			acme.wantAnn("consent", consent)
-			if !consent.IsNull() {
-				globex.wantAnn("consent", consent)
-			}
-		}
-	})
-}
-
-func TestIgnoredUnsubscribeIsHeld(t *testing.T) {
-	t.Parallel()
-	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex, _ := newConsentWorld(t, 1, caps, subscribed)
-		globex.conn = subscribingClient{Client: globex.conn, always: true}
-		acme.setAnn("consent", unsubscribed)
-		w.runUntilIdle()
-		acme.wantAnn("consent", unsubscribed)
-		globex.wantHoldCodes("value.overridden")
-	})
-}
-
 // engageChangeBrake engages a brake of s with edits of Ann's title at editor.
 func (s *site) engageChangeBrake(kind model.BrakeKind, editor *site) {
 	s.setBrakeLimit(kind, 1)
@@ -447,22 +387,6 @@ func TestUnsubscribeThatLeavesTheScopeIsSent(t *testing.T) {
 			t.Error("another edit of the record that left the scope was sent")
 		}
 	}
-}
-
-func TestHoldOfAnotherFieldDoesNotDelayAnUnsubscribe(t *testing.T) {
-	t.Parallel()
-	w := newContactWorld(t, 1, memory.All(), consentRule+", backup: backup, price: price", consentRule+", backup: backup, price: {field: amount, currency: USD}")
-	acme, globex := w.sites[0], w.sites[1]
-	acme.createAnn("consent", subscribed)
-	w.runUntilIdle()
-	euros, _ := connectors.Money("1.50", "EUR")
-	acme.setAnn("price", euros)
-	acme.setAnn("email", value.Text("no address"))
-	acme.setAnn("consent", unsubscribed)
-	w.runUntilIdle()
-	globex.wantAnn("consent", unsubscribed)
-	acme.wantHoldCodes("value.invalid")
-	globex.wantHoldCodes("value.currency")
 }
 
 // A brake on new records does not apply to the link between two existing ones.

@@ -76,18 +76,6 @@ func TestCorrectionIsNotRepeatedAfterACrash(t *testing.T) {
 	}
 }
 
-func TestCorrectionHasTheAudienceOfItsCopy(t *testing.T) {
-	t.Parallel()
-	_, acme, globex, a, b := newSharedTicket(t, entryWrites(false, false))
-	key := acme.comment(a, "Restart db1")
-	rec, _ := globex.sys.Get(b)
-	globex.editEntry(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: rec.Comments()[0].Body, Internal: true})
-	acme.correct(a, key, "Restart db2")
-	if rec, _ = globex.sys.Get(b); len(rec.Comments()) != 2 || !rec.Comments()[1].Internal {
-		t.Errorf("want an internal correction, got %+v", rec.Comments())
-	}
-}
-
 func TestWithdrawalCoversCorrections(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

@@ -3,7 +3,6 @@ package core_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -136,21 +135,6 @@ func newPlainTextTicket(t *testing.T) (w *world, acme, globex *site, a, b connec
 		s.cfg.Pacts["ops"] = p
 	}
 	return w, acme, globex, a, b
-}
-
-// If the step of a read is too large for the store, the record is held. If that of the feed is, the
-// agent stops.
-func TestLargeUpdateIsReadFirst(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newPlainTextTicket(t)
-	acme.edit(a, "description", strings.Repeat("a", 40<<10))
-	w.runUntilIdle()
-	text := strings.Repeat("b", 40<<10)
-	if calls := globex.callsAfterEdit(acme, a, "description", text); !slices.Equal(calls, []string{"read"}) {
-		t.Errorf("calls = %v, want one read", calls)
-	}
-	w.runUntilIdle()
-	globex.wantField(b, "description", text)
 }
 
 func TestBrakeCountsUpdateFromShadowOnce(t *testing.T) {

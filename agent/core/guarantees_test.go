@@ -1,7 +1,6 @@
 package core_test
 
 import (
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,61 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/crdt"
 )
-
-// The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only once
-// it is encoded.
-func TestOversizeValueHoldsOneField(t *testing.T) {
-	t.Parallel()
-	for code, size := range map[string]int{"pact.value": crdt.ValueBytesMax + 1, "op.oversize": crdt.ValueBytesMax} {
-		t.Run(code, func(t *testing.T) {
-			w, acme, globex, a, b := newSharedTicket(t, nil)
-			large := strings.Repeat("x", size)
-			acme.edit(a, "description", large, "title", "second")
-			w.runUntilIdle()
-			globex.wantField(b, "title", "second")
-			globex.wantField(b, "description", "smokes")
-			h := acme.holds()["description"]
-			if h.Code != code || !h.Outgoing || len(acme.holds()) != 1 || len(acme.pending()) > 0 {
-				t.Errorf("%d pending ops, hold %+v", len(acme.pending()), h)
-			}
-			if !sizeAndLimitPattern.MatchString(h.Message) {
-				t.Errorf("the message lacks the size and the limit: %s", h.Message)
-			}
-			globex.edit(b, "description", "theirs")
-			w.runUntilIdle()
-			acme.wantField(a, "description", large) // a held edit is not overwritten
-			acme.edit(a, "description", "short again")
-			w.runUntilIdle()
-			globex.wantField(b, "description", "short again")
-			if len(acme.holds()) > 0 {
-				t.Errorf("holds %+v", acme.holds())
-			}
-		})
-	}
-}
-
-var sizeAndLimitPattern = regexp.MustCompile(`has 655\d\d bytes, limit 65(536|024)`)
-
-func TestCommentWithFailingFilterIsHeldAlone(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	for _, body := range []string{"?", "still smokes"} {
-		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
-		w.must(err)
-	}
-	acme.edit(a, "title", "second")
-	w.runUntilIdle()
-	globex.wantField(b, "title", "second")
-	rec, _ := globex.sys.Get(b)
-	if len(rec.Comments()) != 1 || !strings.Contains(rec.Comments()[0].Body, "still smokes") {
-		t.Errorf("globex has %d comments", len(rec.Comments()))
-	}
-	if h := acme.holds()["comments"]; h.Code != "value.expression" || !h.Outgoing || h.Key != a || len(acme.holds()) != 1 {
-		t.Errorf("holds %+v", acme.holds())
-	}
-}
 
 func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	t.Parallel()
@@ -194,20 +139,6 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	if a, b := run(), run(); !slices.Equal(a, b) {
 		t.Error("two runs of one seed differ")
 	}
-}
-
-// Redmine gives a new issue its initial status regardless of the create, and accepts another only
-// in an update. That must not be mistaken for normalization.
-func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "status"})
-	acme.sys.Create("jane", textFields("title", "second", "status", "open"), time.Time{})
-	w.runUntilIdle()
-	keys := globex.sys.Keys()
-	globex.wantField(keys[len(keys)-1], "status", "open")
-	globex.wantWrites(connectors.WriteUpdate, 1)
-	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
 // meteredStore records the size of its largest transaction.

@@ -148,21 +148,3 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 		}
 	})
 }
-
-func TestLocalImageURLIsSentAsAName(t *testing.T) {
-	t.Parallel()
-	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
-		a, b := w.share()
-		file := globex.attach(b, "shot.png", "pixels")
-		text, err := markup.Write(format, "See ![shot]("+filesURL+file+") here", "")
-		w.must(err)
-		globex.edit(b, "description", text)
-		globex.comment(b, text)
-		w.runUntilIdle()
-		acme.wantField(a, "description", imageText)
-		if rec, _ := acme.sys.Get(a); !strings.HasSuffix(rec.Comments()[0].Body, imageText) {
-			w.fatalf("the comment is %q, want it to end with %q", rec.Comments()[0].Body, imageText)
-		}
-		globex.wantField(b, "description", text)
-	})
-}

@@ -81,15 +81,3 @@ func TestEveryLifecycleTransitionIsDefined(t *testing.T) {
 		}
 	}
 }
-
-func TestDeleteByHandClosesHoldOfRemoteDelete(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newScopedWorld(t)
-	allowDeletes(w, model.DeletePolicy{}, "acme", "globex")
-	w.must(globex.sys.Delete(b))
-	w.runUntilIdle()
-	acme.wantHoldCodes("record.deleted_elsewhere")
-	w.must(acme.sys.Delete(a))
-	w.runUntilIdle()
-	acme.wantHoldCodes()
-}

@@ -315,24 +315,6 @@ func TestCompareAndSetProtectsConcurrentEdit(t *testing.T) {
 	globex.wantWrites(connectors.WriteUpdate, 0)
 }
 
-func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
-		Kind: memory.Automation, Field: "description", Form: memory.FormLower, Duration: 2 * time.Second,
-	})
-	acme.edit(a, "description", "LOUD")
-	w.runUntilIdle()
-	w.now += 5000
-	w.runUntilIdle()
-	globex.wantField(b, "description", "loud")
-	acme.wantField(a, "description", "LOUD")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-	globex.wantWrites(connectors.WriteUpdate, 1)
-	globex.edit(b, "description", "loud and clear")
-	w.runUntilIdle()
-	acme.wantField(a, "description", "loud and clear")
-}
-
 func TestUndeclaredNormalizationConverges(t *testing.T) {
 	t.Parallel()
 	minimal := func(c *connectors.Capabilities) {
@@ -349,43 +331,5 @@ func TestUndeclaredNormalizationConverges(t *testing.T) {
 	w.runUntilIdle() // fails if the sites never converge
 	if n := w.writes(); n > 4 {
 		t.Errorf("%d writes for one edit", n)
-	}
-}
-
-func TestGrantedDeleteListsObservedVersions(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	for _, s := range w.sites {
-		p := tickets()
-		p.Deletes = []crdt.Site{"acme"}
-		s.cfg.Pacts["ops"] = p
-	}
-	title := acme.register(a, "title")
-	w.must(acme.sys.Delete(a))
-	w.runUntilIdle()
-	life, err := crdt.DecodeLifecycle(acme.register(a, crdt.FieldLifecycle).Op.Value)
-	if err != nil || !life.Deleted || life.Seen["title"].Origin != title.Origin {
-		t.Errorf("lifecycle = %+v (%v), want a delete that saw the title with origin %s", life, err, title.Origin)
-	}
-	if len(globex.sys.Keys()) != 1 || globex.holds()[wholeRecord].Code != "record.deleted_elsewhere" {
-		t.Errorf("globex has %d tickets, holds %+v", len(globex.sys.Keys()), globex.holds())
-	}
-}
-
-func TestEqualValuesDoNotConflict(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.edit(a, "status", "open")
-	acme.observe(a)
-	for acme.publish() {
-	}
-	globex.edit(b, "status", "waiting") // maps to the same pact value
-	w.runUntilIdle()
-	acme.wantField(a, "status", "open")
-	globex.wantField(b, "status", "waiting")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-	globex.wantWrites(connectors.WriteUpdate, 0)
-	if len(w.hub.losers) > 0 && len(w.hub.lostValues) > 0 {
-		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }

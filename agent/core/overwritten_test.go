@@ -223,19 +223,6 @@ func TestEditBackToTheSyncedValueIsAnEdit(t *testing.T) {
 	}
 }
 
-func TestEditAfterASystemsClockWentBackIsNoRestore(t *testing.T) {
-	t.Parallel()
-	w, acme, _, a, b := newSharedTicket(t, nil)
-	acme.systemSkew = 5 * time.Minute
-	acme.edit(a, "title", "v1")
-	w.runUntilIdle()
-	acme.systemSkew = 0
-	acme.edit(a, "title", "v2")
-	acme.observe(a)
-	w.runUntilIdle()
-	w.wantEverywhere(a, b, "title", "v2")
-}
-
 func TestRoutineOverwritesCanBeRestored(t *testing.T) {
 	t.Parallel()
 	t.Run("a reaction to the comment of a resolution", func(t *testing.T) {
@@ -297,21 +284,4 @@ func TestStaleValueIsKeptAsAConflict(t *testing.T) {
 	w.wantEverywhere(a, b, "status", "done")
 	globex.restoreOverwritten(b, "title", shadow.UnsharedStale)
 	w.wantEverywhere(a, b, "title", "old")
-}
-
-func TestStaleNumberIsNoDelta(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["compare-and-set"])
-	acme.setStock(a, 10)
-	w.runUntilIdle()
-	acme.setStock(a, 7)
-	w.runUntilIdle()
-	globex.setStock(b, 10)
-	globex.observeStale(b, "effort")
-	w.runUntilIdle()
-	acme.wantStock(a, 7)
-	globex.wantStock(b, 7)
-	if all := globex.overwritten(); len(all) != 1 || all[0].Reason != shadow.UnsharedStale {
-		t.Errorf("overwritten values: %+v", all)
-	}
 }

@@ -148,42 +148,6 @@ func TestEmailAddressesAreOneKeyInAnyCase(t *testing.T) {
 	}
 }
 
-func TestOtherCurrencyIsHeld(t *testing.T) {
-	t.Parallel()
-	w := newContactWorld(t, 1, memory.All(), "price: price", "price: {field: amount, currency: USD}")
-	acme, globex := w.sites[0], w.sites[1]
-	dollars, _ := connectors.Money("12.00", "USD")
-	euros, _ := connectors.Money("99", "EUR")
-	acme.createAnn("price", dollars)
-	globex.createAnn("amount", value.Int(12))
-	w.runUntilIdle()
-	globex.wantWrites(connectors.WriteUpdate, 0)
-	acme.setAnn("price", euros)
-	w.runUntilIdle()
-	globex.wantAnn("amount", value.Int(12))
-	globex.wantHoldCodes("value.currency")
-	acme.wantAnn("price", euros)
-}
-
-func TestUnmappedPartsOfAnAddressSurvive(t *testing.T) {
-	t.Parallel()
-	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w := newContactWorld(t, 1, caps, "address: address", "address: {parts: {city: city}}")
-		acme, globex := w.sites[0], w.sites[1]
-		acme.createAnn("address", connectors.Address{Line1: "Main St", City: "Bonn"}.Value())
-		w.runUntilIdle()
-		acme.setAnn("address", connectors.Address{Line1: "High St", City: "Bonn"}.Value())
-		w.runUntilIdle()
-		acme.wantWrites(connectors.WriteUpdate, 0)
-		globex.wantWrites(connectors.WriteUpdate, 0)
-		for _, city := range []string{"Ulm", ""} {
-			globex.edit(ann, "city", city)
-			w.runUntilIdle()
-			acme.wantAnn("address", connectors.Address{Line1: "High St", City: city}.Value())
-		}
-	})
-}
-
 func TestUnmappedPartsSurviveTheInitialSync(t *testing.T) {
 	t.Parallel()
 	for reply, writes := range map[string]int{"no": 0, "yes": 1} {

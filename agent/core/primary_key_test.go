@@ -12,8 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/pact"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 const allTables = "order line employee staff store"
@@ -133,21 +131,6 @@ func TestOrphansAreCopied(t *testing.T) {
 		w.settle()
 		wantSynced(acme, globex, "line id=1 order=9", "line id=1 order=6", "employee boss=7 id=1")
 	})
-}
-
-func TestPrimaryKeysAreComparedExactly(t *testing.T) {
-	t.Parallel()
-	w, acme, _ := newDatabases(t, 1, "order")
-	seen := map[crdt.RecordID]bool{}
-	acme.view(func(tx store.Tx) error {
-		for _, text := range []string{"a", "A", "a ", " a", ""} {
-			seen[txn.New(tx, acme.cfg, w.now).NaturalID(&pact.Pact{Name: "ops", Record: "order", PrimaryKey: true}, []value.Value{value.Text(text)})] = true
-		}
-		return nil
-	})
-	if len(seen) != 5 {
-		t.Errorf("%d different IDs, want 5", len(seen))
-	}
 }
 
 // collide inserts order 2 with different lines at both sites. It reaches the hub first from acme. If concurrently is

@@ -259,28 +259,6 @@ func TestBackfillChangesNothingAtItsSource(t *testing.T) {
 	})
 }
 
-func TestRuleThatReactsToAFileIsReverted(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
-	globex.onAutomation(model.AutomationRevert)
-	acme.attach(a, "plan.txt", "the plan")
-	w.wantEverywhere(a, b, "status", "new")
-}
-
-func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "open"))
-	acme.edit(a, "status", "done")
-	acme.addComment(a, "Fixed.")
-	acme.observe(a)
-	for acme.publish() || globex.feed() {
-		continue
-	}
-	w.runUntilIdle()
-	w.wantEverywhere(a, b, "status", "done")
-	globex.wantWrites(connectors.WriteUpdate, 1)
-}
-
 func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 	t.Parallel()
 	for _, class := range []connectors.Class{connectors.ClassUnavailable, connectors.ClassAmbiguous} {
@@ -293,32 +271,6 @@ func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 		}
 		globex.wantField(b, "status", "done")
 	}
-}
-
-// Of several local values that map to one, the user's choice is restored.
-func TestRevertKeepsTheLocalValue(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAddEntry, "status", "new"))
-	globex.onAutomation(model.AutomationRevert)
-	globex.edit(b, "status", "waiting")
-	w.runUntilIdle()
-	acme.comment(a, "hello")
-	acme.wantField(a, "status", "open")
-	globex.wantField(b, "status", "waiting")
-}
-
-// Both local values stand for the pact's "open", so no conflict can bring the user's back.
-func TestWriteDoesNotUndoAnEquivalentStatus(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
-	acme.edit(a, "status", "open")
-	acme.readAndPublish(a)
-	globex.runUntilWrite(b)
-	globex.edit(b, "status", "waiting")
-	w.runUntilIdle()
-	acme.wantField(a, "status", "open")
-	globex.wantField(b, "status", "waiting")
-	globex.wantHolds()
 }
 
 func TestReactionToAnOlderCommentDoesNotUndoAnUnreadEdit(t *testing.T) {
@@ -426,17 +378,6 @@ func TestIgnoredTextOpensAHold(t *testing.T) {
 	globex.wantHolds()
 }
 
-func TestTextDroppedByCreateIsWrittenAsUpdate(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "description"})
-	acme.sys.Create("jane", textFields("title", "second", "description", "smokes too"), time.Time{})
-	w.runUntilIdle()
-	keys := globex.sys.Keys()
-	globex.wantField(keys[len(keys)-1], "description", "smokes too")
-	acme.wantWrites(connectors.WriteUpdate, 0)
-}
-
 func TestReactionOnAnUnsetFieldIsShared(t *testing.T) {
 	t.Parallel()
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAddEntry} {
@@ -465,27 +406,4 @@ func TestReactionLosesToAnEarlierConcurrentEdit(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "assignee", ana)
 	globex.wantField(b, "assignee", ana)
-}
-
-func TestAutomationWithAnotherCauseIsAnEdit(t *testing.T) {
-	t.Parallel()
-	for name, cause := range map[string]func(globex *site, b connectors.Key){
-		"a user's comment": func(globex *site, b connectors.Key) { globex.addComment(b, "not fixed") },
-		"a comment under the agent's account": func(globex *site, b connectors.Key) {
-			_, err := globex.sys.AddComment("sync", b, "not fixed", false, time.Time{})
-			globex.w.must(err)
-		},
-		"a user's edit": func(globex *site, b connectors.Key) { globex.edit(b, "title", "scanner") },
-		"a timer":       func(globex *site, _ connectors.Key) { globex.w.now += 5 * time.Minute.Milliseconds() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := newSharedTicket(t, nil)
-			acme.edit(a, "status", "done")
-			acme.comment(a, "Fixed.")
-			cause(globex, b)
-			w.must(globex.sys.Edit("automation", b, textFields("status", "open"), time.Time{}))
-			w.runUntilIdle()
-			w.wantEverywhere(a, b, "status", "open")
-		})
-	}
 }

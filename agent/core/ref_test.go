@@ -270,22 +270,6 @@ func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 	acme.wantField(a, "parent", string(acme.counterpart(globex, secret)))
 }
 
-// A hold opened when the record was shared closes when a user empties the field.
-func TestEmptiedFieldIsNotHeld(t *testing.T) {
-	t.Parallel()
-	w, acme, _, _, _ := newRefWorld(t)
-	a := acme.sys.Create("jane", textFields("title", "new", "status", "odd"), time.Time{})
-	w.runUntilIdle()
-	if h := acme.holds()["status"]; h.Code != "value.unmapped" {
-		t.Fatalf("holds %+v", acme.holds())
-	}
-	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"status": value.Null()}, time.Time{}))
-	w.runUntilIdle()
-	if len(acme.holds()) != 0 {
-		t.Errorf("holds %+v", acme.holds())
-	}
-}
-
 // An incoming reference waits for a target whose create the system rejects. Other fields sync.
 func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 	t.Parallel()

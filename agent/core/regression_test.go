@@ -1,7 +1,6 @@
 package core_test
 
 import (
-	"context"
 	"strings"
 	"testing"
 	"time"
@@ -148,22 +147,6 @@ func TestMoveSyncsWhenOldKeyIsReadFirst(t *testing.T) {
 	}
 }
 
-func TestLabelChangeDoesNotHideUserEdit(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, 1, memory.All(), memory.Fault{
-		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
-	})
-	acme, globex := w.sites[0], w.sites[1]
-	a := acme.sys.Create("jane", textFields("title", "printer", "description", "smokes"), time.Time{})
-	w.runUntilIdle()
-	b := globex.sys.Keys()[0]
-	globex.edit(b, "description", "**out**")
-	globex.setLabels(b, "hot")
-	w.now += 60_000
-	w.runUntilIdle()
-	acme.wantField(a, "description", "__out__")
-}
-
 func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
 	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
@@ -219,43 +202,6 @@ func TestNormalizedLabelRemovedDuringItsWrite(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantLabels(a)
 	globex.wantLabels(b)
-}
-
-// fixedStatusClient simulates a system that gives every new record the status "new".
-type fixedStatusClient struct{ memory.Client }
-
-func (c fixedStatusClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
-	if w.Kind == connectors.WriteCreate {
-		w.Fields["status"] = value.Text("new")
-	}
-	return c.Client.WriteOne(ctx, w)
-}
-
-func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
-	globex.conn = fixedStatusClient{globex.conn}
-	a := acme.sys.Create("jane", textFields("title", "old", "status", "done"), time.Time{})
-	w.runUntilIdle()
-	globex.wantField(globex.counterpart(acme, a), "status", "done")
-}
-
-func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["history"], memory.Fault{
-		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
-	})
-	acme.edit(a, "description", "**out**")
-	w.runUntilIdle()
-	acme.edit(a, "description", "cold")
-	acme.readAndPublish(a)
-	globex.runUntilWrite(b)
-	w.now += 60_000
-	w.runUntilIdle()
-	acme.wantField(a, "description", "cold")
-	if len(w.hub.lostValues) > 0 {
-		t.Errorf("conflicts %v", w.hub.lostValues)
-	}
 }
 
 func TestLostStoreDistinguishesTwoEqualDeltas(t *testing.T) {

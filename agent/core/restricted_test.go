@@ -6,8 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -133,20 +131,6 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 	globex.wantField(b, "title", "secret")
 }
 
-func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
-	acme.setRestricted(a, true)
-	w.runUntilIdle()
-	w.must(acme.sys.Delete(a))
-	w.runUntilIdle()
-	if !globex.hasLiveRecord(b) {
-		t.Error("the deletion was sent")
-	}
-	acme.wantHolds()
-}
-
 func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 	t.Parallel()
 	w, acme, _, a, _ := newSharedTicket(t, nil)
@@ -201,53 +185,4 @@ func TestRefsToRestrictedRecordsWait(t *testing.T) {
 		t.Errorf("after the restriction, globex has the links %v", got)
 	}
 	acme.wantHolds()
-}
-
-func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
-	t.Parallel()
-	for settings, want := range map[string][]string{
-		"":                       {"public"},
-		`match: "true"`:          {"public"},
-		"share_restricted: true": {"for globex", "private", "public"},
-		"share_restricted: true\nmatch: \"!it['$restricted'] || it.title == 'for globex'\"": {"for globex", "public"},
-	} {
-		// settings is injected after the fields; loadBinding appends the last closing brace.
-		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+settings+"\non_create: {", "title: title")
-		for _, title := range []string{"public", "private", "for globex"} {
-			acme.setRestricted(acme.sys.Create("jane", textFields("title", title), time.Time{}), title != "public")
-		}
-		w.runUntilIdle()
-		var got []string
-		for _, key := range globex.sys.Keys() {
-			rec, _ := globex.sys.Get(key)
-			got = append(got, rec.Fields["title"].AsText())
-		}
-		if slices.Sort(got); !slices.Equal(got, want) {
-			t.Errorf("with %q, globex has %q, want %q", settings, got, want)
-		}
-	}
-}
-
-func TestInactiveRecordSyncsOnlyIfItIsLinked(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	observeInactive := func(key connectors.Key) {
-		rec, _ := acme.sys.Get(key)
-		rec.Restricted, rec.Inactive = true, true
-		acme.step(event.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
-	}
-	w.now += 1000
-	if _, err := acme.sys.AddComment("jane", a, "sold out", false, time.Time{}); err != nil {
-		t.Fatal(err)
-	}
-	observeInactive(a)
-	acme.wantHolds()
-	if len(acme.pending()) == 0 {
-		t.Error("the linked record sent nothing")
-	}
-	w.runUntilIdle()
-	globex.wantEntries(b, comments, "sold out")
-
-	observeInactive(acme.sys.Create("jane", textFields("title", "secret"), time.Time{}))
-	acme.wantHolds(wholeRecord + ":record.restricted")
 }

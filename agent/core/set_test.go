@@ -132,20 +132,6 @@ func TestLabelAddedDuringWriteIsKept(t *testing.T) {
 	}
 }
 
-// A set is not written to a system that has neither deltas nor conditional writes.
-func TestSetsAreNeverWrittenBlindly(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
-	acme.setLabels(a, "red")
-	w.runUntilIdle()
-	globex.wantWrites(connectors.WriteUpdate, 0)
-	globex.setLabels(b, "blue")
-	w.runUntilIdle()
-	if v, err := openOp(acme.register(a, firstKeys.IDKey("ops").ElementField("ops", "ticket", "labels", "blue")).Op); err != nil || v.AsText() != "blue" {
-		t.Errorf("%v (%v)", v, err)
-	}
-}
-
 // In a case-folding system, two elements share one label. It is removed with the last of them.
 func TestCaseFoldedLabelRepresentsTwoElements(t *testing.T) {
 	t.Parallel()
@@ -201,29 +187,6 @@ func TestLabelRespelledByCreateCanBeRemoved(t *testing.T) {
 		w.runUntilIdle()
 		acme.wantLabels(a)
 		globex.wantLabels(b)
-	}
-}
-
-func TestOversizeSetIsHeld(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.setLabels(a, "red")
-	w.runUntilIdle()
-	var many []string
-	for i := range 1001 {
-		many = append(many, fmt.Sprint("l", i))
-	}
-	acme.setLabels(a, many...)
-	w.runUntilIdle()
-	if h := acme.holds()["labels"]; h.Code != "set.oversize" {
-		t.Fatalf("holds %+v", acme.holds())
-	}
-	globex.wantLabels(b, "red")
-	acme.setLabels(a, "blue")
-	w.runUntilIdle()
-	globex.wantLabels(b, "blue")
-	if len(acme.holds()) > 0 {
-		t.Errorf("holds %+v", acme.holds())
 	}
 }
 

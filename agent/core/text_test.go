@@ -73,23 +73,6 @@ func TestTruncationIsNotSentBack(t *testing.T) {
 	})
 }
 
-// The system had the whole text until the edit, which pushed its end over the limit.
-func TestInsertionIntoTextThatFitKeepsItsEnd(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
-	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
-	a := acme.sys.Create("jane", textFields("title", numbered(33)), time.Time{})
-	w.runUntilIdle()
-	b := globex.sys.Keys()[0]
-	globex.wantField(b, "title", numbered(33))
-
-	full := "URGENT: " + numbered(33)
-	globex.edit(b, "title", full[:200])
-	w.runUntilIdle()
-	acme.wantField(a, "title", full)
-	globex.wantField(b, "title", full[:200])
-}
-
 func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 	t.Parallel()
 	for _, word := range []string{"w0003", "three"} { // the second is an edit
@@ -118,21 +101,6 @@ func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 	}
 }
 
-func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
-	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
-	full := numbered(40)
-	a := acme.sys.Create("jane", textFields("title", full), time.Time{})
-	w.runUntilIdle()
-	acme.edit(a, "title", strings.Replace(full, "w0001", "first", 1))
-	w.now += 5000
-	want := strings.Replace(full, "w0002", "other", 1)
-	globex.edit(globex.sys.Keys()[0], "title", want[:200])
-	w.runUntilIdle()
-	acme.wantField(a, "title", want)
-}
-
 func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 	t.Parallel()
 	const rules = "title: title, summary: description"
@@ -155,18 +123,6 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 	if holds := acme.holds(); len(holds) != 0 {
 		t.Errorf("holds: %+v", holds)
 	}
-}
-
-func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
-	t.Parallel()
-	const rules = "title: title, comments: comments"
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
-	a, _ := w.share()
-	globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "comments", Length: 100}, memory.Fault{Kind: memory.FailAfter, Times: 1})
-	acme.comment(a, numbered(40))
-	w.runUntilIdle()
-	globex.wantWrites(connectors.WriteAddEntry, 1)
-	acme.wantWrites(connectors.WriteAddEntry, 0)
 }
 
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {

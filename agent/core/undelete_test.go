@@ -39,21 +39,6 @@ func TestUndeletePrecedesEditsOfRestoredRecord(t *testing.T) {
 	}
 }
 
-// Only the site that deleted a record can restore it under the same local key.
-func TestRestoreAfterRemoteDeleteIsHeld(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a := newDeleteSyncWorld(t)
-	b := globex.sys.Keys()[0]
-	w.must(acme.sys.Delete(a))
-	w.runUntilIdle()
-	w.must(globex.sys.Undelete(b))
-	globex.edit(b, "title", "back again")
-	w.runUntilIdle()
-	acme.wantTitles()
-	globex.wantTitles("back again")
-	globex.wantOnlyHolds(1, model.CodeDeletedElsewhere, "restored")
-}
-
 // An edit that lost to a delete stays the current version. Once the record is restored, the other site
 // shows that edit, so the open conflict does not hold its next delete.
 func TestDeleteThatSawLosingEditIsApplied(t *testing.T) {

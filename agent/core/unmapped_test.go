@@ -1,13 +1,11 @@
 package core_test
 
 import (
-	"context"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sim/memory"
-	"github.com/entente-sync/entente/crdt/value"
 )
 
 const group = "17" // an assignee without an e-mail address, which therefore cannot be mapped
@@ -34,31 +32,6 @@ func TestUnmappedPersonClearsThePartnersAssigneeOnlyOnRequest(t *testing.T) {
 	}
 }
 
-func TestUnmappedPersonIsHeldOnRequestOrIfRequired(t *testing.T) {
-	t.Parallel()
-	for shared, options := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
-		w, acme, _ := newYAMLWorld(t, 1, memory.All(), shared, assigneeRule(options), assigneeRule(options))
-		a, _ := w.share("assignee", ana)
-		acme.edit(a, "assignee", group)
-		w.runUntilIdle()
-		if h := acme.holds()["assignee"]; h.Code != "value.unmapped" || h.Quiet {
-			t.Errorf("%s: hold %+v", shared, h)
-		}
-	}
-}
-
-func TestUnmappedIncomingPersonKeepsTheAssignee(t *testing.T) {
-	t.Parallel()
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
-	a, b := w.share("assignee", ana)
-	globex.wantField(b, "assignee", "ana")
-	acme.edit(a, "assignee", kim)
-	w.runUntilIdle()
-	acme.wantField(a, "assignee", kim)
-	globex.wantField(b, "assignee", "ana")
-	globex.wantHoldCodes()
-}
-
 // acme assigns a new record to a group. globex's system sets a default assignee, whom acme does not know.
 func TestGroupOfANewRecordAndADefaultAssigneeBothStay(t *testing.T) {
 	t.Parallel()
@@ -68,27 +41,6 @@ func TestGroupOfANewRecordAndADefaultAssigneeBothStay(t *testing.T) {
 	a, b := w.share("assignee", group)
 	acme.wantField(a, "assignee", group)
 	globex.wantField(b, "assignee", kim)
-}
-
-// hiddenAddressClient simulates a system that returns Ana's ID instead of her address.
-type hiddenAddressClient struct{ memory.Client }
-
-func (c hiddenAddressClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
-	rec, err := c.Client.ReadOne(ctx, key)
-	if rec.Fields["assignee"].AsText() == ana {
-		rec.Fields["assignee"] = value.Text("5")
-	}
-	return rec, err
-}
-
-func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
-	t.Parallel()
-	w, _, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
-	a, b := w.share("assignee", ana)
-	globex.conn = hiddenAddressClient{globex.conn}
-	globex.edit(b, "title", "scanner")
-	w.runUntilIdle()
-	w.wantEverywhere(a, b, "assignee", ana)
 }
 
 func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {

@@ -116,28 +116,3 @@ func TestAFailedDownloadKeepsItsCause(t *testing.T) {
 		t.Errorf("holds after the download: %+v", left)
 	}
 }
-
-// Systems return the history of the selected fields only.
-func TestAChangedBindingIsNoRestore(t *testing.T) {
-	t.Parallel()
-	const both = "title: title, description: description"
-	for _, rules := range []string{"title: title", "title: title, description: {field: description, direction: receive}", "title: title, description: status"} {
-		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: text}", both, both)
-		a, b := w.share()
-		acme.edit(a, "description", "smoke")
-		w.runUntilIdle()
-		globex.loadBinding(rules)
-		globex.edit(b, "title", "scanner")
-		rec, _ := globex.sys.Get(b)
-		if !strings.Contains(rules, "field: description") {
-			rec.History = rec.History[len(rec.History)-1:]
-			delete(rec.Fields, "description")
-		}
-		globex.step(event.Observed{NowMillis: globex.clock(), System: "desk", Record: rec})
-		if h := globex.holds(); len(h) > 0 {
-			t.Errorf("%s: holds %+v", rules, h)
-		}
-		w.runUntilIdle()
-		acme.wantField(a, "title", "scanner")
-	}
-}

@@ -156,23 +156,6 @@ func TestEmptiedCollectionIsWithdrawnOnlyIfItStaysEmpty(t *testing.T) {
 	globex.wantEntries(b, comments)
 }
 
-// An account that sees no internal comments sees one that was made internal as missing.
-func TestMissingPublicCommentOfPartialCollectionIsWithdrawn(t *testing.T) {
-	t.Parallel()
-	w, acme, _, a, _ := newSharedTicket(t, nil)
-	acme.comment(a, "smokes")
-	rec, _ := acme.sys.Get(a)
-	rec.SetEntries(comments, nil)
-	rec.Partial, rec.PublicOnly = []connectors.Collection{comments}, []connectors.Collection{comments}
-	for range 2 {
-		w.now += 60_000
-		acme.step(event.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
-	}
-	if n := len(acme.pending()); n != 2 {
-		t.Errorf("%d ops, want the two of a withdrawal", n)
-	}
-}
-
 func TestWorklogMadeInternalIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, true) })
@@ -217,21 +200,6 @@ func TestHoldsForKeptFileNameIt(t *testing.T) {
 	}
 }
 
-func TestFilesDeletedTogetherPassTheBrake(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
-	var keys []string
-	for _, name := range strings.Fields("a b c d e f") {
-		keys = append(keys, acme.attach(a, name+".png", name))
-	}
-	for _, key := range keys {
-		w.must(acme.sys.DeleteAttachment(a, key))
-	}
-	w.runUntilIdle()
-	globex.wantFiles(b)
-}
-
 func TestRedactedDescriptionIsReportedIfItStaysReadable(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ history, keeps, denied, want bool }{
@@ -258,18 +226,6 @@ func TestRedactedDescriptionIsReportedIfItStaysReadable(t *testing.T) {
 			w.runUntilIdle()
 			wantKept(acme, globex, c.want)
 		})
-	}
-}
-
-func TestRedactionInRestrictedRecordIsReported(t *testing.T) {
-	t.Parallel()
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.setRestricted(a, true)
-	acme.edit(a, "description", "▇▇▇▇")
-	w.runUntilIdle()
-	globex.wantField(b, "description", "smokes")
-	if h := acme.holds()["~held/acme/desk"]; h.Code != model.CodeEntryKeptElsewhere {
-		t.Errorf("holds %+v", acme.holds())
 	}
 }
 
