@@ -100,6 +100,9 @@ func (b *FeedBatch) addRow(r *feedReader, refs []versionRef, maxEntries, maxByte
 		for _, v := range c.versions {
 			b.Entries = append(b.Entries, FeedEntry{v.offset, v.origin})
 		}
+		if b.Changes == nil { // the other rows are likely to be similar
+			b.Changes = make([]byte, 0, min(maxBytes, (len(r.refs)/len(refs)+1)*len(c.encoded)))
+		}
 		b.Changes = append(b.Changes, c.encoded...)
 		return len(refs), nil
 	} else if len(b.Entries) > 0 && (isWhole || !fits) {

@@ -3,6 +3,7 @@ package store
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -72,7 +73,12 @@ func (v *view) Get(key []byte) (value []byte, err error) {
 		return nil, nil
 	}
 	if err == nil {
-		value, err = item.ValueCopy([]byte{})
+		err = item.Value(func(b []byte) error { // b is a copy that belongs to the item
+			if value = slices.Clip(b); b == nil {
+				value = []byte{}
+			}
+			return nil
+		})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
