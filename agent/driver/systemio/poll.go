@@ -48,6 +48,8 @@ const (
 	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
 	// between, which must keep up with the ops.
 	stepsPerTurn = 4
+	// bulkMarkInterval is the least time between two marks while further pages are waiting.
+	bulkMarkInterval = time.Second
 )
 
 // PollerConfig configures the loop of one system.
@@ -172,6 +174,8 @@ type progress struct {
 	idle        bool      // the last listing reached the end
 	changedAt   time.Time // when a listing last reported a change
 	listedAt    time.Time // when the last listing began
+	unmarked    bool      // changes were listed since markedAt
+	markedAt    time.Time // when markSynced was last called for a page
 	failedAt    time.Time // when polls began to fail
 	// witnessed is the cursor after the last listing that had records. If they were hidden since, the empty
 	// listings may have passed changes, and the next one starts there again.
@@ -311,8 +315,12 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	if err := l.commit(base, cursor, &page, began); err != nil {
 		return err
 	}
-	l.markSynced(ctx, len(page.Items) > 0)
-	if err := l.savePosition(ctx); err != nil {
+	// The mark costs a commit in the database and a synced file, so a bulk change sets it only now and then.
+	if p.unmarked = p.unmarked || len(page.Items) > 0; !page.More || began.Sub(p.markedAt).Abs() >= bulkMarkInterval {
+		l.markSynced(ctx, p.unmarked)
+		p.unmarked, p.markedAt = false, began
+	}
+	if err := l.savePosition(ctx, page.More); err != nil {
 		return err
 	}
 	if !page.More {

@@ -14,6 +14,8 @@ import (
 const (
 	// positionDelay is the time from a change to the position that covers it. Until then, a lost store can cause needless conflicts.
 	positionDelay = time.Second
+	// bulkPositionDelay is added during a bulk change, when a position lists thousands of rows and is outdated at once.
+	bulkPositionDelay = 10 * time.Second
 	// maxPositionDelay is the time between two attempts while the position cannot be stored, or lists held records.
 	maxPositionDelay = time.Minute
 )
@@ -109,8 +111,8 @@ func (l *Poller) isLoggedAsDeleted(ctx context.Context, keys []connectors.Key) b
 	return unchanged != nil && !slices.Contains(unchanged, true)
 }
 
-// savePosition stores the table's position if that is due. It returns an error only if the store fails.
-func (l *Poller) savePosition(ctx context.Context) error {
+// savePosition stores the table's position if that is due. more means that another page is waiting. It returns an error only if the store fails.
+func (l *Poller) savePosition(ctx context.Context, more bool) error {
 	keeper, ok := l.config.Connector.(PositionKeeper)
 	if !ok || l.config.Shadows == nil {
 		return nil
@@ -122,6 +124,9 @@ func (l *Poller) savePosition(ctx context.Context) error {
 		}
 	}
 	if wait := p.dueAt.Sub(now); p.dueAt.IsZero() || wait > 0 && wait <= maxPositionDelay { // otherwise the clock was set back
+		return nil
+	}
+	if more && now.Sub(p.dueAt).Abs() < bulkPositionDelay {
 		return nil
 	}
 	position, err := l.config.Shadows.Position()
