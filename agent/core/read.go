@@ -13,6 +13,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/transfers"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -91,6 +93,9 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 	if ok, err := canSkipQueue(t, e.System); err != nil || !ok {
 		return 0, err
 	}
+	if err := preloadListed(t, e); err != nil {
+		return 0, err
+	}
 	read := plan.ReadInfo{ClockAhead: e.ClockAhead, ReadStartMillis: t.Now - e.Elapsed.Milliseconds()}
 	for i, item := range e.Items {
 		if ok, err := canSyncListed(t, e.System, item); err != nil || !ok {
@@ -110,6 +115,15 @@ func syncListed(t *txn.Txn, e *event.Listed) (int, error) {
 		}
 	}
 	return len(e.Items), nil
+}
+
+// preloadListed reads the rows of a page's records. One after the other, that takes a third less time than between the rules.
+func preloadListed(t *txn.Txn, e *event.Listed) error {
+	err := shadow.PreloadLinks(t.Tx, e.System, table.Map(e.Items, func(item connectors.Item) string { return string(item.Key) }))
+	for i := 0; i < len(e.Items) && err == nil; i++ {
+		_, err = t.IsKnownRevision(e.System, e.Items[i])
+	}
+	return err
 }
 
 // canSyncListed reports whether an item carries its record, no other work on that record is pending, and

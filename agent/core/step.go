@@ -207,6 +207,9 @@ func dispatchEvent(t *txn.Txn, ev event.Event) error {
 }
 
 func handleResults(t *txn.Txn, e event.Results) error {
+	if err := preloadCreated(t, e.Events); err != nil {
+		return err
+	}
 	for _, result := range e.Events {
 		t.RenewBudget()
 		if err := dispatchEvent(t, result); err != nil {

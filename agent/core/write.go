@@ -10,6 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 )
 
 // handleWritten processes the result of a write.
@@ -39,4 +41,22 @@ func loseResult(t *txn.Txn, system string, in *plan.Intent) error {
 		return intents.MarkInDoubt(t, system, in)
 	}
 	return nil
+}
+
+// preloadCreated preloads the links of the keys that a batch of creates has returned.
+func preloadCreated(t *txn.Txn, results []event.Event) error {
+	var system string
+	var keys []string
+	for _, result := range results {
+		e, ok := result.(event.Written)
+		if !ok {
+			return nil
+		}
+		in, err := intents.LoadByRef(t, e.System, e.Intent)
+		if in == nil || in.Kind != connectors.WriteCreate {
+			return err
+		}
+		system, keys = e.System, append(keys, string(e.Receipt.Key))
+	}
+	return shadow.PreloadLinks(t.Tx, system, keys)
 }

@@ -51,9 +51,10 @@ func checkedValue(item *badger.Item) (b []byte, err error) {
 // badgerTx is a snapshot of the database, with the writes of an update. It gives Badger those only at the commit, because
 // Badger would sort all of them for each scan.
 type badgerTx struct {
-	txn    *badger.Txn
-	iter   *badger.Iterator // created by the first scan and reused
-	fronts *fronts
+	txn       *badger.Txn
+	iter      *badger.Iterator // created by the first scan and reused
+	stoppedAt string           // the key at which iter is, or ""
+	fronts    *fronts
 	// writes has the values with room for their checksums, or nil for deletions. It is nil in a view.
 	writes map[string][]byte
 	// written has the keys of writes by table, which is a key's first byte. The first sorted of each are in order.
@@ -193,7 +194,7 @@ func (c *change) stage(txn *badger.Txn) (err error) {
 // small because most scans need only the first row.
 const (
 	chunkMin = 1
-	chunkMax = 256
+	chunkMax = 32
 )
 
 func (t *badgerTx) Scan(prefix, from []byte, fn func(key, value []byte) error) (err error) {
@@ -282,12 +283,17 @@ func (t *badgerTx) walkStored(prefix, from string, visit func(key string, item *
 	}
 	if t.iter == nil {
 		// Without AllVersions, a seek skips deleted rows far beyond its prefix.
-		t.iter = t.txn.NewIterator(badger.IteratorOptions{AllVersions: true})
+		t.iter, t.stoppedAt = t.txn.NewIterator(badger.IteratorOptions{AllVersions: true}), ""
 	}
 	// A walk that begins within the front extends it.
 	learned, learns, deleted := front{prefix: prefix, end: prefixEnd(prefix)}, t.writes != nil && from <= max(prefix, known.end), 0
 	var last string
-	for t.iter.Seek([]byte(max(from, known.end))); t.iter.ValidForPrefix([]byte(prefix)); t.iter.Next() {
+	if start := max(from, known.end); t.stoppedAt != "" && start == t.stoppedAt+"\x00" { // the next chunk of a scan
+		last = t.stoppedAt
+	} else {
+		t.iter.Seek([]byte(start))
+	}
+	for t.stoppedAt = ""; t.iter.ValidForPrefix([]byte(prefix)); t.iter.Next() {
 		item := t.iter.Item()
 		if string(item.Key()) == last || !isValidKey(item.Key()) {
 			continue
@@ -302,7 +308,7 @@ func (t *badgerTx) walkStored(prefix, from string, visit func(key string, item *
 		if more, err := visit(last, item); err != nil {
 			return err
 		} else if !more {
-			learned.end = last + "\x00"
+			learned.end, t.stoppedAt = last+"\x00", last
 			break
 		}
 	}

@@ -11,7 +11,7 @@ import (
 const FieldEntry crdt.Field = "entry"
 
 // Field returns the field of the type p.Record with the given name.
-func (p *Pact) Field(name crdt.Field) (*Field, bool) { return p.firstType().Field(name) }
+func (p *Pact) Field(name crdt.Field) (*Field, bool) { return findField(p.Fields, name) }
 
 // FieldForRegister is RecordType.FieldForRegister for the type p.Record.
 func (p *Pact) FieldForRegister(register crdt.Field) (*Field, bool) {

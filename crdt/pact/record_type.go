@@ -83,22 +83,26 @@ func (p *Pact) firstType() RecordType {
 
 // Field returns the shared field with the given name.
 func (t RecordType) Field(name crdt.Field) (*Field, bool) {
+	return findField(t.Fields, name)
+}
+
+func findField(fields []Field, name crdt.Field) (*Field, bool) {
 	const fewFields = 16 // testing them all for equality is faster than a binary search
-	if len(t.Fields) <= fewFields {
-		for i := range t.Fields {
-			if t.Fields[i].Name == name {
-				return &t.Fields[i], true
+	if len(fields) <= fewFields {
+		for i := range fields {
+			if fields[i].Name == name {
+				return &fields[i], true
 			}
 		}
 		return nil, false
 	}
-	i, ok := sort.Find(len(t.Fields), func(i int) int { // by index, to avoid copying a Field
-		return strings.Compare(string(name), string(t.Fields[i].Name))
+	i, ok := sort.Find(len(fields), func(i int) int { // by index, to avoid copying a Field
+		return strings.Compare(string(name), string(fields[i].Name))
 	})
 	if !ok {
 		return nil, false
 	}
-	return &t.Fields[i], true
+	return &fields[i], true
 }
 
 // FieldForRegister returns the shared field that a register belongs to: the field with that name,

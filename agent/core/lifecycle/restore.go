@@ -212,7 +212,7 @@ func HoldReusedKey(p *plan.Planner) bool {
 		return true
 	}
 	if p.Shadow.KeySpace != p.Rec.KeySpace {
-		p.EditShadow().KeySpace = p.Rec.KeySpace
+		p.EditLink().KeySpace = p.Rec.KeySpace
 	}
 	if held {
 		p.CloseHold(p.Shadow.ID, "")

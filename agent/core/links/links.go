@@ -28,12 +28,7 @@ func Link(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key, gener
 	if err != nil {
 		return nil, err
 	}
-	for _, held := range []crdt.RecordID{id, t.RecordID(system, key)} {
-		if err := waits.CloseHold(t, system, held, ""); err != nil {
-			return nil, err
-		}
-	}
-	if err := waits.SetHoldKey(t, system, id, key); err != nil {
+	if err := waits.LinkHolds(t, system, id, key); err != nil {
 		return nil, err
 	}
 	if err := t.LinkShadow(system, r); err != nil {

@@ -20,9 +20,8 @@ const (
 // Window returns how many calls of one kind may be in progress if no others are.
 // With batches, that is one batch in progress and one being collected.
 func (c *Config) Window(system string, kind CallKind) int {
-	sys := c.Systems[system]
-	concurrency := positiveOr(sys.Concurrency, 8)
-	batch := [...]int{CallRead: sys.Capabilities.ReadBatch, CallWrite: sys.Capabilities.WriteBatch, CallFind: 0}[kind]
+	concurrency := positiveOr(c.Systems[system].Concurrency, 8) // without copying the System
+	batch := [...]int{CallRead: c.Systems[system].Capabilities.ReadBatch, CallWrite: c.Systems[system].Capabilities.WriteBatch, CallFind: 0}[kind]
 	if batch <= 1 {
 		return concurrency
 	}

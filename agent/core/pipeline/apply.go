@@ -28,7 +28,7 @@ import (
 // maxRecent is the number of records that plan.RecheckSoon keeps.
 const maxRecent = 8
 
-// apply makes the changes that a stage has planned, and brings the facts up to date. No other function changes the store on behalf of
+// apply makes the changes that a stage has planned. No other function changes the store on behalf of
 // the rules.
 func apply(r *run) error {
 	actions, edited, err := r.Finish()
@@ -38,7 +38,7 @@ func apply(r *run) error {
 	linked := r.Shadow != nil
 	for _, a := range actions { // first, because their numbers are in their seals, and other actions may add ops too
 		if emit, ok := a.(plan.Emit); ok {
-			if err := record.AppendPlanned(r.t, emit.Sealed); err != nil {
+			if err := r.t.AppendOp(emit.Sealed); err != nil {
 				return err
 			}
 		}
@@ -50,15 +50,11 @@ func apply(r *run) error {
 		}
 	}
 	r.t.SpendBytes(max(0, r.SpentBytes-r.t.Spent()))
-	for _, id := range edited {
-		if id != r.ID {
-			reload(r, id)
-		}
+	r.stale = append(append(r.stale, edited...), r.ID)
+	if linked {
+		r.Shadow, err = r.t.LoadShadow(r.System, r.ID)
 	}
-	if reload(r, r.ID); linked {
-		r.Shadow = loadRecord(r, r.ID).Shadow
-	}
-	return r.err
+	return err
 }
 
 //nolint:cyclop,funlen,gocyclo // one case for each action
@@ -68,7 +64,7 @@ func applyAction(r *run, action plan.Action) error {
 	case plan.Task:
 		return applyTask(r, a)
 	case plan.Emit:
-		return record.Publish(t, system, a.Op, a.Sealed)
+		return record.Publish(t, system, a.Op, &a.Sealed.Op)
 	case plan.EmitAfter:
 		old, err := t.DesiredRegister(a.Key)
 		if err == nil {

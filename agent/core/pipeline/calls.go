@@ -8,7 +8,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
-	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/stages"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -20,7 +19,7 @@ import (
 
 // ReadFailed applies [stages.ReadFailed]. id is zero if the record is not linked, and work is the item that the read has ended.
 func ReadFailed(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, work waits.WorkState) error {
-	return runStage(t, contextOfKey(t, e.System, e.Key), id, func(r *run) {
+	return runStage(runOfKey(t, e.System, id, e.Key), func(r *run) {
 		loadCall(r, &e.Fault, work)
 		if id.IsZero() {
 			loadErasedAs(r, e.Key)
@@ -40,16 +39,18 @@ func WriteEnded(t *txn.Txn, e *event.Written, in *plan.Intent) error {
 	}
 	var r *run
 	if e.Record != nil && key != "" && e.Record.Key == key {
-		r = newRun(t, NewContext(t, e.System, e.Record, plan.ReadInfo{ClockAhead: e.ClockAhead}), in.Record)
+		r = newRun(t, e.System, in.Record)
+		setRead(t, r.Context, e.Record, plan.ReadInfo{ClockAhead: e.ClockAhead})
+		r.read = r.Rec
 	} else {
-		e.Record, r = nil, newRun(t, contextOfKey(t, e.System, key), in.Record)
+		e.Record, r = nil, runOfKey(t, e.System, in.Record, key)
 	}
 	var confirms bool
 	r.stage(func(r *run) { loadWrite(r, in, e.Fault) }, func(p *plan.Planner) { confirms = stages.WriteEnded(p, e) })
 	if r.err != nil || !confirms {
-		return r.err
+		return r.end()
 	}
-	return ingest(t, r.Context, in.Record)
+	return ingest(r)
 }
 
 // loadWrite loads the facts about the write in, which has ended. One that has simply succeeded needs few.
@@ -75,9 +76,9 @@ func loadWrite(r *run, in *plan.Intent, fault *model.Fault) {
 
 // Found applies [stages.Found] for the open create in.
 func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
-	rc := contextOfKey(t, e.System, "")
-	rc.Attempts = in.Attempts
-	return runStage(t, rc, in.Record, func(r *run) {
+	r := runOfKey(t, e.System, in.Record, "")
+	r.Attempts = in.Attempts
+	return runStage(r, func(r *run) {
 		loadHolds(r, crdt.RecordID{}) // it has the last search that failed
 		if loadRecord(r, r.ID); e.Fault == nil {
 			loadShared(r)
@@ -95,11 +96,12 @@ func Found(t *txn.Txn, e *event.Found, in *plan.Intent) error {
 	}, func(p *plan.Planner) { stages.Found(p, e.Fault) })
 }
 
-// contextOfKey returns the context of a local record of which only the key is known, if even that.
-func contextOfKey(t *txn.Txn, system string, key connectors.Key) *plan.Context {
-	rc := record.NewContext(t, system)
-	rc.Rec = &connectors.Record{Key: key}
-	return rc
+// runOfKey is newRun for a local record of which only the key is known, if even that.
+func runOfKey(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) *run {
+	r := newRun(t, system, id)
+	r.Rec = &connectors.Record{Key: key}
+	r.read = r.Rec
+	return r
 }
 
 // loadCall loads the facts about a read or write that has ended. fault may be nil.

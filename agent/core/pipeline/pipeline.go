@@ -11,6 +11,7 @@ package pipeline
 import (
 	"cmp"
 	"errors"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/plan"
@@ -23,20 +24,19 @@ import (
 )
 
 // syncRecord takes one read through the five stages. A stage that leaves the record without a link is the last.
-func syncRecord(r *run) error {
+func syncRecord(r *run) {
 	if r.Shadow == nil && !r.stage(loadLocal, identify) {
-		return r.err
+		return
 	}
 	if !r.stage(loadLinked, stages.Confirm) || r.Mode == plan.Ignored {
-		return r.err
+		return
 	}
 	if !r.stage(loadChanges, stages.Capture) || r.Mode != plan.Synced {
-		return r.err
+		return
 	}
 	if r.stage(loadDeletion, stages.Resolve) {
 		r.stage(loadForeignKeys, stages.Write)
 	}
-	return r.err
 }
 
 // A run is the way of one record through some stages.
@@ -47,17 +47,42 @@ type run struct {
 	// linkedKey and entriesKey are the local keys for which the facts of a linked record and of its entries were loaded.
 	linkedKey, entriesKey connectors.Key
 	loadedEntries         map[crdt.RecordID]bool
-	err                   error // the first; no stage runs after it
+	stale                 []crdt.RecordID // the records whose facts the last stage has changed
+	err                   error           // the first; no stage runs after it
 }
 
-func newRun(t *txn.Txn, rc *plan.Context, id crdt.RecordID) *run {
-	r := &run{Planner: &plan.Planner{Env: &t.Env, Context: rc}, t: t, read: rc.Rec}
-	r.ID, r.Records, r.DryRun, r.Preview = id, map[crdt.RecordID]*plan.Record{}, txn.IsDryRun(t), t.IsPreview()
+// newRun begins the run of the record id in a system. Call end after its last stage.
+func newRun(t *txn.Txn, system string, id crdt.RecordID) *run {
+	r := &run{Planner: t.Planner, t: t}
+	if t.Planner = nil; r.Planner == nil {
+		r.Planner = &plan.Planner{Env: &t.Env, Context: new(plan.Context)}
+	}
+	before := r.Before[:0]
+	*r.Context = plan.Context{}
+	r.System, r.Sys, r.Pact, r.Before = system, t.Config.Systems[system], t.PactOf(system), before
+	r.restart(id)
 	return r
 }
 
+// restart forgets all but the context.
+func (r *run) restart(id crdt.RecordID) {
+	*r = run{Planner: r.Planner, t: r.t, read: r.Rec}
+	r.Reset(id)
+	r.DryRun, r.Preview = txn.IsDryRun(r.t), r.t.IsPreview()
+}
+
+// end releases the planner, and returns the first error.
+func (r *run) end() error {
+	r.t.Planner = r.Planner
+	return r.err
+}
+
 // check keeps the first error.
-func (r *run) check(err error) { r.err = cmp.Or(r.err, err) }
+func (r *run) check(err error) {
+	if r.err == nil {
+		r.err = err
+	}
+}
 
 // stage loads facts, runs the rules, and applies their actions. It reports whether the record is linked then.
 func (r *run) stage(load func(*run), rules func(*plan.Planner)) (linked bool) {
@@ -76,6 +101,10 @@ func (r *run) inspect(load func(*run), rules func(*plan.Planner)) {
 	if r.err != nil {
 		return
 	}
+	for _, id := range slices.Compact(r.stale) {
+		reload(r, id)
+	}
+	r.stale = r.stale[:0]
 	loadSystem(r)
 	if load(r); r.err == nil {
 		rules(r.Planner)
@@ -94,20 +123,27 @@ func identify(p *plan.Planner) {
 // NewContext returns the context for a read of a record, without its shadow.
 func NewContext(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) *plan.Context {
 	rc := record.NewContext(t, system)
+	setRead(t, rc, rec, read)
+	return rc
+}
+
+func setRead(t *txn.Txn, rc *plan.Context, rec *connectors.Record, read plan.ReadInfo) {
 	rec = plan.SeparateNotes(rec, rc.Sys.Addressees)
 	rc.Sys.Binding = model.ForRecord(rc.Sys.Binding, rec)
 	rc.Rec, rc.ReadInfo = rc.Sys.Binding.WithNumberAndURL(rec), read
 	t.Fail(record.LoadOrigin(t, rc))
-	return rc
 }
 
 // IngestRecord processes a record that was read from a system, whether linked or not.
 func IngestRecord(t *txn.Txn, system string, rec *connectors.Record, read plan.ReadInfo) error {
-	return ingest(t, NewContext(t, system, rec, read), crdt.RecordID{})
+	r := newRun(t, system, crdt.RecordID{})
+	setRead(t, r.Context, rec, read)
+	return ingest(r)
 }
 
-// ingest syncs the read in rc. If the record is likely to be linked to id, that saves the lookup of the link.
-func ingest(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (err error) {
+// ingest syncs the read of r, and ends r. If the record is linked to r.ID, that saves the lookup of the link.
+func ingest(r *run) (err error) {
+	t, rc, id := r.t, r.Context, r.ID
 	if rc.Shadow = nil; !id.IsZero() {
 		if rc.Shadow, err = t.LoadShadow(rc.System, id); err != nil {
 			return err
@@ -123,7 +159,9 @@ func ingest(t *txn.Txn, rc *plan.Context, id crdt.RecordID) (err error) {
 	if err != nil {
 		return err
 	}
-	return syncRecord(newRun(t, rc, id))
+	r.restart(id)
+	syncRecord(r)
+	return r.end()
 }
 
 // WriteFromShadow returns the result of [stages.WriteFromShadow] for the record id, if that is linked to key.
@@ -135,12 +173,12 @@ func WriteFromShadow(t *txn.Txn, system string, id crdt.RecordID, key connectors
 // Run applies the actions of a rule for a shared record that was not read. The rule has the facts about the record and its link, if any.
 // It does not run if the system has no active pact.
 func Run(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(t, record.NewContext(t, system), id, loadLink, rule)
+	return runStage(newRun(t, system, id), loadLink, rule)
 }
 
 // RunWithEntries is like Run, and adds the facts about the record's entries. An unlinked record gets an empty shadow.
 func RunWithEntries(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(t, record.NewContext(t, system), id, func(r *run) {
+	return runStage(newRun(t, system, id), func(r *run) {
 		loadLink(r)
 		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
 		loadEntries(r)
@@ -149,7 +187,7 @@ func RunWithEntries(t *txn.Txn, system string, id crdt.RecordID, rule func(*plan
 
 // RunForEntry is like RunWithEntries for one entry.
 func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*plan.Planner)) error {
-	return runStage(t, record.NewContext(t, system), id, func(r *run) {
+	return runStage(newRun(t, system, id), func(r *run) {
 		loadLink(r)
 		r.Shadow = cmp.Or(r.Shadow, &shadow.Record{ID: id})
 		loadEntryLinks(r)
@@ -159,23 +197,23 @@ func RunForEntry(t *txn.Txn, system string, id, child crdt.RecordID, rule func(*
 
 // RunCreate is like Run for a rule that may create the record. attempts counts earlier failures.
 func RunCreate(t *txn.Txn, system string, id crdt.RecordID, attempts uint64, rule func(*plan.Planner)) error {
-	rc := record.NewContext(t, system)
-	rc.Rec, rc.Attempts = &connectors.Record{}, attempts
-	return runStage(t, rc, id, loadShared, rule)
+	r := runOfKey(t, system, id, "")
+	r.Attempts = attempts
+	return runStage(r, loadShared, rule)
 }
 
-func runStage(t *txn.Txn, rc *plan.Context, id crdt.RecordID, load func(*run), rule func(*plan.Planner)) error {
-	if rc.Pact == nil {
-		return nil
+// runStage runs the only stage of r.
+func runStage(r *run, load func(*run), rule func(*plan.Planner)) error {
+	if r.Pact != nil {
+		r.stage(load, rule)
 	}
-	r := newRun(t, rc, id)
-	r.stage(load, rule)
-	return r.err
+	return r.end()
 }
 
 // Inspect calls a rule with the facts about the read in rc, and discards its actions.
 func Inspect(t *txn.Txn, rc plan.Context, rule func(*plan.Planner)) error {
-	r := newRun(t, &rc, crdt.RecordID{})
+	r := newRun(t, rc.System, crdt.RecordID{})
+	*r.Context, r.read = rc, rc.Rec
 	if rc.Shadow == nil {
 		r.inspect(loadSelection, rule)
 	} else {

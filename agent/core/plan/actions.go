@@ -4,6 +4,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/agent/store/wait"
 	"github.com/entente-sync/entente/connectors"
@@ -21,7 +22,7 @@ type (
 	// Emit appends an op to the outbox.
 	Emit struct {
 		*Op
-		Sealed *crdt.Op
+		Sealed *outbox.Entry
 	}
 	// EmitAfter sets a register on top of its current version. Unlike Emit, it may follow an action that publishes something.
 	EmitAfter struct{ *Op }

@@ -30,10 +30,11 @@ type Env struct {
 	Self   Identity
 
 	// Caches.
-	ids      derivedIDs
-	linkKey  *keyring.LinkCipher
-	readable readableValue
-	bound    struct { // the last result of SystemsOf
+	ids         derivedIDs
+	linkKey     *keyring.LinkCipher
+	readable    readableValue
+	withoutRefs *pact.Pact // the last in which MappedRefs has found no reference
+	bound       struct {   // the last result of SystemsOf
 		pact    crdt.Pact
 		systems []string
 	}
@@ -255,6 +256,9 @@ func (e *Env) Correlation(p *pact.Pact, id crdt.RecordID) string {
 // CorrelatedID reverses Correlation. ok is false if key is malformed. The key of another agent, pact or
 // record type gives an ID that no partner can predict.
 func (e *Env) CorrelatedID(p *pact.Pact, key string) (id crdt.RecordID, ok bool) {
+	if key == "" { // most records have none
+		return id, false
+	}
 	id, err := crdt.ParseRecordID(key)
 	if err != nil || id.IsZero() {
 		return id, false

@@ -70,6 +70,9 @@ func holdOversizeSets(p *Planner) {
 // closeHoldIfReverted closes the hold of a field that turned out to have no local edit. The hold of
 // an op that the hub refused, which has a Version, stays until the field is edited again.
 func closeHoldIfReverted(p *Planner, f crdt.Field) {
+	if len(p.Record(p.Shadow.ID).Holds.Open) == 0 {
+		return
+	}
 	h, ok := fieldHold(p, f)
 	if !ok {
 		return

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
@@ -78,8 +77,10 @@ func (s *Facts) Hold(id crdt.RecordID, f crdt.Field) (model.Hold, bool) {
 
 // HoldCode returns the code of the hold of a whole record or entry, or "".
 func (s *Facts) HoldCode(id crdt.RecordID) string {
-	h, _ := s.Hold(id, "")
-	return h.Code
+	if open := s.Record(id).Holds.Open; len(open) > 0 && open[0].Field == "" {
+		return open[0].Code
+	}
+	return ""
 }
 
 // Decision returns the last decision on the hold of a field.
@@ -99,7 +100,11 @@ func (s *Facts) Explain(d verified.Difference, h *model.Hold) verified.Differenc
 
 func (s *Facts) lacks(fact string) { s.fail(fmt.Errorf("%w: %s", ErrFact, fact)) }
 
-func (s *Facts) fail(err error) { s.err = cmp.Or(s.err, err) }
+func (s *Facts) fail(err error) {
+	if s.err == nil {
+		s.err = err
+	}
+}
 
 // SpendRow charges the rows of one op, link or hold to the step's write budget. Charge only work that the next step need not
 // repeat; otherwise that step would stop at the same place.

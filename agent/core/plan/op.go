@@ -112,7 +112,7 @@ func (e *Env) Seal(op *crdt.Op, v value.Value, private bool, end *crdt.Op) (err 
 		op.Value, err = e.Config.Keyring.Seal(op, v)
 	}
 	if id, _ := seal.KeyID(op.Value); len(id) > 0 && !private {
-		op.Opened = &crdt.Opened{Value: v.Append(nil), EnvelopeBytes: len(op.Value)}
+		op.Opened = &crdt.Opened{Value: v.Canonical(), EnvelopeBytes: len(op.Value)}
 	}
 	return err
 }
@@ -152,7 +152,7 @@ func (p *Planner) Emit(edit *Op) (v shadow.Version, ok bool) {
 	p.fail(p.Seal(&e.Op, edit.Value, edit.Private, end))
 	p.edit(registers.Key.Record)
 	p.NextSeq, registers.Pending = p.NextSeq+1, append(registers.Pending, e)
-	p.Do(Emit{edit, &e.Op})
+	p.Do(Emit{edit, e})
 	return shadow.Version{ID: e.Op.ID(), Stamp: op.Stamp, Origin: op.Base.Origin}, true
 }
 
@@ -165,10 +165,10 @@ func (p *Planner) Overwrite(old *crdt.Register, edit *Op) (ok bool) {
 
 // SetRegister emits an op for a register that only this system writes, unless it has that value. An unwritten one counts as null.
 func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
-	r := p.Desired(key)
-	if r.IsZero() && v.IsNull() {
+	if v.IsNull() && p.DesiredID(key).IsZero() {
 		return
 	}
+	r := p.Desired(key)
 	if old, unreadable := p.Open(&r.Op); unreadable != nil || !old.Equal(v) {
 		p.Overwrite(&r, &Op{Key: key, Value: v, When: EditTime{Class: crdt.EvidencePoll}})
 	}
@@ -177,6 +177,9 @@ func (p *Planner) SetRegister(key crdt.Key, v value.Value) {
 // SetUnshared sets or clears the system's [crdt.UnsharedField] in key's record or entry.
 func (p *Planner) SetUnshared(key crdt.Key, unshared bool) {
 	key.Field = crdt.UnsharedField(p.Config.Site, p.System)
+	if !unshared && p.DesiredID(key).IsZero() {
+		return
+	}
 	if v, _ := p.Readable(new(p.Desired(key))); v.AsBool() != unshared {
 		p.SpendRow()
 		p.SetRegister(key, value.Bool(unshared))

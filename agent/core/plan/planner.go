@@ -29,10 +29,12 @@ type Planner struct {
 	*Context
 	Facts
 
-	actions    []Action
-	draft      *shadow.Record // the shadow, once this stage has copied it
-	keys       *keyring.Keyring
-	checkpoint *model.Checkpoint
+	actions      []Action
+	draft        *shadow.Record // the shadow, once this stage has copied it
+	sharesFields *shadow.Record // draft, while it has the Fields of the stored shadow
+	keys         *keyring.Keyring
+	checkpoint   *model.Checkpoint
+	desired      *Register // the last result of desiredRegister in this stage
 	fieldRules
 }
 
@@ -57,10 +59,21 @@ func beginFields(p *Planner) {
 // Finish ends a stage. It returns the actions, which are valid until the next stage begins, and the records whose facts they change.
 func (p *Planner) Finish() (actions []Action, edited []crdt.RecordID, err error) {
 	actions, edited, p.actions, p.edited, p.draft, p.last = p.actions, p.edited, p.actions[:0], p.edited[:0], nil, nil
+	p.desired = nil
 	for _, id := range edited {
 		p.Records[id].edited = false
 	}
 	return actions, edited, p.err
+}
+
+// Reset forgets the facts and the actions, and keeps their memory for those of the record id.
+func (p *Planner) Reset(id crdt.RecordID) {
+	env, rc, records, actions, ops, edited, keys := p.Env, p.Context, p.Records, p.actions[:0], p.ops[:0], p.edited[:0], p.keys
+	*p = Planner{}
+	if clear(records); records == nil {
+		records = map[crdt.RecordID]*Record{}
+	}
+	p.ID, p.Env, p.Context, p.Records, p.actions, p.ops, p.edited, p.keys = id, env, rc, records, actions, ops, edited, keys
 }
 
 // Do adds an action.
@@ -135,13 +148,18 @@ func (p *Planner) EntryID(key connectors.Key, collection connectors.Collection, 
 
 // EditShadow returns the shadow for a change. The first call in a stage copies it.
 func (p *Planner) EditShadow() *shadow.Record {
+	if next := p.EditLink(); p.sharesFields == next {
+		next.Fields, p.sharesFields = next.Fields.Clone(), nil
+	}
+	return p.Shadow
+}
+
+// EditLink is a cheaper EditShadow for a caller that does not change Fields.
+func (p *Planner) EditLink() *shadow.Record {
 	if p.draft != p.Shadow {
-		next := *p.Shadow
-		if next.Fields = next.Fields.Clone(); next.Fields.Len() == 0 && p.Rec != nil { // a new shadow gets all fields
-			next.Fields.Grow(len(p.Sys.Binding.Fields()))
-		}
-		p.Shadow, p.draft = &next, &next
-		p.Do(SetShadow{&next})
+		next := new(*p.Shadow)
+		p.Shadow, p.draft, p.sharesFields = next, next, next
+		p.Do(SetShadow{next})
 	}
 	return p.Shadow
 }
@@ -212,9 +230,15 @@ func counterParts(p *Planner, f crdt.Field) []*Register {
 	return p.Registers(fieldKey(p, "")).Counter(p.Keys(), p.Pact, f)
 }
 
-// desiredRegister returns the version of f that the systems should have. It is zero if f is unwritten.
+// desiredRegister returns the version of f that the systems should have. It is zero if f is unwritten, and must not be modified.
 func desiredRegister(p *Planner, f crdt.Field) *Register {
-	return openedRegister(p, sharedRegisters(p).Desired(f))
+	all := sharedRegisters(p)
+	if id, _ := all.newest(f); id.IsZero() {
+		return noRegister
+	} else if last := p.desired; last == nil || last.Op.ID() != id || last.Op.Key != all.Key.Sibling(f) {
+		p.desired = openedRegister(p, all.Desired(f))
+	}
+	return p.desired
 }
 
 // isOutdated reports whether the shadow of f has another version than the pact.
@@ -273,7 +297,13 @@ func hasReferences(p *Planner, f crdt.Field) bool {
 	return ok && len(field.Refs()) > 0
 }
 
-func setShadow(p *Planner, f crdt.Field, sh shadow.Field) { p.EditShadow().Fields.Set(f, sh) }
+func setShadow(p *Planner, f crdt.Field, sh shadow.Field) {
+	fields := &p.EditShadow().Fields
+	if fields.Len() == 0 { // a new shadow gets all fields
+		fields.Grow(len(p.Sys.Binding.Fields()))
+	}
+	fields.Set(f, sh)
+}
 
 // emit is [Planner.Emit] for an op of a field.
 func emit(p *Planner, op *Op) (v shadow.Version, ok bool) {

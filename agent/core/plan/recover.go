@@ -215,13 +215,12 @@ func ForgetRecreatedFields(p *Planner) (dropped bool) {
 		return false
 	}
 	beginFields(p)
-	next := p.EditShadow()
-	if next.FieldSerial = newest; known == 0 {
+	if p.EditLink().FieldSerial = newest; known == 0 {
 		return false
 	}
 	for _, f := range p.Config.Systems[p.System].Binding.Fields() {
 		if slices.ContainsFunc(p.Config.Systems[p.System].Binding.Locals(f), func(name string) bool { return p.Rec.FieldSerials[name] > known }) {
-			next.Fields.DeleteFunc(func(name crdt.Field, _ shadow.Field) bool {
+			p.EditShadow().Fields.DeleteFunc(func(name crdt.Field, _ shadow.Field) bool {
 				set, _ := name.ElementOf()
 				return name == f || set == f
 			})

@@ -44,12 +44,16 @@ type MappedRef struct{ Field, Ref *pact.Field }
 
 // MappedRefs returns the references of p.Record that a system maps, in the order of the pact's fields.
 func MappedRefs(e *Env, p *pact.Pact, system string) (all []MappedRef) {
-	sys := e.Config.Systems[system]
+	if e.withoutRefs == p {
+		return nil
+	}
+	e.withoutRefs = p
 	for i := range p.Fields {
 		field := &p.Fields[i]
 		for _, ref := range field.Refs() {
+			e.withoutRefs = nil
 			r := MappedRef{field, ref}
-			if r.isMappedBy(sys.Binding) && TargetSystem(e, p, system, ref) != "" {
+			if r.isMappedBy(e.Config.Systems[system].Binding) && TargetSystem(e, p, system, ref) != "" {
 				all = append(all, r)
 			}
 		}

@@ -81,7 +81,7 @@ func (p *Planner) Release(h model.Hold) bool {
 
 // CloseHold closes a hold, if there is one.
 func (p *Planner) CloseHold(id crdt.RecordID, f crdt.Field) {
-	if _, held := p.Hold(id, f); held {
+	if slices.ContainsFunc(p.Record(id).Holds.Open, func(h *model.Hold) bool { return h.Field == f }) {
 		r := p.edit(id)
 		r.Holds = r.Holds.Without(f)
 		p.SpendRow()

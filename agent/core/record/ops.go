@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/core/waits"
 	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -52,19 +53,15 @@ func AppendOp(t *txn.Txn, op *crdt.Op, v value.Value, private bool) (err error) 
 			return err
 		}
 	}
-	return t.AppendOp(op, func(op *crdt.Op) error { return t.Seal(op, v, private, end) })
-}
-
-// AppendPlanned appends an op that a stage has numbered and sealed to the outbox.
-func AppendPlanned(t *txn.Txn, planned *crdt.Op) error {
-	op := *planned
-	if err := t.AppendOp(&op, func(op *crdt.Op) error { op.Opened = planned.Opened; return nil }); err != nil {
+	if op.Seq, err = NextSeq(t, op.Key.Pact); err != nil {
 		return err
 	}
-	if op.Seq != planned.Seq { // its seal and the shadow would name another op
-		return fmt.Errorf("agent core: the op planned as %s became %s", planned.ID(), op.ID())
+	e := &outbox.Entry{Op: *op, SinceMillis: t.Now}
+	e.Op.Batch, e.Op.Opened = nil, nil // of an op that is reissued
+	if err := t.Seal(&e.Op, v, private, end); err != nil {
+		return err
 	}
-	return nil
+	return t.AppendOp(e)
 }
 
 // Publish has a new op of the outbox sent, and adds its journal line.

@@ -28,7 +28,7 @@ func captureEdits(p *plan.Planner) {
 	p.SetUnshared(p.Key(""), false) // after the edits, so that no new copy gets a value that was replaced while the record was not shared
 	plan.ExpireUnconfirmed(p)
 
-	sh := p.EditShadow()
+	sh := p.EditLink()
 	sh.Revision, sh.HistoryID = plan.ReliableRevision(p.Env, p.Context), plan.LastMark(p.Rec.History)
 	sh.Created, sh.Updated = model.Millis(p.Rec.Created), model.Millis(p.Rec.Updated)
 	sh.Generation, sh.Partial = p.Self.Generation, plan.LacksSyncedField(p.Context)

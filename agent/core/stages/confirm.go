@@ -182,8 +182,8 @@ func releaseIfReinserted(p *plan.Planner) bool {
 
 // confirmWrites finds out which of the agent's writes the read shows, and passes it through the gate.
 func confirmWrites(p *plan.Planner) plan.Mode {
-	p.Before = appendStates(make([]plan.FieldState, 0, len(p.Sys.Binding.Fields())), p) // no later stage changes the binding's fields
-	if p.Shadow.State().IsOutOfScope() {                                                // its write may have been suspended
+	p.Before = appendStates(p.Before[:0], p) // no later stage changes the binding's fields
+	if p.Shadow.State().IsOutOfScope() {     // its write may have been suspended
 		p.ResumeWrite()
 	}
 	attribution := plan.Attribute(p, p.OpenWrite())
@@ -201,6 +201,7 @@ func confirmWrites(p *plan.Planner) plan.Mode {
 	p.NeedsCheckpoint = p.NeedsCheckpoint || wasExempt != p.Shadow.Exempt // the link register has that flag
 	if p.LinkDue == plan.CheckpointDue {
 		emitFirstCheckpoint(p)
+		p.NeedsCheckpoint = p.NeedsCheckpoint && !p.KeepsPosition(p.System) // a plain link has nothing else that could change
 		p.Before = appendStates(p.Before[:0], p)
 	}
 	scope := lifecycle.UpdateScope(p, admission, p.OpenWrite())

@@ -39,7 +39,12 @@ func ReportedKept(report value.Value, f crdt.Field) crdt.OpID {
 // updateKept reports and holds the fields in which a linked record still shows text that another system
 // has redacted. For a paused record, it also holds a local redaction, which is not sent.
 func updateKept(p *plan.Planner) {
-	texts := slices.DeleteFunc(slices.Clone(p.Sys.Binding.Fields()), func(f crdt.Field) bool { return !IsWithdrawable(p.Pact, f) })
+	var texts []crdt.Field
+	for i := range p.Pact.Fields {
+		if f := &p.Pact.Fields[i]; f.Type == pact.TypeRichText && IsWithdrawable(p.Pact, f.Name) && slices.Contains(p.Sys.Binding.Fields(), f.Name) {
+			texts = append(texts, f.Name)
+		}
+	}
 	if len(texts) == 0 || p.Rec.Deleted {
 		return
 	}

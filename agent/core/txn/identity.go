@@ -29,7 +29,10 @@ func (t *Txn) LoadIdentity() (known bool, err error) {
 func (t *Txn) SaveIdentity() error {
 	id := t.Self
 	if id.Seed != [32]byte{} && id.Seed == t.Config.Seed {
-		id.Seed, id.SeedHash = [32]byte{}, hashSeed(id.Seed)
+		if id.SeedHash == [16]byte{} { // otherwise LoadIdentity has checked it
+			id.SeedHash = hashSeed(id.Seed)
+		}
+		id.Seed = [32]byte{}
 	}
 	return identityRow.Put(t.Tx, id)
 }

@@ -134,8 +134,9 @@ func pendingEntries(t *Txn, key *crdt.Key) ([]*outbox.Entry, error) {
 	return c.pending, err
 }
 
-// AppendOp calls [outbox.Outbox.Append], sets op.Seq and updates the cache. New ops go through record.EmitOp.
-func (t *Txn) AppendOp(op *crdt.Op, finish func(*crdt.Op) error) error {
+// AppendOp calls [outbox.Outbox.Append] and updates the cache. New ops go through record.EmitOp.
+func (t *Txn) AppendOp(e *outbox.Entry) error {
+	op := &e.Op
 	if _, err := pendingEntries(t, &op.Key); err != nil {
 		return err
 	}
@@ -143,8 +144,7 @@ func (t *Txn) AppendOp(op *crdt.Op, finish func(*crdt.Op) error) error {
 	if err != nil {
 		return err
 	}
-	e, err := o.Append(op, t.Now, finish)
-	if err != nil {
+	if err := o.Append(e); err != nil {
 		return err
 	}
 	c := t.registers.of(&op.Key)
@@ -155,7 +155,7 @@ func (t *Txn) AppendOp(op *crdt.Op, finish func(*crdt.Op) error) error {
 		const usualOps = 8 // of a new record
 		c.pending = slices.Grow(c.pending, usualOps)
 	}
-	c.pending, c.numAppended, op.Seq = append(c.pending, e), c.numAppended+1, e.Op.Seq
+	c.pending, c.numAppended = append(c.pending, e), c.numAppended+1
 	return nil
 }
 

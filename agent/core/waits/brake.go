@@ -30,17 +30,17 @@ const hourMillis = int64(60 * 60 * 1000)
 
 // hourlyLimit returns the hourly limit of a brake that has counted some changes. fixed is the limit that it had before, or 0.
 func hourlyLimit(t *txn.Txn, system string, kind model.BrakeKind, count, fixed uint64) (uint64, error) {
-	sys := t.Config.Systems[system]
-	switch configured := sys.Brakes[kind]; {
+	isTable := t.Config.Systems[system].Capabilities.Table
+	switch configured := t.Config.Systems[system].Brakes[kind]; {
 	case configured < 0:
 		return math.MaxUint64, nil
 	case configured > 0:
 		return uint64(configured), nil
-	case !sys.Capabilities.Table && kind != model.BrakeDeleteOut && kind != model.BrakeDeleteIn:
+	case !isTable && kind != model.BrakeDeleteOut && kind != model.BrakeDeleteIn:
 		return defaultBrakeLimit, nil
 	}
 	linked, inactive, err := shadow.Count(t.Tx, system)
-	if sys.Capabilities.Table {
+	if isTable {
 		return tableLimit(kind, uint64(linked-inactive), count), err //nolint:gosec // not negative
 	}
 	return cmp.Or(fixed, min(maxDeleteLimit, max(minDeleteLimit, uint64(linked)/deleteLimitDivisor))), err

@@ -42,8 +42,16 @@ func HoldsOfRecord(tx store.Tx, system string, record crdt.RecordID) ([]model.Ho
 	return table.Map(s.Open, func(h *model.Hold) model.Hold { return *h }), err
 }
 
-// SetHoldKey gives a local key to the holds that were opened before their record had one.
-func SetHoldKey(t *txn.Txn, system string, record crdt.RecordID, key connectors.Key) error {
+// LinkHolds closes the holds that a shared and a local record had while unlinked, and gives the local key to those of the fields.
+func LinkHolds(t *txn.Txn, system string, record crdt.RecordID, key connectors.Key) error {
+	if holdRows.IsKnownEmpty(t.Tx) {
+		return nil
+	}
+	for _, held := range []crdt.RecordID{record, t.RecordID(system, key)} {
+		if err := CloseHold(t, system, held, ""); err != nil {
+			return err
+		}
+	}
 	all, err := HoldsOfRecord(t.Tx, system, record)
 	if err != nil {
 		return err

@@ -60,15 +60,6 @@ func (r Queries) Pending(pact crdt.Pact, from uint64, maxOps, maxBytes int) (aft
 	return run.After, run.Ops, run.Next, err
 }
 
-// IsOwnBatch implements uplink.Store.
-func (r Queries) IsOwnBatch(op *crdt.Op) (own bool) {
-	err := r.DB.View(func(tx store.Tx) (err error) {
-		own, err = outbox.HasBatch(tx, op)
-		return err
-	})
-	return own && err == nil
-}
-
 // maySend reports false during a reseed, which precedes all new ops, and in a superseded agent.
 func maySend(tx store.Tx, pact crdt.Pact) (bool, error) {
 	reseeding, err := feed.ReseedOpen(tx, pact)

@@ -46,12 +46,13 @@ func readerWithOutbox(t *testing.T, n, acked int) Queries {
 			return err
 		}
 		for i := range n {
-			e, err := o.Append(&crdt.Op{
+			e := &outbox.Entry{Op: crdt.Op{
 				Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
 				Stamp: crdt.StampOf(1000, uint16(i)), Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, PactVersion: 1,
 				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
-			}, 0, nil)
-			if err != nil {
+			}}
+			e.Op.Seq = o.NextSeq(e.Op.Author)
+			if err := o.Append(e); err != nil {
 				return err
 			}
 			if i+1 == acked {

@@ -380,5 +380,3 @@ func eof(err error) error {
 	}
 	return err
 }
-
-func (*fixture) IsOwnBatch(*crdt.Op) bool { return false }

@@ -1,6 +1,7 @@
 package uplink
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -130,6 +131,7 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 		return false, context.Cause(ctx)
 	}
 	p.addOutstanding(1)
+	p.loop.rememberSent(ops)
 	batch := wire.Batch{ID: s.id, Pact: pact, Epoch: p.epoch, After: after, Ops: ops}
 	if err := p.stream.Send(batch); errors.Is(err, io.EOF) {
 		<-ctx.Done() // the stream broke; receive reports the cause
@@ -143,6 +145,30 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 		sender.next = next
 	}
 	return true, nil
+}
+
+// sentBatchesMax limits Loop.sent. The feed never returns a batch whose ops were all refused or replaced.
+const sentBatchesMax = 256
+
+// rememberSent adds the batches of ops to l.sent.
+func (l *Loop) rememberSent(ops []crdt.Op) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for i := range ops {
+		if b := ops[i].Batch; b != nil && (i == 0 || b != ops[i-1].Batch) {
+			l.sent = append(l.sent, b.Encoded())
+		}
+	}
+	l.sent = slices.Delete(l.sent, 0, max(0, len(l.sent)-sentBatchesMax))
+}
+
+// takeSent removes the batch of a received op from l.sent, and reports whether it was there. It then need not be verified.
+func (l *Loop) takeSent(op *crdt.Op) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	before := len(l.sent)
+	l.sent = slices.DeleteFunc(l.sent, func(sent []byte) bool { return bytes.Equal(sent, op.Batch.Encoded()) })
+	return len(l.sent) < before
 }
 
 // resumeAt returns the outbox position from which to send, after applying a requested rewind. ok is

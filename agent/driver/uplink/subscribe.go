@@ -41,7 +41,7 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	if err != nil {
 		return fmt.Errorf("subscribe to %s: %w", pact, markIfHandshakeNeeded(err))
 	}
-	stream.IsOwn = func(op *crdt.Op) bool { return op.Author.Site == l.config.Site && l.config.Store.IsOwnBatch(op) }
+	stream.IsOwn = l.takeSent
 	timeout := time.AfterFunc(idleTimeout, func() { cancel(errFeedTimeout) })
 	defer timeout.Stop()
 	recv := func() (verifiedBatch, error) {

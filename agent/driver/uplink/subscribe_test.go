@@ -1,6 +1,8 @@
 package uplink
 
 import (
+	"bytes"
+	"crypto/ed25519"
 	"testing"
 	"time"
 
@@ -69,5 +71,27 @@ func TestLargeFeedBatchIsSplit(t *testing.T) {
 	engine.events = nil
 	if err := l.deliverFeedBatch("p", l.verifyChunks("p", &wire.FeedBatch{Cursor: batch.Cursor, Head: 3001})); err != nil || len(engine.events) != 1 {
 		t.Errorf("a heartbeat caused %d events, %v", len(engine.events), err)
+	}
+}
+
+func TestOnlyTheSentBytesSkipVerification(t *testing.T) {
+	op := &crdt.Op{Key: crdt.Key{Pact: "p", Type: "t", Record: crdt.RecordID{1}, Field: "f"}, Seq: 1, Value: []byte("genuine")}
+	if err := crdt.Sign(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), [32]byte{}, []*crdt.Op{op}); err != nil {
+		t.Fatal(err)
+	}
+	received := func(value string) *crdt.Op {
+		decoded, err := crdt.DecodeOp(bytes.Replace(crdt.EncodeOp(op), op.Value, []byte(value), 1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return &decoded
+	}
+	l := New(Config{})
+	l.rememberSent([]crdt.Op{*received("genuine")})
+	if l.takeSent(received("altered")) {
+		t.Error("another value with the same signature counts as sent")
+	}
+	if first, again := l.takeSent(received("genuine")), l.takeSent(received("genuine")); !first || again {
+		t.Errorf("the batch counts as sent: %v, and its replay: %v", first, again)
 	}
 }

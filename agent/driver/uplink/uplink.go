@@ -42,9 +42,6 @@ type Store interface {
 	// first), with the op that precedes them and the position that follows them. It returns at most
 	// opsMax ops and bytesMax bytes, but at least one op if there is any.
 	Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error)
-	// IsOwnBatch reports whether op has arrived in the same bytes as one of the outbox's batches has, and so
-	// need not be verified.
-	IsOwnBatch(op *crdt.Op) bool
 	// NextReseed returns the next part to upload to a hub with a new epoch. active is false if no
 	// reseed is in progress. Pending returns nothing during a reseed.
 	NextReseed(pact crdt.Pact) (part feed.ReseedPart, active bool, err error)
@@ -91,6 +88,7 @@ type Loop struct {
 	mu     sync.Mutex
 	rewind map[crdt.Pact]bool
 	wake   chan struct{}
+	sent   [][]byte // the signed batches that the feed has not returned yet, oldest first
 
 	tasks       chan *task
 	pendingTask *task // the task that ended the session

@@ -184,7 +184,7 @@ func (k *Keyring) Opened(op *crdt.Op) *crdt.Opened {
 	if err != nil {
 		return nil
 	}
-	return &crdt.Opened{Value: v.Append(nil), EnvelopeBytes: len(op.Value)}
+	return &crdt.Opened{Value: v.Canonical(), EnvelopeBytes: len(op.Value)}
 }
 
 // LacksKey reports whether Open would return ErrKeyMissing. It decrypts nothing unless op IsWithheld.

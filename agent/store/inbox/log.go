@@ -80,12 +80,6 @@ func PutOwnBatch(tx store.Tx, pact crdt.Pact, number uint64, ops []*crdt.Op) err
 	return batchRow(pact, number).Put(tx, ops)
 }
 
-// IsOwnBatch reports whether b was decoded from the bytes of one of the agent's batches.
-func IsOwnBatch(tx store.Tx, pact crdt.Pact, number uint64, b *crdt.Batch) (bool, error) {
-	row, ok, err := table.Batches.At(string(pact), table.Number(number)).Get(tx)
-	return ok && b != nil && bytes.Equal(row.Changes, b.Encoded()), err
-}
-
 // isVersionOf reports whether op, which is in the batch with a number and belongs to the record of v, is that of v.
 func (v *version) isVersionOf(op *crdt.Op, number uint64) bool {
 	return v.batch == number && v.id() == op.ID() && v.stamp == op.Stamp && v.field == op.Key.Field

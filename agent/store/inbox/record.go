@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -187,7 +186,18 @@ func (r Record) Version(key *crdt.Key) (crdt.OpID, crdt.Stamp, error) {
 
 // index returns the index in r.registers at which a field is or belongs.
 func (r *recordRow) index(field crdt.Field) (i int, found bool) {
-	return sort.Find(len(r.registers), func(i int) int { return compareFields(field, r.registers[i].field) })
+	for end := len(r.registers); i < end; {
+		middle := (i + end) / 2
+		switch order := compareFields(field, r.registers[middle].field); {
+		case order == 0:
+			return middle, true
+		case order < 0:
+			end = middle
+		default:
+			i = middle + 1
+		}
+	}
+	return i, false
 }
 
 // find returns a version, which must not be modified, or nil.

@@ -110,9 +110,11 @@ func (p *pageBuilder) add(record crdt.RecordID, l *Line) {
 	}
 	p.counts[at]++
 	line := [...]uint64{uint64(at), uint64(p.templateOf(l)), uint64(l.Op.Seq), uint64(l.Base.Seq), uint64(l.Stamp), uint64(l.Evidence.UncertaintyMillis), l.Intent}
+	encoded := make([]byte, 0, lineNumbers*binary.MaxVarintLen64)
 	for i, n := range line {
-		p.numbers = binary.AppendVarint(p.numbers, int64(n-p.previous[i]))
+		encoded = binary.AppendVarint(encoded, int64(n-p.previous[i]))
 	}
+	p.numbers = append(p.numbers, encoded...)
 	p.previous, p.length = line, p.length+1
 }
 

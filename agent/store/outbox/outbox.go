@@ -94,38 +94,32 @@ func Open(tx store.Tx, pact crdt.Pact) (*Outbox, error) {
 	return &Outbox{tx: tx, pact: pact, stateRow: row, state: &row.Row}, nil
 }
 
-// Append assigns a copy of op the next sequence number of its author, and appends it. If finish is not
-// nil, it is called after the number is assigned, to set a value that depends on the op's ID. The result
-// is as for Peek.
-func (o *Outbox) Append(op *crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (*Entry, error) {
-	s, seq := o.state, o.state.Seq+1
-	if op.Author != s.Author {
-		if !s.Author.IsZero() && op.Author.Compare(s.Author) < 0 {
-			return nil, fmt.Errorf("%w: %s, newest %s", ErrAuthor, op.Author, s.Author)
-		}
-		seq = 1
+// Append adds e, whose op must have the number of [Outbox.NextSeq], and sets its Position and After. From then on, e is
+// like a result of Peek.
+func (o *Outbox) Append(e *Entry) error {
+	s, op := o.state, &e.Op
+	if !s.Author.IsZero() && op.Author.Compare(s.Author) < 0 {
+		return fmt.Errorf("%w: %s, newest %s", ErrAuthor, op.Author, s.Author)
 	}
-	e := &Entry{Op: *op, SinceMillis: nowMillis, After: s.Last}
-	if e.Op.Seq, e.Op.Batch, e.Op.Opened = seq, nil, nil; finish != nil {
-		if err := finish(&e.Op); err != nil {
-			return nil, err
-		}
+	if next := o.NextSeq(op.Author); op.Seq != next {
+		return fmt.Errorf("outbox: op %s must have the number %d", op.ID(), next)
 	}
-	if err := e.Op.Validate(); err != nil {
-		return nil, fmt.Errorf("outbox: %w", err)
+	if err := op.Validate(); err != nil {
+		return fmt.Errorf("outbox: %w", err)
 	}
+	e.After = s.Last
 	if err := o.addToPage(e); err != nil {
-		return nil, err
+		return err
 	}
-	s.Next, s.Len, s.Author, s.Seq, s.Last = e.Position+1, s.Len+1, op.Author, seq, e.Op.ID()
-	record, err := inbox.OpenRecord(o.tx, &e.Op.Key)
+	s.Next, s.Len, s.Author, s.Seq, s.Last = e.Position+1, s.Len+1, op.Author, op.Seq, op.ID()
+	record, err := inbox.OpenRecord(o.tx, &op.Key)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	if err := record.AddPending(e.Position); err != nil {
-		return nil, err
+		return err
 	}
-	return e, o.stateRow.Save()
+	return o.stateRow.Save()
 }
 
 // SignNew calls sign for each batch of the entries that were appended since its previous call, and stores the
@@ -283,7 +277,7 @@ func (o *Outbox) ForgetApplied() error {
 	return o.stateRow.Save()
 }
 
-// NextSeq returns the sequence number that Append will assign to the next op of an author.
+// NextSeq returns the sequence number of the next op of an author.
 func (o *Outbox) NextSeq(author crdt.Author) crdt.Seq {
 	if author != o.state.Author {
 		return 1

@@ -38,11 +38,9 @@ func open(tx store.Tx) *Outbox {
 }
 
 func add(tx store.Tx, op crdt.Op) (crdt.Op, error) {
-	e, err := open(tx).Append(&op, 0, nil)
-	if err == nil {
-		op.Seq = e.Op.Seq
-	}
-	return op, err
+	o := open(tx)
+	op.Seq = o.NextSeq(op.Author)
+	return op, o.Append(&Entry{Op: op})
 }
 
 func releaseAll(*Entry) (bool, error) { return true, nil }
@@ -259,7 +257,9 @@ func TestBatchReadsEachRowOnce(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		o := open(tx)
 		for range crdt.ChangeOpsMax {
-			if _, err := o.Append(new(op("title", 1)), 0, nil); err != nil {
+			e := &Entry{Op: op("title", 1)}
+			e.Op.Seq = o.NextSeq(e.Op.Author)
+			if err := o.Append(e); err != nil {
 				return err
 			}
 		}

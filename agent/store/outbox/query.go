@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -24,19 +23,6 @@ func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (e Entry, ok bool, err erro
 		return e, false, err
 	}
 	return o.PeekSent(id, nil)
-}
-
-// HasBatch reports whether op has arrived in the same bytes as one of the outbox's batches has.
-func HasBatch(tx store.Tx, op *crdt.Op) (bool, error) {
-	o, err := Open(tx, op.Key.Pact)
-	if err != nil {
-		return false, err
-	}
-	position, err := o.locate(op.ID())
-	if position == 0 {
-		return false, err
-	}
-	return inbox.IsOwnBatch(tx, op.Key.Pact, position/pageSize, op.Batch)
 }
 
 // Pending returns the entries of one register, oldest first.

@@ -154,6 +154,11 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return l.record, ok, err
 }
 
+// PreloadLinks speeds up [ByKey] for the keys of a bulk change, which are often consecutive.
+func PreloadLinks(tx store.Tx, system string, keys []string) error {
+	return links.Range(system).Preload(tx, keys)
+}
+
 // LinkedRecords returns the records that any of the local keys are linked to.
 func LinkedRecords(tx store.Tx, system string, keys []connectors.Key) ([]crdt.RecordID, error) {
 	ids := make([]crdt.RecordID, 0, len(keys))

@@ -2,6 +2,7 @@ package table
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -81,5 +82,32 @@ func TestReadsOfEmptyTableAllocateNothing(t *testing.T) {
 			t.Errorf("got %v allocations, want none", n)
 		}
 		return err
+	})
+}
+
+func TestPreloadChangesNoResult(t *testing.T) {
+	counts := LinkCounts.Buffered()
+	names := rapid.SliceOfN(rapid.Map(rapid.IntRange(0, 120), strconv.Itoa), 16, 200)
+	rapid.Check(t, func(rt *rapid.T) {
+		update(t, func(tx store.Tx) (err error) {
+			b, model := BufferOf(tx), map[string]int64{}
+			for _, name := range names.Draw(rt, "stored") {
+				model[name], err = 1, errors.Join(err, counts.At(name).Put(tx, &agentv1.LinkCount{Linked: 1}))
+			}
+			for _, name := range names.Draw(rt, "changed")[:4] {
+				model[name], err = 2, errors.Join(err, counts.At(name).Put(b, &agentv1.LinkCount{Linked: 2}))
+			}
+			for _, name := range names.Draw(rt, "deleted")[:4] {
+				model[name], err = 0, errors.Join(err, counts.At(name).Delete(b))
+			}
+			wanted := names.Draw(rt, "wanted")
+			err = errors.Join(err, counts.Range().Preload(b, wanted))
+			for _, name := range wanted {
+				if row, ok, err := counts.At(name).Get(b); err != nil || row.Linked != model[name] || ok != (model[name] != 0) {
+					rt.Fatalf("%s = %v, %v, %v, want %d", name, row, ok, err, model[name])
+				}
+			}
+			return err
+		})
 	})
 }

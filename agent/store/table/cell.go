@@ -2,6 +2,9 @@ package table
 
 import (
 	"bytes"
+	"slices"
+
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/entente-sync/entente/agent/store"
 )
@@ -124,6 +127,9 @@ func (t *Table[R]) findCell(b *Buffer, key []byte) (*Cell[R], error) {
 }
 
 func (t *Table[R]) getBuffered(b *Buffer, key []byte) (row R, ok bool, err error) {
+	if b.tables[t.prefix].content == contentNone {
+		return t.missing(), false, nil
+	}
 	if c, err := t.findCell(b, key); err != nil {
 		return t.missing(), false, err
 	} else if c != nil {
@@ -159,4 +165,40 @@ func (t *Table[R]) newCell(b *Buffer, key []byte) *Cell[R] {
 	}
 	table.cells[c.key], table.last, table.lastKey = c, c, c.key
 	return c
+}
+
+// Preload reads those rows of r that have one further key part, in a single scan. That is several times cheaper than reading
+// each, but only for neighbors, so it gives up once it has passed more other rows. It has no effect but on speed.
+func (r Range[R]) Preload(tx store.Tx, parts []string) error {
+	const rowsMin = 16
+	t, b := r.table, r.table.bufferOf(tx)
+	if b == nil || len(parts) < rowsMin || t.IsKnownEmpty(tx) {
+		return nil
+	}
+	prefix := slices.Clip(r.prefix.bytes())
+	keys := Map(parts, func(part string) []byte { return protowire.AppendString(prefix, part) })
+	slices.SortFunc(keys, bytes.Compare)
+	addNext := func(value []byte, exists bool) error {
+		row, size, err := t.decodeStored(value, exists, nil)
+		if err == nil && b.find(keys[0]) == nil {
+			c := t.newCell(b, keys[0])
+			c.Row, c.exists = row, size > 0
+		}
+		keys = keys[1:]
+		return err
+	}
+	credit := 2 // the other rows that may still be passed
+	err := b.tx.Scan(prefix, keys[0], func(key, value []byte) (err error) {
+		for credit--; err == nil && len(keys) > 0 && bytes.Compare(keys[0], key) <= 0; credit += 2 {
+			err = addNext(value, bytes.Equal(keys[0], key))
+		}
+		if err == nil && (credit < 0 || len(keys) == 0) {
+			return store.ErrStop
+		}
+		return err
+	})
+	for err == nil && credit >= 0 && len(keys) > 0 { // they follow the last row
+		err = addNext(nil, false)
+	}
+	return err
 }

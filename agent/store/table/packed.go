@@ -83,6 +83,10 @@ type Reader struct {
 
 // Uint reads a number.
 func (r *Reader) Uint() uint64 {
+	if r.at < len(r.bytes) && r.bytes[r.at] < 0x80 { // most have one byte
+		r.at++
+		return uint64(r.bytes[r.at-1])
+	}
 	n, size := binary.Uvarint(r.bytes[r.at:])
 	if size <= 0 {
 		r.Fail("invalid number")
