@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"maps"
+	"net/http"
 	"net/url"
 	"os"
 	"regexp"
@@ -446,6 +447,10 @@ func failedTest(spec connectors.Spec, err error) *adminv1.Problem {
 
 // describeFailure returns what a failed call means, and what to do.
 func describeFailure(spec connectors.Spec, err error) string {
+	class := connectors.ClassOf(err)
+	if e, ok := errors.AsType[*connectors.Error](err); ok && class == connectors.ClassDenied && e.Status == http.StatusNotFound {
+		class = connectors.ClassNotFound // a wrong name is more likely than a missing permission
+	}
 	return spec.Title + " " + cmp.Or(map[connectors.Class]string{
 		connectors.ClassUnauthenticated: "does not accept the credentials; check the account and its password or token",
 		connectors.ClassDenied:          "accepts the credentials, but the account lacks a permission",
@@ -453,7 +458,7 @@ func describeFailure(spec connectors.Spec, err error) string {
 		connectors.ClassNotFound:        "does not find it; check the spelling, and that the account may see it",
 		connectors.ClassInvalid:         "does not accept the settings",
 		connectors.ClassMalformed:       "gives an unexpected answer; check that the address is not that of a login page or proxy",
-	}[connectors.ClassOf(err)], "cannot be reached; check the address, and that the system is running")
+	}[class], "cannot be reached; check the address, and that the system is running")
 }
 
 func detailOf(err error) string {

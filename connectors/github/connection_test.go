@@ -5,6 +5,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -193,6 +194,23 @@ func TestMissingGraphQLValueIsNotEmpty(t *testing.T) {
 		w.userEdits(key, "labels", "bug")
 		if f := w.read(key).Fields; f["body"].AsText() != "text" || f["title"].AsText() != "t" || f["labels"].Len() != 1 {
 			t.Errorf("without %s in the response, the fields are %v", name, f)
+		}
+	}
+}
+
+// GitHub answers 404 both for a repository that does not exist and for one that the account may not see.
+func TestMisspelledRepository(t *testing.T) {
+	w := newWorld(t, setup{})
+	w.scope.Repository += "x"
+	w.reopen()
+	_, listErr := w.object.Changes(t.Context(), connectors.Query{})
+	for _, err := range []error{w.object.Check(t.Context()), listErr} {
+		e, ok := errors.AsType[*connectors.Error](err)
+		if !ok || e.Class != connectors.ClassDenied || e.Status != http.StatusNotFound {
+			t.Fatalf("got %v, want a denial with status 404", err)
+		}
+		if !strings.Contains(e.Message, w.scope.Repository+" is misspelled") || !strings.HasPrefix(e.Hint, "check the spelling") {
+			t.Errorf("message %q and hint %q do not name the spelling first", e.Message, e.Hint)
 		}
 	}
 }

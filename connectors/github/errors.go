@@ -79,10 +79,17 @@ func reclassifyNotFound(err error, class connectors.Class, message string) error
 	return amend(err, func(e *connectors.Error) { e.Class, e.Message = class, message })
 }
 
-// repositoryError explains a 404 from an endpoint of the repository itself.
+// repositoryError explains a 404 from an endpoint of the repository itself. GitHub does not distinguish a
+// wrong name from a missing permission.
 func (o *object) repositoryError(err error) error {
-	return reclassifyNotFound(err, connectors.ClassDenied,
-		"repository "+o.scope.Repository+" does not exist, was renamed, or is hidden from this account")
+	if connectors.ClassOf(err) != connectors.ClassNotFound {
+		return err
+	}
+	return amend(err, func(e *connectors.Error) {
+		e.Class = connectors.ClassDenied
+		e.Message = "repository " + o.scope.Repository + " is misspelled, was renamed, or is hidden from this account"
+		e.Hint = "check the spelling of the repository, and then that the token or app has access to it"
+	})
 }
 
 func exhausted(h http.Header) bool { return h.Get("X-RateLimit-Remaining") == "0" }
