@@ -183,11 +183,10 @@ func fetchPage[T resource](ctx context.Context, c *connection, r httpx.Request) 
 	if err != nil {
 		return page[T]{}, err
 	}
-	date, err := http.ParseTime(resp.Header.Get("Date"))
-	if err != nil {
+	if resp.Date.IsZero() {
 		return page[T]{}, c.malformed(r)
 	}
-	p := page[T]{etag: resp.Header.Get("ETag"), date: date.Unix()}
+	p := page[T]{etag: resp.Header.Get("ETag"), date: resp.Date.Unix()}
 	if p.notModified = resp.Status == http.StatusNotModified && r.Header.Get("If-None-Match") != ""; p.notModified {
 		return p, nil
 	}

@@ -79,7 +79,7 @@ func fetch[T any](ctx context.Context, c *connection, r httpx.Request) (list[T],
 	if l.Results == nil && l.Errors == nil {
 		return l, c.client.Unexpected(r, "it has neither results nor errors")
 	}
-	l.date, _ = http.ParseTime(resp.Header.Get("Date")) // zero if it is missing
+	l.date = resp.Date
 	return l, nil
 }
 

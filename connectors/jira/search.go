@@ -118,9 +118,9 @@ func (o *object) searchAfter(ctx context.Context, q search, after int64) (search
 	if more {
 		page.next.After = after
 	}
-	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+	if !resp.Date.IsZero() {
 		// A proxy with a fast clock may have set the header. An early time only widens the overlap.
-		page.at = slices.MinFunc([]time.Time{date, o.env.Now()}, time.Time.Compare)
+		page.at = slices.MinFunc([]time.Time{resp.Date, o.env.Now()}, time.Time.Compare)
 	}
 	return page, nil
 }

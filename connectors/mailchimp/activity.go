@@ -222,7 +222,7 @@ func (o *activity) Read(ctx context.Context, keys []connectors.Key, sel connecto
 		}
 		op := "read activity " + string(key)
 		var r recipient
-		_, err = o.get(ctx, op, nil, &r, "reports", campaign, "email-activity", doc.text("id"))
+		err = o.client.Get(ctx, op, apiPath("reports", campaign, "email-activity", doc.text("id")), nil, &r)
 		switch {
 		case err != nil:
 			return connectors.Record{}, err

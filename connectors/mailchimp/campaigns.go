@@ -107,7 +107,7 @@ func (o *campaigns) Read(ctx context.Context, keys []connectors.Key, sel connect
 		}
 		op := "read campaign " + string(key)
 		var doc map[string]any
-		if _, err := o.get(ctx, op, url.Values{"fields": {strings.Join(campaignPaths, ",")}}, &doc, "campaigns", string(key)); err != nil {
+		if err := o.client.Get(ctx, op, apiPath("campaigns", string(key)), url.Values{"fields": {strings.Join(campaignPaths, ",")}}, &doc); err != nil {
 			return connectors.Record{}, err
 		}
 		if doc["id"] != string(key) {

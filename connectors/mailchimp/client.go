@@ -25,16 +25,6 @@ const (
 
 func apiPath(segments ...string) string { return apiVersion + "/" + httpx.Path(segments...) }
 
-// get decodes a resource into out. It returns Mailchimp's time, or zero if the response lacks it.
-func (c *connection) get(ctx context.Context, op string, query url.Values, out any, path ...string) (time.Time, error) {
-	resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath(path...), Query: query}, out)
-	if err != nil {
-		return time.Time{}, err
-	}
-	clock, _ := http.ParseTime(resp.Header.Get("Date"))
-	return clock, nil
-}
-
 // collection names a paginated resource whose elements are in the response's member array.
 type collection struct {
 	op, array string
@@ -43,7 +33,7 @@ type collection struct {
 	fields []string
 }
 
-// getPage returns up to count elements from offset on, and Mailchimp's time.
+// getPage returns up to count elements from offset on, and Mailchimp's time, or zero if the response lacks it.
 func getPage[T any](ctx context.Context, c *connection, col collection, filter url.Values, offset, count int) ([]T, time.Time, error) {
 	query := url.Values{"offset": {strconv.Itoa(offset)}, "count": {strconv.Itoa(count)}}
 	for name, values := range filter {
@@ -55,18 +45,19 @@ func getPage[T any](ctx context.Context, c *connection, col collection, filter u
 		query.Set("fields", col.array+"."+strings.Join(col.fields, ","+col.array+"."))
 	}
 	var body map[string]json.RawMessage
-	clock, err := c.get(ctx, col.op, query, &body, col.path...)
+	r := httpx.Request{Op: col.op, Path: apiPath(col.path...), Query: query}
+	resp, err := c.client.JSON(ctx, r, &body)
 	if err != nil {
-		return nil, clock, err
+		return nil, time.Time{}, err
 	}
 	var elements []T
 	if err := httpx.DecodeJSON(body[col.array], &elements); err != nil && body[col.array] != nil {
-		return nil, clock, c.client.Unexpected(httpx.Request{Op: col.op, Path: apiPath(col.path...)}, "in "+col.array+", "+err.Error())
+		return nil, resp.Date, c.client.Unexpected(r, "in "+col.array+", "+err.Error())
 	}
 	if elements == nil {
-		return nil, clock, c.lacks(col.op, "a valid list of "+col.array)
+		return nil, resp.Date, c.lacks(col.op, "a valid list of "+col.array)
 	}
-	return elements, clock, nil
+	return elements, resp.Date, nil
 }
 
 // getAll returns all elements of a small collection, and Mailchimp's time.

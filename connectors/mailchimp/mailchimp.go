@@ -120,7 +120,7 @@ func (c *connection) Close() error { return c.client.Close() }
 
 // Check implements connectors.Checker.
 func (c *connection) Check(ctx context.Context) error {
-	_, err := c.get(ctx, "ping", nil, &struct{}{}, "ping")
+	err := c.client.Get(ctx, "ping", apiPath("ping"), nil, &struct{}{})
 	return err
 }
 
@@ -152,7 +152,7 @@ type audience struct {
 // Check implements connectors.Checker.
 func (a audience) Check(ctx context.Context) error {
 	const op = "read audience"
-	_, err := a.get(ctx, op, url.Values{"fields": {"id"}}, &struct{}{}, "lists", a.id)
+	err := a.client.Get(ctx, op, apiPath("lists", a.id), url.Values{"fields": {"id"}}, &struct{}{})
 	return a.explainMissing(op, err)
 }
 
@@ -161,7 +161,7 @@ func (a audience) Check(ctx context.Context) error {
 func (m *members) CheckWrites(ctx context.Context, _ connectors.Needs) connectors.WriteCheck {
 	const op = "check permissions"
 	var account struct{ Role string }
-	if _, err := m.get(ctx, op, url.Values{"fields": {"role"}}, &account); err != nil {
+	if err := m.client.Get(ctx, op, apiPath(), url.Values{"fields": {"role"}}, &account); err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
 	switch account.Role {

@@ -133,7 +133,7 @@ func (a audience) getMember(ctx context.Context, key string) (member, error) {
 		return nil, a.notFound("read member")
 	}
 	var doc member
-	_, err := a.get(ctx, op, url.Values{"exclude_fields": {"_links"}}, &doc, "lists", a.id, "members", key)
+	err := a.client.Get(ctx, op, apiPath("lists", a.id, "members", key), url.Values{"exclude_fields": {"_links"}}, &doc)
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound:
 		return nil, a.client.Failure(op, connectors.ClassNotFound, "", "the audience has no such member; it may have been permanently deleted")

@@ -81,7 +81,7 @@ func (a audience) RegisterWebhook(ctx context.Context, w connectors.Webhook) (ti
 		return time.Time{}, err
 	}
 	var list struct{ Webhooks []webhook }
-	if _, err := a.get(ctx, op, nil, &list, "lists", a.id, "webhooks"); err != nil {
+	if err := a.client.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
 		return time.Time{}, a.explainMissing(op, connectors.NotWritten(err))
 	}
 	for _, hook := range list.Webhooks {
@@ -125,7 +125,7 @@ func (a audience) createWebhook(ctx context.Context, op, address string, secret 
 func (a audience) UnregisterWebhook(ctx context.Context, address string) error {
 	const op = "delete webhook"
 	var list struct{ Webhooks []webhook }
-	if _, err := a.get(ctx, op, nil, &list, "lists", a.id, "webhooks"); err != nil {
+	if err := a.client.Get(ctx, op, apiPath("lists", a.id, "webhooks"), nil, &list); err != nil {
 		return a.explainMissing(op, err)
 	}
 	for _, hook := range list.Webhooks {

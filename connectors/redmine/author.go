@@ -64,7 +64,7 @@ func (p *project) loginOf(ctx context.Context, email string) (string, error) {
 	var out struct{ User struct{ Login string } }
 	id, err := p.userID(ctx, email)
 	if err == nil {
-		err = p.conn.get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
+		err = p.conn.http.Get(ctx, "read user", "users/"+strconv.Itoa(id)+".json", nil, &out)
 	}
 	if isHidden(err) || connectors.ClassOf(err) == connectors.ClassInvalid {
 		return "", nil

@@ -42,7 +42,7 @@ func (p *project) loadLogins(ctx context.Context) (map[string]string, error) {
 	var page struct {
 		Memberships []struct{ User *schema.Option }
 	}
-	err := p.conn.get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), url.Values{"limit": {strconv.Itoa(pageSize)}}, &page)
+	err := p.conn.http.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), url.Values{"limit": {strconv.Itoa(pageSize)}}, &page)
 	if err != nil && !isHidden(err) {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (p *project) loadLogins(ctx context.Context) (map[string]string, error) {
 			continue
 		}
 		var out struct{ User struct{ Login string } }
-		if err := p.conn.get(ctx, op, "users/"+strconv.Itoa(member.User.ID)+".json", nil, &out); err != nil && !isHidden(err) {
+		if err := p.conn.http.Get(ctx, op, "users/"+strconv.Itoa(member.User.ID)+".json", nil, &out); err != nil && !isHidden(err) {
 			return nil, err
 		}
 		names[strings.ToLower(out.User.Login)] = member.User.Name

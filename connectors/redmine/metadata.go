@@ -90,7 +90,7 @@ func (p *project) loadMetadata(ctx context.Context) (*metadata, error) {
 		// and which fields take several values.
 		{Path: "issues.json", Query: p.issueQuery("id:desc", 1)},
 	} {
-		if err := p.conn.get(ctx, op, r.Path, r.Query, &all); err != nil {
+		if err := p.conn.http.Get(ctx, op, r.Path, r.Query, &all); err != nil {
 			return nil, err
 		}
 	}

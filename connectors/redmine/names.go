@@ -52,7 +52,7 @@ func (p *project) listCategories(ctx context.Context) (items []lookup.Item, err 
 			Categories schema.Index `json:"issue_categories"`
 		}
 	}
-	err = p.conn.get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
+	err = p.conn.http.Get(ctx, "list categories", httpx.Path("projects", p.identifier+".json"), url.Values{"include": {"issue_categories"}}, &out)
 	for _, c := range out.Project.Categories {
 		items = append(items, lookup.Item{ID: strconv.Itoa(c.ID), Name: c.Name})
 	}
@@ -67,7 +67,7 @@ func (p *project) listVersions(ctx context.Context) (items []lookup.Item, err er
 			Status string
 		}
 	}
-	err = p.conn.get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
+	err = p.conn.http.Get(ctx, "list versions", httpx.Path("projects", p.identifier, "versions.json"), nil, &out)
 	for _, v := range out.Versions {
 		items = append(items, lookup.Item{ID: strconv.Itoa(v.ID), Name: v.Name, Retired: v.Status != "open"})
 	}

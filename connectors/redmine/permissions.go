@@ -51,7 +51,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 			}
 		}
 	}
-	if err := p.conn.get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
+	if err := p.conn.http.Get(ctx, op, "users/"+user+".json", url.Values{"include": {"memberships"}}, &account); err != nil {
 		return nil, false, err
 	}
 	if account.User.Admin {
@@ -63,7 +63,7 @@ func (p *project) loadRoles(ctx context.Context, user string) (roles []role, adm
 		}
 		for _, r := range membership.Roles {
 			var out struct{ Role role }
-			if err := p.conn.get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !isHidden(err) {
+			if err := p.conn.http.Get(ctx, op, "roles/"+strconv.Itoa(r.ID)+".json", nil, &out); err != nil && !isHidden(err) {
 				return nil, false, err
 			}
 			roles = append(roles, out.Role)

@@ -3,7 +3,6 @@ package redmine
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -102,11 +101,6 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 
 func (c *connection) Close() error { return c.http.Close() }
 
-func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) error {
-	_, err := c.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
-	return err
-}
-
 // project is the object for the issues of one project.
 type project struct {
 	conn        *connection
@@ -164,5 +158,5 @@ func (p *project) ClockOffset() (time.Duration, bool) { return p.conn.http.Clock
 
 // Check verifies the address and the credentials.
 func (c *connection) Check(ctx context.Context) error {
-	return c.get(ctx, "read own account", "users/current.json", nil, new(struct{}))
+	return c.http.Get(ctx, "read own account", "users/current.json", nil, new(struct{}))
 }

@@ -177,7 +177,7 @@ func (p *project) writeTimeEntry(ctx context.Context, op string, w connectors.Wr
 		if !schema.IsID(w.Entry.Key) {
 			return "", p.noSuchEntry(op)
 		}
-		if err := p.conn.get(ctx, op, "time_entries/"+w.Entry.Key+".json", nil, &out); err != nil {
+		if err := p.conn.http.Get(ctx, op, "time_entries/"+w.Entry.Key+".json", nil, &out); err != nil {
 			return "", connectors.NotWritten(err)
 		}
 		switch {

@@ -31,7 +31,7 @@ func (p *project) actor(ctx context.Context, m *metadata, user schema.Option) (c
 func (p *project) loadEmail(ctx context.Context, id int) (string, error) {
 	const op = "read user"
 	var out struct{ User *struct{ Mail string } }
-	err := p.conn.get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
+	err := p.conn.http.Get(ctx, op, "users/"+strconv.Itoa(id)+".json", nil, &out)
 	switch {
 	case isHidden(err):
 		return "", nil
@@ -69,7 +69,7 @@ func (p *project) findMember(ctx context.Context, email string) (int, error) {
 		}
 		calls++
 		query := url.Values{"limit": {strconv.Itoa(pageSize)}, "offset": {strconv.Itoa(offset)}}
-		if err := p.conn.get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
+		if err := p.conn.http.Get(ctx, op, httpx.Path("projects", p.identifier, "memberships.json"), query, &page); err != nil {
 			return 0, err
 		}
 		if page.Memberships == nil {

@@ -85,7 +85,7 @@ func (q *queue) loadMetadata(ctx context.Context) (*metadata, error) {
 		Lifecycle string
 		Custom    []customField `json:"TicketCustomFields"`
 	}
-	if _, err := q.conn.get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.conn.http.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return nil, err
 	}
 	if !schema.IsID(out.ID) {

@@ -24,7 +24,7 @@ func listPage[T any](ctx context.Context, c *connection, op, path string, query 
 	var page struct {
 		Items []T `json:"items"`
 	}
-	res, err := c.get(ctx, op, path, query, &page)
+	res, err := c.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, &page)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -32,7 +32,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			Pages *int // null unless the account may see all queues
 		}
 		query := url.Values{"fields": {"Name"}, "page": {strconv.Itoa(number)}, "per_page": {strconv.Itoa(pageSize)}}
-		if _, err := c.get(ctx, op, apiPath("queues", "all"), query, &page); err != nil {
+		if err := c.http.Get(ctx, op, apiPath("queues", "all"), query, &page); err != nil {
 			return nil, err
 		}
 		if page.Items == nil {

@@ -24,7 +24,7 @@ func (c *connection) optionsOf(id string) *lookup.Directory {
 				Type   string
 				Values []any
 			}
-			if _, err := c.get(ctx, "read custom field", apiPath("customfield", id), nil, &out); err != nil {
+			if err := c.http.Get(ctx, "read custom field", apiPath("customfield", id), nil, &out); err != nil {
 				return nil, err
 			}
 			if out.Type != "Select" {

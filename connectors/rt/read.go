@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -75,7 +76,8 @@ func (q *queue) getTicket(ctx context.Context, key connectors.Key) (*ticket, err
 		return nil, err
 	}
 	op, t := "read ticket "+string(key), &ticket{}
-	res, err := q.conn.get(ctx, op, apiPath("ticket", string(key)), url.Values{"fields[Owner]": {userFields}, "fields[Creator]": {userFields}}, t)
+	query := url.Values{"fields[Owner]": {userFields}, "fields[Creator]": {userFields}}
+	res, err := q.conn.http.JSON(ctx, httpx.Request{Op: op, Path: apiPath("ticket", string(key)), Query: query}, t)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package rt
 import (
 	"cmp"
 	"context"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -114,10 +113,6 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 
 func (c *connection) Close() error { return c.http.Close() }
 
-func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) (*httpx.Response, error) {
-	return c.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
-}
-
 func apiPath(segments ...string) string { return "REST/2.0/" + httpx.Path(segments...) }
 
 // queue is the object for the tickets of one queue.
@@ -169,7 +164,7 @@ func (q *queue) CheckWrites(ctx context.Context, needs connectors.Needs) connect
 	var out struct {
 		Links []link `json:"_hyperlinks"`
 	}
-	if _, err := q.conn.get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
+	if err := q.conn.http.Get(ctx, op, apiPath("queue", q.name), nil, &out); err != nil {
 		return connectors.WriteCheck{Err: err}
 	}
 	result := connectors.WriteCheck{Unchecked: "the rights other than CreateTicket, because RT shows them only to administrators"}

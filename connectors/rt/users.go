@@ -59,7 +59,7 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 		id = match[1]
 	}
 	var account user
-	if _, err := c.get(ctx, op, apiPath("user", id), nil, &account); err != nil {
+	if err := c.http.Get(ctx, op, apiPath("user", id), nil, &account); err != nil {
 		return "", err
 	}
 	if account.Login == "" {
@@ -72,7 +72,7 @@ func (c *connection) accountLogin(ctx context.Context) (string, error) {
 func (c *connection) user(ctx context.Context, id string) (user, error) {
 	return c.users.Get(ctx, id, func(ctx context.Context) (user, error) {
 		var u user
-		_, err := c.get(ctx, "read user", apiPath("user", id), nil, &u)
+		err := c.http.Get(ctx, "read user", apiPath("user", id), nil, &u)
 		if class := connectors.ClassOf(err); class == connectors.ClassNotFound || class == connectors.ClassDenied {
 			return user{}, nil
 		}

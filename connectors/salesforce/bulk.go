@@ -92,7 +92,7 @@ func (r reader) awaitJob(ctx context.Context, id string) error {
 	const op = "wait for a bulk query"
 	for waited := time.Duration(0); waited < maxJobWait; {
 		var job jobInfo
-		if _, err := r.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("jobs", "query", id)}, &job); err != nil {
+		if err := r.client.Get(ctx, op, apiPath+httpx.Path("jobs", "query", id), nil, &job); err != nil {
 			return err
 		}
 		switch job.State {

@@ -56,7 +56,7 @@ type metadata struct {
 func (c *connection) describe(ctx context.Context, sobject string) (description, error) {
 	op := "describe " + sobject
 	var d description
-	_, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + httpx.Path("sobjects", sobject, "describe")}, &d)
+	err := c.client.Get(ctx, op, apiPath+httpx.Path("sobjects", sobject, "describe"), nil, &d)
 	switch {
 	case connectors.ClassOf(err) == connectors.ClassNotFound: // would be taken as a statement about a record
 		return d, c.client.Failure(op, connectors.ClassDenied, "scope.sobject", "the object does not exist, or the user may not read it")

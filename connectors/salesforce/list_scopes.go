@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // maxListedObjects limits the objects that ListScopes returns.
@@ -24,7 +23,7 @@ func (c *connection) ListScopes(ctx context.Context) (map[string]string, error) 
 			Queryable, Createable, Updateable, Layoutable bool
 		}
 	}
-	if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + "sobjects"}, &body); err != nil {
+	if err := c.client.Get(ctx, op, apiPath+"sobjects", nil, &body); err != nil {
 		return nil, err
 	}
 	if body.SObjects == nil {

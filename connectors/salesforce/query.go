@@ -61,7 +61,6 @@ type queryResult struct {
 // if the response has no date.
 func (c *connection) queryAll(ctx context.Context, op string, queries ...string) (results []queryResult, clock time.Time, err error) {
 	results = make([]queryResult, len(queries))
-	sent := c.env.Now()
 	var resp *httpx.Response
 	if query := (url.Values{"q": queries}); len(queries) == 1 && len(query.Encode()) <= maxQueryURL {
 		resp, err = c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + "queryAll", Query: query}, &results[0])
@@ -76,8 +75,8 @@ func (c *connection) queryAll(ctx context.Context, op string, queries ...string)
 			return nil, clock, c.client.Missing(op, "done")
 		}
 	}
-	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
-		clock = date.Add(-c.env.Now().Sub(sent).Truncate(time.Second))
+	if !resp.Date.IsZero() {
+		clock = resp.Date.Add(-resp.Received.Sub(resp.Sent).Truncate(time.Second))
 	}
 	return results, clock, nil
 }
@@ -130,7 +129,7 @@ func (c *connection) allRows(ctx context.Context, op string, result queryResult)
 			return nil, c.client.Missing(op, "nextRecordsUrl")
 		}
 		result = queryResult{}
-		if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: path}, &result); err != nil {
+		if err := c.client.Get(ctx, op, path, nil, &result); err != nil {
 			return nil, err
 		}
 		if result.NextRecordsURL == "/"+path {

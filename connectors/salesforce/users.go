@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -21,7 +20,7 @@ type identity struct {
 func (c *connection) identity(ctx context.Context) (identity, error) {
 	return c.self.Get(ctx, func(ctx context.Context) (id identity, err error) {
 		const op = "identify the user"
-		if _, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: "services/oauth2/userinfo"}, &id); err != nil {
+		if err := c.client.Get(ctx, op, "services/oauth2/userinfo", nil, &id); err != nil {
 			return id, err
 		}
 		if !isID(id.UserID, userPrefix) {

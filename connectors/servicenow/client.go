@@ -182,7 +182,7 @@ func (c *connection) get(ctx context.Context, q query) (result, error) {
 		e.TooLarge = errors.Is(err, errCanceled)
 		return result{}, e
 	}
-	res.date, _ = http.ParseTime(resp.Header.Get("Date"))
+	res.date = resp.Date
 	return res, nil
 }
 
@@ -266,7 +266,7 @@ func (c *connection) sendBatch(ctx context.Context, qs []query) ([]result, error
 		if err != nil {
 			break
 		}
-		res.date, _ = http.ParseTime(resp.Header.Get("Date"))
+		res.date = resp.Date
 		results = append(results, res)
 	}
 	return results, nil

@@ -121,7 +121,6 @@ func (c *connection) call(ctx context.Context, r request) (response, error) {
 			Errors     []graphError
 			Extensions struct{ Cost cost }
 		}
-		sent := c.env.Now()
 		raw, err := c.client.JSON(ctx, r.http(), &body)
 		if err != nil {
 			return response{}, err
@@ -138,8 +137,8 @@ func (c *connection) call(ctx context.Context, r request) (response, error) {
 			return response{}, c.lacks(r, "data")
 		}
 		resp := response{data: body.Data}
-		if date, err := http.ParseTime(raw.Header.Get("Date")); err == nil {
-			resp.started = date.Add(-c.env.Now().Sub(sent))
+		if !raw.Date.IsZero() {
+			resp.started = raw.Date.Add(-raw.Received.Sub(raw.Sent))
 		}
 		return resp, nil
 	}

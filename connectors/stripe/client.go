@@ -90,9 +90,8 @@ func (c *connection) list(ctx context.Context, collection string, filter url.Val
 	if err != nil {
 		return listPage{}, err
 	}
-	page := listPage{nodes: body.Data}
-	page.clock, err = http.ParseTime(resp.Header.Get("Date"))
-	valid := err == nil && body.Data != nil && (len(body.Data) > 0 || !body.HasMore)
+	page := listPage{nodes: body.Data, clock: resp.Date}
+	valid := !resp.Date.IsZero() && body.Data != nil && (len(body.Data) > 0 || !body.HasMore)
 	for _, n := range body.Data {
 		if valid = valid && n.id() != ""; body.HasMore {
 			page.next = n.id()

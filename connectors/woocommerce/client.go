@@ -97,8 +97,8 @@ func (c *connection) list(ctx context.Context, s source, filter url.Values) ([]*
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	now, err := http.ParseTime(resp.Header.Get("Date"))
-	if err != nil || page == nil {
+	now := resp.Date
+	if now.IsZero() || page == nil {
 		return nil, now, c.client.Unexpected(request, "it lacks the list or the Date header")
 	}
 	list := make([]*resource, len(page))
@@ -183,9 +183,8 @@ func (c *connection) call(ctx context.Context, method, path string, body any) (*
 	if err != nil {
 		return nil, err
 	}
-	now, err := http.ParseTime(resp.Header.Get("Date"))
-	r := parseResource(raw, now)
-	if err != nil || r.ID == 0 {
+	r := parseResource(raw, resp.Date)
+	if resp.Date.IsZero() || r.ID == 0 {
 		return nil, c.client.Unexpected(request, "it lacks the id or the Date header")
 	}
 	return r, nil
@@ -218,6 +217,6 @@ func (c *connection) loadCurrency(ctx context.Context) (string, error) {
 // loadWeightUnit returns "kg", "g", "lbs" or "oz".
 func (c *connection) loadWeightUnit(ctx context.Context) (string, error) {
 	var setting struct{ Value string }
-	_, err := c.client.JSON(ctx, httpx.Request{Op: "read the store's unit of weight", Path: apiPath + "settings/products/woocommerce_weight_unit"}, &setting)
+	err := c.client.Get(ctx, "read the store's unit of weight", apiPath+"settings/products/woocommerce_weight_unit", nil, &setting)
 	return setting.Value, err
 }

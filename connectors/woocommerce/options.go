@@ -6,7 +6,6 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/catalog"
-	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
 // defaultAttribute is the attribute of variations that have only a title. It is not shared as an option.
@@ -106,7 +105,7 @@ func (a attribute) spelling(v string) string {
 
 // loadAttributes lists the global attributes.
 func (c *connection) loadAttributes(ctx context.Context) (global []attribute, err error) {
-	_, err = c.client.JSON(ctx, httpx.Request{Op: "list attributes", Path: apiPath + "products/attributes"}, &global)
+	err = c.client.Get(ctx, "list attributes", apiPath+"products/attributes", nil, &global)
 	for i := range global {
 		global[i].Visible = true
 	}

@@ -27,7 +27,7 @@ func (c *connection) findAuthor(ctx context.Context, w connectors.Write) (user, 
 	}
 	return c.authors.Get(ctx, address, func(ctx context.Context) (user, error) {
 		var body struct{ Users []user }
-		_, err := c.get(ctx, "find the author", "users/search", url.Values{"query": {`email:"` + address + `"`}}, &body)
+		err := c.client.Get(ctx, "find the author", apiPath+"users/search", url.Values{"query": {`email:"` + address + `"`}}, &body)
 		if err != nil && connectors.ClassOf(err) != connectors.ClassDenied {
 			return user{}, connectors.NotWritten(err)
 		}

@@ -104,10 +104,6 @@ func (c *connection) lacks(op, member string) error {
 	return c.client.Failure(op, connectors.ClassMalformed, "", "the response lacks "+member)
 }
 
-func (c *connection) get(ctx context.Context, op, path string, query url.Values, out any) (*httpx.Response, error) {
-	return c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + path, Query: query}, out)
-}
-
 // paging is the part of a list response that leads to the next page. Endpoints without
 // cursor pagination, such as the audits of an archived ticket, use NextPage.
 // https://developer.zendesk.com/api-reference/introduction/pagination/
@@ -130,7 +126,7 @@ func eachPage[P interface{ position() paging }](ctx context.Context, c *connecti
 	maps.Copy(q, query)
 	for range maxPages {
 		var page P
-		resp, err := c.get(ctx, op, path, q, &page)
+		resp, err := c.client.JSON(ctx, httpx.Request{Op: op, Path: apiPath + path, Query: q}, &page)
 		if err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ func (o *object) InScope(ctx context.Context, keys []connectors.Key) (found []co
 		return nil, err
 	}
 	var body struct{ Tickets []ticket }
-	if _, err := o.get(ctx, op, "tickets/show_many", url.Values{"ids": {strings.Join(ids, ",")}}, &body); err != nil {
+	if err := o.client.Get(ctx, op, apiPath+"tickets/show_many", url.Values{"ids": {strings.Join(ids, ",")}}, &body); err != nil {
 		return nil, err
 	}
 	if body.Tickets == nil {

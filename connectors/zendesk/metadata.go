@@ -81,7 +81,7 @@ func (c *connection) loadMetadata(ctx context.Context) (*metadata, error) {
 	var body struct {
 		Statuses []customStatus `json:"custom_statuses"`
 	}
-	_, err := c.get(ctx, "list custom statuses", "custom_statuses", nil, &body)
+	err := c.client.Get(ctx, "list custom statuses", apiPath+"custom_statuses", nil, &body)
 	// Those two classes mean that the plan has no custom statuses.
 	if class := connectors.ClassOf(err); err != nil && class != connectors.ClassDenied && class != connectors.ClassNotFound {
 		return nil, err

@@ -71,7 +71,7 @@ func (c *connection) organizationDirectory() *lookup.Directory {
 	}
 	get := func(ctx context.Context, path string, query url.Values) ([]lookup.Item, error) {
 		var page organizationPage
-		_, err := c.get(ctx, op, path, query, &page)
+		err := c.client.Get(ctx, op, apiPath+path, query, &page)
 		return itemsOf(page), err
 	}
 	return c.directories.Directory(c.env, "organizations", lookup.Source{

@@ -122,7 +122,7 @@ func (c *connection) readAudits(ctx context.Context, id int64) (*snapshot, error
 	}
 	if s.ticket == nil { // Zendesk omits a sideload without an error
 		var body struct{ Ticket *ticket }
-		if _, err := c.get(ctx, op, path, nil, &body); err != nil {
+		if err := c.client.Get(ctx, op, apiPath+path, nil, &body); err != nil {
 			return nil, err
 		}
 		if s.ticket = body.Ticket; s.ticket == nil || s.ticket.ID != id {

@@ -67,7 +67,7 @@ func (o *object) addSLAs(ctx context.Context, id int64, sel connectors.Selection
 			}
 		}
 	}
-	if _, err := o.get(ctx, op, "tickets/"+formatID(id), url.Values{"include": {"slas"}}, &body); err != nil {
+	if err := o.client.Get(ctx, op, apiPath+"tickets/"+formatID(id), url.Values{"include": {"slas"}}, &body); err != nil {
 		return err
 	}
 	if body.Ticket == nil {

@@ -19,7 +19,7 @@ func (c *connection) account(ctx context.Context) (user, error) { return c.self.
 func (c *connection) loadSelf(ctx context.Context) (user, error) {
 	const op = "read the account"
 	var body struct{ User *user }
-	if _, err := c.get(ctx, op, "users/me", nil, &body); err != nil {
+	if err := c.client.Get(ctx, op, apiPath+"users/me", nil, &body); err != nil {
 		return user{}, err
 	}
 	switch {
@@ -48,7 +48,7 @@ func (c *connection) usersByID(ctx context.Context, ids []int64) (map[int64]user
 	}
 	for chunk := range slices.Chunk(missing, maxUsersPerCall) {
 		var body struct{ Users []user }
-		if _, err := c.get(ctx, op, "users/show_many", url.Values{"ids": {strings.Join(chunk, ",")}}, &body); err != nil {
+		if err := c.client.Get(ctx, op, apiPath+"users/show_many", url.Values{"ids": {strings.Join(chunk, ",")}}, &body); err != nil {
 			return nil, err
 		}
 		if body.Users == nil {
@@ -83,7 +83,7 @@ func (c *connection) agentID(ctx context.Context, ref string) (int64, error) {
 	}
 	return c.agents.Get(ctx, strings.ToLower(ref), func(ctx context.Context) (int64, error) {
 		var body struct{ Users []user }
-		if _, err := c.get(ctx, op, "users/search", url.Values{"query": {`email:"` + ref + `"`}}, &body); err != nil {
+		if err := c.client.Get(ctx, op, apiPath+"users/search", url.Values{"query": {`email:"` + ref + `"`}}, &body); err != nil {
 			return 0, err
 		}
 		if body.Users == nil {

@@ -119,7 +119,7 @@ func (o *object) RegisterWebhook(ctx context.Context, w connectors.Webhook) (tim
 	var body struct {
 		Signing struct{ Secret string } `json:"signing_secret"`
 	}
-	if _, err := o.get(ctx, op, httpx.Path("webhooks", id, "signing_secret"), nil, &body); err != nil {
+	if err := o.client.Get(ctx, op, apiPath+httpx.Path("webhooks", id, "signing_secret"), nil, &body); err != nil {
 		return time.Time{}, err
 	}
 	if body.Signing.Secret == "" {

@@ -164,7 +164,12 @@ func (c *Client) Do(ctx context.Context, r Request) (*Response, error) {
 			start := c.cfg.Env.Now()
 			out.credential = credential
 			resp, e = c.send(ctx, r, out)
-			c.metrics.countRequest(r, e, c.cfg.Env.Now().Sub(start))
+			end := c.cfg.Env.Now()
+			c.metrics.countRequest(r, e, end.Sub(start))
+			if e == nil {
+				resp.Sent, resp.Received = start, end
+				resp.Date, _ = http.ParseTime(resp.Header.Get("Date"))
+			}
 			return e
 		})
 		if e == nil && !r.isRead() {
@@ -203,6 +208,12 @@ func (c *Client) JSON(ctx context.Context, r Request, out any) (*Response, error
 		return nil, c.decodeError(r, resp, err)
 	}
 	return resp, nil
+}
+
+// Get is JSON for a plain GET of which only the body matters. op, path and query are as in [Request].
+func (c *Client) Get(ctx context.Context, op, path string, query url.Values, out any) error {
+	_, err := c.JSON(ctx, Request{Op: op, Path: path, Query: query}, out)
+	return err
 }
 
 // ClockOffset returns how far the system's clock is ahead of the local one, estimated from its Date

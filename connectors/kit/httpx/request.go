@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 )
 
 const userAgent = "entente"
@@ -184,4 +185,7 @@ type Response struct {
 	// NotModified reports that the system answered a Request.Conditional with 304.
 	// Status is then 200, and Body is the remembered one.
 	NotModified bool
+	// Date is the system's time from the Date header, or zero if that is missing or invalid. Sent and
+	// Received are the local times before and after the last attempt. Only a successful response has them.
+	Date, Sent, Received time.Time
 }
