@@ -16,28 +16,24 @@ import (
 )
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	listPage      = 100
 	searchPage    = 200
 )
 
-// position is the content of a cursor. Times are Unix milliseconds on HubSpot's clock.
+// position is the content of a cursor.
 //
-// Changes works in rounds. A round searches for the records modified since Since, in the order of
+// Changes works in passes. A pass searches for the records modified since Since, in the order of
 // their ids. Each page is a new search for larger ids, so no offset reaches HubSpot's limit of
 // 10,000 results, and neither edits nor equal timestamps can shift a record out of view. Some
-// rounds then list the deleted records, which a search leaves out.
+// passes then list the deleted records, which a search leaves out.
 type position struct {
+	cursor.Watermark
 	// After is the last id of a search, or the paging token of a listing.
 	After string `json:"after,omitempty"`
-	Since int64  `json:"since,omitempty"`
-	// Final is the time up to which the search index was complete when the round began.
-	Final int64 `json:"final,omitempty"`
-	// Archive is set while the deleted records are listed, and ArchiveSince is their Since.
-	Archive      bool  `json:"archive,omitempty"`
-	ArchiveSince int64 `json:"archive_since,omitempty"`
-
-	Relisted cursor.Relisting `json:"relisted,omitempty"`
+	// Archive is set while the deleted records are listed, and Archived is their watermark.
+	Archive  bool             `json:"archive,omitempty"`
+	Archived cursor.Watermark `json:"archived,omitzero"`
 }
 
 func (o *object) inScope(r row) bool {
@@ -130,13 +126,13 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if p.Archive {
 		return o.listArchive(ctx, q, p)
 	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		p.Since = q.Since.UnixMilli()
+	if len(q.Cursor) == 0 {
+		p.Since = q.Since
 	}
 	filter := func(name, operator, text string) body {
 		return body{"propertyName": name, "operator": operator, "value": text}
 	}
-	filters := []body{filter(o.modified, "GTE", strconv.FormatInt(p.Since, 10)), filter(propertyID, "GT", cmp.Or(p.After, "0"))}
+	filters := []body{filter(o.modified, "GTE", strconv.FormatInt(max(0, p.Since.UnixMilli()), 10)), filter(propertyID, "GT", cmp.Or(p.After, "0"))}
 	if o.scope.Pipeline != "" {
 		filters = append(filters, filter(o.pipeline, "EQ", o.scope.Pipeline))
 	}
@@ -154,9 +150,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	if p.After == "" {
-		p.Final = o.final(l.date)
-	}
+	p.Observe(l.date.Add(-o.opts.SearchLag))
 	summaries, err := o.summarize(ctx, q, l.Results)
 	if err != nil {
 		return connectors.Page{}, err
@@ -174,15 +168,13 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	}
 	if page.More = l.Paging.Next.After != "" && len(l.Results) > 0; !page.More && !q.ListsPast() {
 		page.More = o.env.Now().Sub(time.Unix(0, o.archiveListed.Load())) >= o.opts.ArchivePoll
-		since := p.Relisted.Start(time.UnixMilli(max(p.Since, p.Final))).UnixMilli()
-		p = position{Since: since, Archive: page.More, ArchiveSince: cmp.Or(p.ArchiveSince, p.Final), Relisted: p.Relisted}
+		p.After, p.Archive = "", page.More
+		p.Archived.Since = cmp.Or(p.Archived.Since, p.Next)
+		p.EndSearchPass()
 	}
 	page.Next = cursor.Encode(cursorVersion, p)
 	return page, nil
 }
-
-// final returns the time up to which a response with the given date is complete, or 0.
-func (o *object) final(date time.Time) int64 { return max(0, date.Add(-o.opts.SearchLag).UnixMilli()) }
 
 // listArchive lists one page of the deleted records, which HubSpot keeps for 90 days and cannot
 // filter by time. The items have no tombstone, because only a read tells a deletion from a merge.
@@ -192,18 +184,17 @@ func (o *object) listArchive(ctx context.Context, q connectors.Query, p position
 	if err != nil && connectors.ClassOf(err) != connectors.ClassInvalid {
 		return connectors.Page{}, err
 	}
-	if p.After == "" {
-		p.Final = o.final(l.date)
-	}
+	p.Archived.Observe(l.date.Add(-o.opts.SearchLag))
 	var page connectors.Page
 	for _, r := range l.Results {
-		if o.inScope(r) && r.ArchivedAt.UnixMilli() >= p.ArchiveSince {
+		if o.inScope(r) && !r.ArchivedAt.Before(p.Archived.Since) {
 			page.Items = append(page.Items, connectors.Item{Key: r.key()})
 		}
 	}
 	p.After = l.Paging.Next.After
 	if page.More = p.After != ""; !page.More {
-		p = position{Since: p.Since, ArchiveSince: max(p.ArchiveSince, p.Final), Relisted: p.Relisted}
+		p.Archive = false
+		p.Archived.EndPass()
 		o.archiveListed.Store(o.env.Now().UnixNano())
 	}
 	page.Next = cursor.Encode(cursorVersion, p)

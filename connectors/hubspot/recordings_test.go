@@ -41,7 +41,7 @@ func TestRecordedListings(t *testing.T) {
 		{"GET objects/2026-09/contacts", cassette(t, "Hubspot_Contact_all_with_a_limit_respects_the_limit")[0], "51", `"after":"52"`},
 		{"POST search", recordedBody(t, 200, "search-contacts-1-first-page"), "501", `"after":"501"`},
 		{"POST search", recordedBody(t, 200, "search-contacts-2-second-page"), "103107104018", `"archive":true`},
-		{"POST search", cassette(t, "task_search")[0], "65090432307", `"since":1733828204000`}, // two minutes before the Date header
+		{"POST search", cassette(t, "task_search")[0], "65090432307", `"since":"2024-12-10T10:56:44Z"`}, // two minutes before the Date header
 	} {
 		s := replay(t, typeContact, map[string]recording{c.call: c.rec})
 		list := s.Scan

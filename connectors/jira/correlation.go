@@ -9,6 +9,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cache"
+	"github.com/entente-sync/entente/connectors/kit/cursor"
 )
 
 // correlationProperty is the entity property that holds Write.Correlation. It is
@@ -83,10 +84,10 @@ func (m *memo) store(key, v string) {
 type createdIndex struct {
 	// refresh lets one search run at a time. Its value is never reused.
 	refresh cache.Value[struct{}]
-	// since, nextSince and position are the progress of the search, as in
+	// watermark and position are the progress of the search, as in
 	// changesCursor, so that an interrupted one continues.
-	since, nextSince int64
-	position         position
+	watermark cursor.Watermark
+	position  position
 
 	mu      sync.Mutex
 	indexed map[string]bool     // by issue id
@@ -142,21 +143,23 @@ func (o *object) indexCreated(ctx context.Context) error {
 	x := &o.created
 	for startedNow := false; ; {
 		q := search{jql: o.projectJQL() + " AND creator = currentUser()", withCorrelation: true}
-		if x.since > 0 {
-			q.jql += " AND created >= " + strconv.FormatInt(x.since, 10)
+		if since := x.watermark.Since; !since.IsZero() {
+			q.jql += " AND created >= " + strconv.FormatInt(since.UnixMilli(), 10)
 		}
 		page, err := o.searchPage(ctx, q, x.position)
 		if err != nil {
 			return err
 		}
 		if x.position == (position{}) {
-			startedNow, x.nextSince = true, o.lowerBound(page.at)
+			startedNow = true
+			x.watermark.Observe(o.lowerBound(page.at))
 		}
 		if err := o.indexIssues(ctx, page.issues); err != nil {
 			return err
 		}
 		if x.position = page.next; x.position == (position{}) {
-			if x.since = x.nextSince; startedNow {
+			x.watermark.EndPass()
+			if startedNow {
 				return nil
 			}
 		}

@@ -13,7 +13,7 @@ import (
 
 const (
 	scanCursorVersion    = 1
-	changesCursorVersion = 2
+	changesCursorVersion = 3
 
 	// maxListed bounds the size of a cursor. Issues beyond it are listed at every
 	// poll while they are in the overlap, and the agent skips them by revision.
@@ -129,20 +129,12 @@ func (c *connection) mayChangeUnnoticed(iss *issue, now time.Time) bool {
 // changesCursor is a position in a series of passes. Each pass lists the issues
 // that were updated since shortly before the previous pass began.
 type changesCursor struct {
-	// Since is the lower bound of this pass, and NextSince that of the next, in
-	// Unix milliseconds.
-	Since     int64    `json:"since,omitempty"`
-	NextSince int64    `json:"next_since,omitempty"`
-	Position  position `json:"position,omitzero"`
+	cursor.Watermark
+	Position position `json:"position,omitzero"`
 	// First marks the first pass, if that has a lower bound.
 	First bool `json:"first,omitempty"`
-	// Listed holds the update times of the issues that were already listed and
-	// that the next pass will find again, by id.
-	Listed map[string]int64 `json:"listed,omitempty"`
 	// Deleted is the sequence number of the last listed deletion.
 	Deleted int64 `json:"deleted,omitempty"`
-
-	Relisted cursor.Relisting `json:"relisted,omitempty"`
 }
 
 // Changes implements connectors.Source.
@@ -155,8 +147,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		return connectors.Page{}, err
 	}
 	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		since := q.Since.Truncate(time.Minute).UnixMilli()
-		cur.Since, cur.NextSince, cur.First = since, since, true
+		cur.Since, cur.First = q.Since.Truncate(time.Minute), true
 	}
 	var page connectors.Page
 	if page.Items, cur.Deleted, err = o.listDeletions(ctx, cur.Deleted, q.Limit); err != nil {
@@ -174,37 +165,29 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 // listChanges reads one page of the current pass and advances cur.
 func (o *object) listChanges(ctx context.Context, cur *changesCursor, query connectors.Query) ([]connectors.Item, error) {
 	jql := o.scopeJQL()
-	if cur.Since > 0 {
-		jql += " AND updated >= " + strconv.FormatInt(cur.Since, 10)
+	if !cur.Since.IsZero() {
+		jql += " AND updated >= " + strconv.FormatInt(cur.Since.UnixMilli(), 10)
 	}
-	found, all, err := o.searchItems(ctx, query, jql, cur.Position, cur.Since == 0 || cur.First)
+	found, all, err := o.searchItems(ctx, query, jql, cur.Position, cur.Since.IsZero() || cur.First)
 	if err != nil {
 		return nil, err
 	}
-	if cur.Position == (position{}) && !found.at.IsZero() {
-		cur.NextSince = o.lowerBound(found.at)
-	}
-	if cur.Listed == nil {
-		cur.Listed = map[string]int64{}
-	}
+	cur.Observe(o.lowerBound(found.at))
 	var items []connectors.Item
 	for i, iss := range found.issues {
-		updated := iss.Fields.Updated.UnixMilli()
-		if cur.Listed[iss.ID] == updated {
+		if cur.WasListed(iss.ID, iss.Fields.Updated.Time) {
 			continue
 		}
 		// The agent may know a coarse revision from a read between two edits.
 		all[i].Provisional = o.hasCoarseRevision(iss)
 		items = append(items, all[i])
-		delete(cur.Listed, iss.ID)
-		if updated >= cur.NextSince && len(cur.Listed) < maxListed && !o.mayChangeUnnoticed(iss, found.at) {
-			cur.Listed[iss.ID] = updated
+		if !o.mayChangeUnnoticed(iss, found.at) {
+			cur.MarkListed(iss.ID, iss.Fields.Updated.Time, maxListed)
 		}
 	}
 	if cur.Position = found.next; cur.Position == (position{}) {
-		cur.Since, cur.First = cur.NextSince, false
-		maps.DeleteFunc(cur.Listed, func(_ string, updated int64) bool { return updated < cur.Since })
-		cur.Since = cur.Relisted.Start(time.UnixMilli(cur.Since)).UnixMilli()
+		cur.First = false
+		cur.EndSearchPass()
 	}
 	return items, nil
 }
@@ -234,7 +217,7 @@ func (o *object) searchRecords(ctx context.Context, q search, from position, sel
 		_, fetched := o.correlations.get(issueRef(iss.ID))
 		// The search omits the correlation key of the account's own issues.
 		own := actor(iss.Fields.Creator, r.account).Self
-		return fetched || own || iss.Fields.Updated.UnixMilli() >= o.lowerBound(found.at)
+		return fetched || own || !iss.Fields.Updated.Before(o.lowerBound(found.at))
 	})
 	records := map[string]*connectors.Record{}
 	for key, result := range r.records(ctx, indexed) {

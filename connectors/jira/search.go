@@ -167,10 +167,10 @@ func (o *object) searchAll(ctx context.Context, q search) (issues []*issue, err 
 	}
 }
 
-// lowerBound returns the time, in Unix milliseconds, from which a later search must
-// start to find what a search at time at may have missed. JQL reads an unquoted
-// number as such a time, whatever the account's time zone. It is a whole minute
-// because JQL promises no finer precision.
-func (c *connection) lowerBound(at time.Time) int64 {
-	return max(0, at.Add(-c.lag).Truncate(time.Minute).UnixMilli())
+// lowerBound returns the time from which a later search must start to find what a
+// search at time at may have missed. It is a whole minute because JQL promises no
+// finer precision. JQL reads an unquoted number as Unix milliseconds, whatever the
+// account's time zone.
+func (c *connection) lowerBound(at time.Time) time.Time {
+	return at.Add(-c.lag).Truncate(time.Minute)
 }

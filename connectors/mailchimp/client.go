@@ -20,7 +20,7 @@ const (
 	apiVersion = "3.0"
 	// maxCount is the largest page of any collection.
 	maxCount      = 1000
-	cursorVersion = 1
+	cursorVersion = 2
 )
 
 func apiPath(segments ...string) string { return apiVersion + "/" + httpx.Path(segments...) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/url"
 	"time"
+
+	"github.com/entente-sync/entente/connectors/kit/cursor"
 )
 
 // commitLag covers the resolution of last_changed and the time until a change is listed.
@@ -33,19 +35,19 @@ func (m member) changed() time.Time {
 // A pass therefore narrows its window to the last timestamp where it can. Among members with the
 // same timestamp it uses an offset, and checks that the member before that offset is unchanged.
 type position struct {
-	// Since is the value of since_last_changed.
-	Since  time.Time `json:",omitzero"`
-	Offset int       `json:",omitempty"`
+	cursor.Watermark
+	Offset int `json:",omitempty"`
 	// Anchor identifies the member before Offset.
 	Anchor string `json:",omitempty"`
-	// Began is Mailchimp's time at the first page.
-	Began time.Time `json:",omitzero"`
 }
 
 func anchorOf(m member) string { return m.key() + " " + m.text("last_changed") }
 
 // nextPass returns the start of a pass that lists the changes which the pass at p may have missed.
-func (p position) nextPass() position { return position{Since: p.Began.Add(-commitLag)} }
+func (p position) nextPass() position {
+	p.EndPass()
+	return position{Watermark: p.Watermark}
+}
 
 // listMembers returns up to size members and advances p. An empty status selects all that are not
 // archived. fields is as in collection.
@@ -65,9 +67,8 @@ func (a audience) listMembers(ctx context.Context, p *position, status string, f
 		return nil, false, a.explainMissing(col.op, err)
 	case clock.IsZero():
 		return nil, false, a.lacks(col.op, "a Date header; check whether a proxy removes it")
-	case p.Began.IsZero():
-		p.Began = clock
 	}
+	p.Observe(clock.Add(-commitLag))
 	for _, m := range page {
 		if !idSyntax.MatchString(m.key()) {
 			return nil, false, a.lacks(col.op, "the contact_id of a member")

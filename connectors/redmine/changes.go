@@ -18,30 +18,33 @@ const (
 	// overlap covers the truncation of updated_on to seconds, and the time from
 	// setting it to the commit.
 	overlap       = 5 * time.Second
-	cursorVersion = 1
+	cursorVersion = 2
 )
 
-// position is the content of a cursor. Times are Unix seconds.
+// position is the content of a cursor.
 type position struct {
-	// Watermark is the time up to which all updated issues were listed in their final state.
-	Watermark int64 `json:"s,omitempty"`
-	// Target is the value of Watermark after the current pass by id, or 0 between passes. It is
-	// fixed when the pass starts, because later updates may affect ids that the pass has already
-	// listed.
-	Target int64 `json:"n,omitempty"`
-	LastID int   `json:"l,omitempty"`
-	// TimeEntries is the time up to which all new time entries were listed. It is 0 if time entries
+	// All issues that were updated up to and in the second of Since were listed in their final state.
+	cursor.Watermark
+	LastID int `json:"l,omitempty"`
+	// TimeEntries is the Unix time up to which all new time entries were listed. It is 0 if time entries
 	// are not synced.
 	TimeEntries int64 `json:"t,omitempty"`
 	// InTimeEntries means that the next page lists time entries instead of issues.
 	InTimeEntries bool `json:"w,omitempty"`
 }
 
+// nextPass returns the position after the last page of issues.
+func (p position) nextPass() position {
+	p.EndPass()
+	p.LastID = 0
+	return p
+}
+
 // issueList is one page of issues.
 type issueList struct {
-	Issues []issue `json:"issues"`
-	Total  *int    `json:"total_count"`
-	timing cursor.Listing
+	Issues   []issue `json:"issues"`
+	Total    *int    `json:"total_count"`
+	response *httpx.Response
 	// summaries is set by project.listSummarized, by id.
 	summaries map[int]*connectors.Summary
 }
@@ -65,13 +68,13 @@ func (l *issueList) UnmarshalJSON(data []byte) error {
 // isLast uses the total, because a server may return fewer rows than requested.
 func (l issueList) isLast() bool { return len(l.Issues) == 0 || *l.Total <= len(l.Issues) }
 
-// items returns the issues that were updated after the watermark from. Those updated after the
-// watermark to are marked Provisional.
-func (l issueList) items(from, to int64) []connectors.Item {
+// items returns the issues that were updated after w.Since. Those updated after w.Next
+// are marked Provisional.
+func (l issueList) items(w cursor.Watermark) []connectors.Item {
 	var items []connectors.Item
 	for _, i := range l.Issues {
-		if updated := i.Updated.Unix(); updated > from {
-			items = append(items, connectors.Item{Key: i.key(), Provisional: updated > to, Summary: l.summaries[i.ID]})
+		if updated := i.Updated.Unix(); updated > w.Since.Unix() {
+			items = append(items, connectors.Item{Key: i.key(), Provisional: updated > w.Next.Unix(), Summary: l.summaries[i.ID]})
 		}
 	}
 	return items
@@ -148,7 +151,7 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 		return connectors.Page{}, err
 	}
 	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		pos.Watermark = q.Since.Unix() - 1
+		pos.Since = q.Since.Add(-time.Second)
 	}
 	timeEntries := p.conn.options.Activity != "" && q.Select.HasCollection(connectors.Worklogs)
 	switch {
@@ -165,11 +168,11 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	pos.InTimeEntries = timeEntries && pos.Target == 0
+	pos.InTimeEntries = timeEntries && !pos.InPass
 	if pos.InTimeEntries && len(items) == 0 {
 		return p.timeEntryChanges(ctx, pos, q.PageSize(pageSize))
 	}
-	return connectors.Page{Items: items, Next: cursor.Encode(cursorVersion, pos), More: pos.Target != 0 || pos.InTimeEntries}, nil
+	return connectors.Page{Items: items, Next: cursor.Encode(cursorVersion, pos), More: pos.InPass || pos.InTimeEntries}, nil
 }
 
 // issueChanges lists one page of updated issues and returns the next position.
@@ -178,7 +181,7 @@ func (p *project) Changes(ctx context.Context, q connectors.Query) (connectors.P
 // set of issues "updated since" only grows, and an issue that joins it at an id that
 // was already passed has been updated after the pass began, so the next pass has it.
 func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos position) ([]connectors.Item, position, error) {
-	if pos.Target == 0 {
+	if !pos.InPass {
 		list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "updated_on:desc,id:desc", q.PageSize(pageSize)))
 		if err != nil {
 			return nil, pos, err
@@ -186,10 +189,10 @@ func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos posi
 		if len(list.Issues) == 0 {
 			return nil, pos, nil
 		}
-		pos.Target = max(pos.Watermark, p.watermarkOf(list.timing, list.Issues[0].Updated))
+		pos.Observe(p.clock.Final(list.response, pos.Since, list.Issues[0].Updated))
 		if list.isLast() {
 			slices.Reverse(list.Issues)
-			return list.items(pos.Watermark, pos.Target), position{Watermark: pos.Target, TimeEntries: pos.TimeEntries}, nil
+			return list.items(pos.Watermark), pos.nextPass(), nil
 		}
 	}
 	list, err := p.listSummarized(ctx, q, p.queryAfter(pos, "id", q.PageSize(pageSize)))
@@ -197,31 +200,15 @@ func (p *project) issueChanges(ctx context.Context, q connectors.Query, pos posi
 		return nil, pos, err
 	}
 	if list.isLast() {
-		return list.items(pos.Watermark, pos.Target), position{Watermark: pos.Target, TimeEntries: pos.TimeEntries}, nil
+		return list.items(pos.Watermark), pos.nextPass(), nil
 	}
 	pos.LastID = list.Issues[len(list.Issues)-1].ID
-	return list.items(pos.Watermark, pos.Target), pos, nil
-}
-
-// watermarkOf returns the last second for which a listing is final. It is never 0.
-func (p *project) watermarkOf(l cursor.Listing, newest time.Time) int64 {
-	l.Newest = newest
-	return max(1, p.watermark.Compute(l).Unix())
-}
-
-// list makes a listing call and returns its timing, from which the watermark is computed.
-func (p *project) list(ctx context.Context, op, path string, query url.Values, out any) (cursor.Listing, error) {
-	sent := p.conn.env.Now()
-	res, err := p.conn.http.JSON(ctx, httpx.Request{Op: op, Path: path, Query: query}, out)
-	if err != nil {
-		return cursor.Listing{}, err
-	}
-	return cursor.Listing{Header: res.Header, Sent: sent, Received: p.conn.env.Now()}, nil
+	return list.items(pos.Watermark), pos, nil
 }
 
 func (p *project) listIssues(ctx context.Context, query url.Values) (list issueList, err error) {
 	const op = "list issues"
-	if list.timing, err = p.list(ctx, op, "issues.json", query, &list); err != nil {
+	if list.response, err = p.conn.http.JSON(ctx, httpx.Request{Op: op, Path: "issues.json", Query: query}, &list); err != nil {
 		return list, err
 	}
 	invalid := func(i issue) bool { return i.ID <= 0 || i.Updated.Unix() <= 0 }
@@ -241,9 +228,9 @@ func (p *project) issueQuery(sort string, limit int) url.Values {
 
 func (p *project) queryAfter(pos position, sort string, limit int) url.Values {
 	query := p.issueQuery(sort, limit)
-	if pos.Watermark > 0 {
+	if !pos.Since.IsZero() {
 		// ">=T" means "after T-1s", so the result can repeat the watermark's second.
-		addFilter(query, "updated_on", ">=", time.Unix(pos.Watermark+1, 0).UTC().Format(time.RFC3339))
+		addFilter(query, "updated_on", ">=", pos.Since.Add(time.Second).UTC().Format(time.RFC3339))
 	}
 	if pos.LastID > 0 {
 		addFilter(query, "issue_id", ">=", strconv.Itoa(pos.LastID+1))

@@ -26,7 +26,7 @@ func TestRecentUpdatesAreProvisional(t *testing.T) {
 		if len(page.Items) != 2 || page.Items[0].Key != "1" || page.Items[0].Provisional || page.Items[1].Provisional != c.provisional || page.More {
 			t.Errorf("%s: page = %+v", c.name, page)
 		}
-		if pos, err := cursor.Decode[position]("", cursorVersion, page.Next); err != nil || pos.Watermark != c.watermark.Unix() {
+		if pos, err := cursor.Decode[position]("", cursorVersion, page.Next); err != nil || !pos.Since.Equal(c.watermark) {
 			t.Errorf("%s: position = %+v, %v", c.name, pos, err)
 		}
 		if again := changes(t, p, page.Next, 0); len(again.Items) > 0 != c.provisional {

@@ -90,7 +90,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	return &project{
 		conn:        c,
 		identifier:  identifier,
-		watermark:   cursor.Watermark{Overlap: overlap},
+		clock:       cursor.Clock{Overlap: overlap},
 		metadata:    cache.Value[*metadata]{TTL: cacheTTL, Now: c.env.Now},
 		permissions: cache.Value[permissions]{TTL: cacheTTL, Now: c.env.Now},
 		logins:      cache.Value[map[string]string]{TTL: time.Hour, Now: c.env.Now},
@@ -105,7 +105,7 @@ func (c *connection) Close() error { return c.http.Close() }
 type project struct {
 	conn        *connection
 	identifier  string
-	watermark   cursor.Watermark
+	clock       cursor.Clock
 	metadata    cache.Value[*metadata]
 	permissions cache.Value[permissions]
 	members     cache.Map[string, int]                   // user ids by e-mail address

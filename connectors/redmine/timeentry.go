@@ -73,7 +73,7 @@ func (p *project) readTimeEntries(ctx context.Context, m *metadata, rec *connect
 // listTimeEntries reads the entries with the given filter value, newest first, until
 // keep returns false. It returns them oldest first. Each page repeats the last row of
 // the previous one, which detects rows that shift between pages.
-func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep func(timeEntry) bool) (all []timeEntry, first cursor.Listing, err error) {
+func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep func(timeEntry) bool) (all []timeEntry, first *httpx.Response, err error) {
 	const op = "list time entries"
 	query := url.Values{"sort": {"created_on:desc"}, "limit": {strconv.Itoa(pageSize)}}
 	addFilter(query, filter, "=", id)
@@ -83,7 +83,7 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 			Total *int        `json:"total_count"`
 		}
 		query.Set("offset", strconv.Itoa(max(0, len(all)-1)))
-		timing, err := p.list(ctx, op, "time_entries.json", query, &page)
+		resp, err := p.conn.http.JSON(ctx, httpx.Request{Op: op, Path: "time_entries.json", Query: query}, &page)
 		rows := page.Rows
 		switch {
 		case err != nil:
@@ -91,7 +91,7 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 		case rows == nil || page.Total == nil || slices.ContainsFunc(rows, func(t timeEntry) bool { return t.ID <= 0 || t.Created.Unix() <= 0 }):
 			return nil, first, p.conn.http.Missing(op, "time_entries")
 		case len(all) == 0:
-			first = timing
+			first = resp
 		case len(rows) == 0 || rows[0].ID != all[len(all)-1].ID:
 			return nil, first, p.conn.http.Failure(op, connectors.ClassUnavailable, "", "time entries changed while they were listed")
 		default:
@@ -112,10 +112,10 @@ func (p *project) listTimeEntries(ctx context.Context, filter, id string, keep f
 	return nil, first, p.conn.http.Failure(op, connectors.ClassMalformed, "time_entries", fmt.Sprintf("there are more than %d time entries", maxTimeEntries))
 }
 
-func (p *project) listProjectTimeEntries(ctx context.Context, keep func(timeEntry) bool) ([]timeEntry, cursor.Listing, error) {
+func (p *project) listProjectTimeEntries(ctx context.Context, keep func(timeEntry) bool) ([]timeEntry, *httpx.Response, error) {
 	m, err := p.metadata.Get(ctx, p.loadMetadata)
 	if err != nil {
-		return nil, cursor.Listing{}, err
+		return nil, nil, err
 	}
 	return p.listTimeEntries(ctx, "project_id", strconv.Itoa(m.projectID), keep)
 }
@@ -124,26 +124,26 @@ func (p *project) listProjectTimeEntries(ctx context.Context, keep func(timeEntr
 // found when their issues are first read.
 func (p *project) timeEntriesStart(ctx context.Context) (int64, error) {
 	var newest time.Time
-	_, timing, err := p.listProjectTimeEntries(ctx, func(t timeEntry) bool {
+	_, resp, err := p.listProjectTimeEntries(ctx, func(t timeEntry) bool {
 		newest = t.Created
 		return false
 	})
 	if err != nil {
 		return 0, err
 	}
-	return p.watermarkOf(timing, newest), nil
+	return p.clock.Final(resp, time.Unix(1, 0), newest).Unix(), nil // 0 would mean that they are not synced
 }
 
 // timeEntryChanges lists the issues with new time entries, which do not change an issue's
 // updated_on. A page ends only between two seconds that are at or before the watermark, so it can
 // exceed limit.
 func (p *project) timeEntryChanges(ctx context.Context, pos position, limit int) (connectors.Page, error) {
-	rows, timing, err := p.listProjectTimeEntries(ctx, func(t timeEntry) bool { return t.Created.Unix() > pos.TimeEntries })
+	rows, resp, err := p.listProjectTimeEntries(ctx, func(t timeEntry) bool { return t.Created.Unix() > pos.TimeEntries })
 	if err != nil {
 		return connectors.Page{}, err
 	}
 	if len(rows) > 0 {
-		pos.TimeEntries = max(pos.TimeEntries, p.watermarkOf(timing, rows[len(rows)-1].Created))
+		pos.TimeEntries = p.clock.Final(resp, time.Unix(pos.TimeEntries, 0), rows[len(rows)-1].Created).Unix()
 	}
 	var page connectors.Page
 	listed := map[int]bool{0: true}

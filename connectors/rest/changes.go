@@ -1,36 +1,35 @@
 package rest
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/rest/jsonpath"
 )
 
-const cursorVersion = 1
+const cursorVersion = 2
 
 // progress is the content of a cursor. A pass is one listing from its first page to its last. The
 // order of records does not matter, because the start of the next pass is set only at the end.
 type progress struct {
 	// All changes up to Since, Token or Serial were reported by earlier passes.
-	Since    time.Time `json:"since,omitzero"`
-	Token    string    `json:"token,omitempty"`
-	Instance string    `json:"instance,omitempty"` // see digests
-	Serial   uint64    `json:"serial,omitempty"`
+	cursor.Watermark
+	Token    string `json:"token,omitempty"`
+	Instance string `json:"instance,omitempty"` // see digests
+	Serial   uint64 `json:"serial,omitempty"`
 	// Comments is like Since, for Comments.Changes.
 	Comments time.Time `json:"comments,omitzero"`
 
 	At position `json:"at,omitzero"`
-	// Final is the time up to which the system had committed all changes when this pass began, and
 	// Newest is the latest time of change that the pass has seen.
-	Final  time.Time `json:"final,omitzero"`
 	Newest time.Time `json:"newest,omitzero"`
 
 	// Held names the rest of an oversized page, which starts at Skip. Then is the progress after it.
@@ -122,7 +121,6 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		if o.changes != nil && (p.Token != "" || o.token == nil && !p.Since.IsZero()) {
 			l = o.changes
 		}
-		sent := o.conn.env.Now()
 		page, err := o.listPage(ctx, op, l, p)
 		if err != nil {
 			return nil, p, err
@@ -138,8 +136,8 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 			}
 		}
 		if p.At.Pages == 0 {
-			p.Final = o.final(page.header, p.Newest, sent)
-			if p.Comments, items, err = o.addCommented(ctx, p.Comments, page.header, sent, items); err != nil {
+			p.Observe(o.final(page.raw, p))
+			if p.Comments, items, err = o.addCommented(ctx, p.Comments, page.raw, items); err != nil {
 				return nil, p, err
 			}
 		}
@@ -155,13 +153,10 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 }
 
 // addCommented adds the records that have got comments since a time to items, and returns the next such time. The
-// first pass lists all records anyway. h and sent belong to a request that preceded this call.
-func (o *object) addCommented(ctx context.Context, since time.Time, h http.Header, sent time.Time, items []connectors.Item) (time.Time, []connectors.Item, error) {
+// first pass lists all records anyway. resp belongs to a request that preceded this call.
+func (o *object) addCommented(ctx context.Context, since time.Time, resp *httpx.Response, items []connectors.Item) (time.Time, []connectors.Item, error) {
 	if o.comments == nil || o.comments.changes == nil {
 		return time.Time{}, items, nil
-	}
-	if date, err := http.ParseTime(h.Get("Date")); err == nil {
-		sent = date
 	}
 	if !since.IsZero() {
 		keys, err := o.commentedRecords(ctx, since)
@@ -174,7 +169,7 @@ func (o *object) addCommented(ctx context.Context, since time.Time, h http.Heade
 			}
 		}
 	}
-	return sent.Add(-o.overlap), items, nil
+	return cmp.Or(resp.Date, resp.Sent).Add(-o.overlap), items, nil
 }
 
 func (o *object) listPage(ctx context.Context, op string, l *listing, p progress) (page, error) {
@@ -222,26 +217,27 @@ func (o *object) observe(r row, p *progress) (key connectors.Key, changed bool, 
 }
 
 // final returns the time up to which all changes were visible to a request.
-func (o *object) final(h http.Header, newest, sent time.Time) time.Time {
-	if date, err := http.ParseTime(h.Get("Date")); err == nil {
-		return date.Add(-o.overlap)
+func (o *object) final(resp *httpx.Response, p progress) time.Time {
+	if !resp.Date.IsZero() {
+		return resp.Date.Add(-o.overlap)
 	}
-	if newest.IsZero() {
-		return newest
+	if p.Newest.IsZero() {
+		return p.Since
 	}
-	return o.watermark.Compute(cursor.Listing{Newest: newest, Header: h, Sent: sent, Received: o.conn.env.Now()})
+	return o.clock.Final(resp, p.Since, p.Newest)
 }
 
 // nextPass returns the progress after the last page.
 func (o *object) nextPass(p progress, last page) (progress, error) {
-	next := progress{Since: p.Final, Comments: p.Comments}
 	// Staying at the newest record is safe even if the API's times are in an unexpected zone.
-	if o.updated != nil && p.Newest.Before(p.Final) && !(p.Newest.IsZero() && p.Since.IsZero()) {
-		next.Since = p.Newest
+	if o.updated != nil && p.Newest.Before(p.Next) && !(p.Newest.IsZero() && p.Since.IsZero()) {
+		p.Next = p.Newest
 	}
-	if p.Since.After(next.Since) {
-		next.Since = p.Since
+	if p.Since.After(p.Next) {
+		p.Next = p.Since
 	}
+	p.EndPass()
+	next := progress{Watermark: p.Watermark, Comments: p.Comments}
 	switch {
 	case o.changes == nil:
 		next.Instance, next.Serial = o.digests.instance, o.digests.endPass()

@@ -215,7 +215,7 @@ func (c *connection) nextPosition(l *listing, call *call, p page, at position) (
 		}
 		return next, nil
 	case byLink:
-		next.Next = c.resolve(call.Path, httpx.NextLink(p.header))
+		next.Next = c.resolve(call.Path, httpx.NextLink(p.raw.Header))
 	case byURL:
 		next.Next = c.resolve(call.Path, pick.optionalText(l.next))
 	case byCursor:

@@ -27,7 +27,7 @@ type object struct {
 
 	tables        map[*lookup]*cache.Value[table]
 	creatingEntry sync.Mutex
-	watermark     cursor.Watermark
+	clock         cursor.Clock
 	digests       digests
 	memory        memory
 	oversized     cache.Map[string, []connectors.Item] // pages that exceeded Query.Limit
@@ -36,7 +36,7 @@ type object struct {
 func newObject(c *connection, r *resource, name, partition string, scope map[string]any) *object {
 	o := &object{
 		resource: r, conn: c, partition: partition, vars: template.Vars{"scope": scope}, tables: map[*lookup]*cache.Value[table]{},
-		watermark: cursor.Watermark{Overlap: r.overlap}, digests: digests{instance: rand.Text()},
+		clock: cursor.Clock{Overlap: r.overlap}, digests: digests{instance: rand.Text()},
 		oversized: cache.Map[string, []connectors.Item]{TTL: time.Hour, Max: 32},
 		memory:    memory{state: c.env.State, key: "fields-" + digest([]string{name, partition})},
 	}

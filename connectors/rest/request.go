@@ -209,7 +209,7 @@ func flatten(out url.Values, name string, v any, keepEmpty bool) {
 // response is a successful response.
 type response struct {
 	document
-	header http.Header
+	raw *httpx.Response
 }
 
 func (c *connection) do(ctx context.Context, op string, r *request, vars template.Vars) (response, error) {
@@ -229,7 +229,7 @@ func (c *connection) send(ctx context.Context, call *call) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
-	resp := response{document{vars: responseVars(raw, call.vars)}, raw.Header}
+	resp := response{document{vars: responseVars(raw, call.vars)}, raw}
 	enveloped := call.source.graphQL != "" || call.source.rpc != ""
 	if err := raw.Decode(&resp.json); err != nil && (enveloped || !call.source.write && raw.Status != http.StatusNoContent) {
 		return response{}, call.finish(c.client.Unexpected(call.Request, err.Error()))

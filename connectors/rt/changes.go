@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/cursor"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
 	"github.com/entente-sync/entente/connectors/kit/schema"
 )
 
@@ -231,22 +232,23 @@ func (q *queue) listTransactions(ctx context.Context, m *metadata, condition, or
 	// Records of outgoing mail need a right of their own, and would shorten pages.
 	sql := "ObjectType = 'RT::Ticket' AND TicketType = 'ticket' AND TicketQueue = " + m.queueID +
 		" AND Type != 'EmailRecord' AND Type != 'CommentEmailRecord' AND " + condition
-	rows, listing, err := q.search(ctx, "transactions", sql, "ObjectId,Created", order, limit)
+	rows, res, err := q.search(ctx, "transactions", sql, "ObjectId,Created", order, limit)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
 	if len(rows) == 0 {
 		return nil, time.Time{}, nil
 	}
+	var newest time.Time
 	for _, r := range rows {
 		if !schema.IsID(r.Ticket) || r.Created.Unix() <= 0 {
 			return nil, time.Time{}, q.conn.http.Missing("list transactions", "items")
 		}
-		if r.Created.After(listing.Newest) {
-			listing.Newest = r.Created
+		if r.Created.After(newest) {
+			newest = r.Created
 		}
 	}
-	return rows, q.watermark.Compute(listing), nil
+	return rows, q.clock.Final(res, time.Time{}, newest), nil
 }
 
 func searchParams(sql, fields, order string, limit int) url.Values {
@@ -254,16 +256,16 @@ func searchParams(sql, fields, order string, limit int) url.Values {
 }
 
 // search returns the first page of a TicketSQL or TransactionSQL query, by id.
-func (q *queue) search(ctx context.Context, collection, sql, fields, order string, limit int) ([]row, cursor.Listing, error) {
-	op, sent := "list "+collection, q.conn.env.Now()
+func (q *queue) search(ctx context.Context, collection, sql, fields, order string, limit int) ([]row, *httpx.Response, error) {
+	op := "list " + collection
 	rows, res, err := listPage[row](ctx, q.conn, op, apiPath(collection), searchParams(sql, fields, order, limit))
 	if err != nil {
-		return nil, cursor.Listing{}, err
+		return nil, nil, err
 	}
 	if slices.ContainsFunc(rows, func(r row) bool { return number(r.ID) <= 0 }) {
-		return nil, cursor.Listing{}, q.conn.http.Missing(op, "id")
+		return nil, nil, q.conn.http.Missing(op, "id")
 	}
-	return rows, cursor.Listing{Header: res.Header, Sent: sent, Received: q.conn.env.Now()}, nil
+	return rows, res, nil
 }
 
 // Find returns the tickets whose correlation field is exactly the key.

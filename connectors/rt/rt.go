@@ -102,7 +102,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	return &queue{
 		conn:      c,
 		name:      name,
-		watermark: cursor.Watermark{Overlap: overlap},
+		clock:     cursor.Clock{Overlap: overlap},
 		metadata:  cache.Value[*metadata]{TTL: cacheTTL, Now: c.env.Now},
 		tickets:   cache.Map[connectors.Key, *ticket]{Max: recentTickets},
 		histories: cache.Map[ticketVersion, []transaction]{TTL: cacheTTL, Now: c.env.Now, Max: recentTickets},
@@ -119,7 +119,7 @@ func apiPath(segments ...string) string { return "REST/2.0/" + httpx.Path(segmen
 type queue struct {
 	conn      *connection
 	name      string
-	watermark cursor.Watermark
+	clock     cursor.Clock
 	metadata  cache.Value[*metadata]
 	tickets   cache.Map[connectors.Key, *ticket] // as last read; see ticketForWrite
 	histories cache.Map[ticketVersion, []transaction]

@@ -26,12 +26,12 @@ func (o *object) changedRows(ctx context.Context, q connectors.Query, pos positi
 	}
 	var items []connectors.Item
 	for i, row := range page.rows {
-		if versions[i] > pos.Watermark {
+		if versions[i] > pos.Version {
 			items = append(items, connectors.Item{Key: keyOf(row)})
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.Watermark = latest
+		pos.Version = latest
 		o.rows.endPass()
 	}
 	return pos.page(items), nil

@@ -2,7 +2,6 @@ package servicedeskplus
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,7 +14,7 @@ import (
 )
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	// commitDelay covers the time from setting last_updated_time to the commit.
 	commitDelay = 30 * time.Second
 )
@@ -24,17 +23,14 @@ const (
 type position struct {
 	// LastID is the last id that the current pass has listed, or "" between passes.
 	LastID string `json:"l,omitempty"`
-	// Watermark is the point up to which every change was listed. It is a time in Unix milliseconds
-	// for requests, and a version of the rowTracker for other modules.
-	Watermark int64 `json:"s,omitempty"`
-	// Target is the time that becomes the Watermark after the current pass. It is fixed when the
-	// pass starts, because later updates may affect ids that it has already listed.
-	Target int64 `json:"n,omitempty"`
+	// Watermark applies to requests. A pass lists those that changed after Since.
+	cursor.Watermark
 	// InTrash means that the pass has gone on from the requests to the trash.
 	InTrash bool `json:"w,omitempty"`
 	// Trashed is the watermark of the trash.
-	Trashed int64 `json:"t,omitempty"`
-	// Tracker identifies the rowTracker that Watermark refers to.
+	Trashed time.Time `json:"t,omitzero"`
+	// For other modules, every change up to Version of the rowTracker named Tracker was listed.
+	Version int64  `json:"v,omitempty"`
 	Tracker string `json:"r,omitempty"`
 }
 
@@ -67,16 +63,16 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	case pos.InTrash:
 		return o.trashedRequests(ctx, q, pos)
 	case len(q.Cursor) == 0 && !q.Since.IsZero():
-		pos.Watermark = q.Since.UnixMilli() - 1
+		pos.Since = q.Since.Add(-time.Millisecond)
 	}
 	return o.updatedRequests(ctx, q, pos)
 }
 
 func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos position) (connectors.Page, error) {
 	criteria := after(pos.LastID)
-	if pos.Watermark > 0 {
+	if !pos.Since.IsZero() {
 		// last_updated_time is null until the first update.
-		since := strconv.FormatInt(pos.Watermark, 10)
+		since := strconv.FormatInt(pos.Since.UnixMilli(), 10)
 		created := criterion{Field: "created_time", Condition: "greater than", Value: since, Operator: "OR"}
 		criteria = append(criteria, criterion{Field: "last_updated_time", Condition: "greater than", Value: since, Children: []criterion{created}})
 	}
@@ -97,26 +93,27 @@ func (o *object) updatedRequests(ctx context.Context, q connectors.Query, pos po
 		return position{LastID: page.lastID(), Watermark: pos.Watermark}.page(items), nil
 	}
 	if pos.LastID == "" {
-		pos.Target = max(pos.Watermark, o.finalUntil(page))
+		pos.Observe(o.finalUntil(page, pos.Since))
 		if len(q.Cursor) == 0 {
-			pos.Trashed = pos.Target
+			pos.Trashed = pos.Next
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.Watermark, pos.InTrash = pos.Target, o.trash.due(o.env.Now())
+		pos.EndPass()
+		pos.InTrash = o.trash.due(o.env.Now())
 	}
 	return pos.page(items), nil
 }
 
 // finalUntil returns the time up to which the first page of a pass is final.
-func (o *object) finalUntil(page rowPage) int64 {
-	page.timing.Newest, _ = http.ParseTime(page.timing.Header.Get("Date"))
+func (o *object) finalUntil(page rowPage, since time.Time) time.Time {
+	newest := page.response.Date
 	for _, row := range page.rows {
-		if t := updateTime(row); t.After(page.timing.Newest) {
-			page.timing.Newest = t
+		if t := updateTime(row); t.After(newest) {
+			newest = t
 		}
 	}
-	return max(0, o.watermark.Compute(page.timing).UnixMilli())
+	return o.clock.Final(page.response, since, newest)
 }
 
 // listItems returns one page of rows, and an item for each.
@@ -239,12 +236,12 @@ func (o *object) trashedRequests(ctx context.Context, q connectors.Query, pos po
 	}
 	var items []connectors.Item
 	for _, row := range page.rows {
-		if at := timeOf(child(row, deletedOn)); at.IsZero() || at.UnixMilli() > pos.Trashed {
+		if at := timeOf(child(row, deletedOn)); at.IsZero() || at.After(pos.Trashed) {
 			items = append(items, connectors.Item{Key: keyOf(row), Deleted: &connectors.Tombstone{At: at}})
 		}
 	}
 	if pos.LastID = page.lastID(); pos.LastID == "" {
-		pos.InTrash, pos.Trashed = false, pos.Watermark
+		pos.InTrash, pos.Trashed = false, pos.Since
 		o.trash.postpone(o.env.Now().Add(o.trashPoll))
 	}
 	return pos.page(items), nil

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/kit/cursor"
 	"github.com/entente-sync/entente/connectors/kit/httpx"
 )
 
@@ -50,9 +49,9 @@ func hasMoreRows(body document) bool { return child(body, "list_info")["has_more
 
 // rowPage is one page of a listing.
 type rowPage struct {
-	rows   []document
-	more   bool
-	timing cursor.Listing
+	rows     []document
+	more     bool
+	response *httpx.Response
 }
 
 // lastID returns the id after which the next page starts, or "" on the last page.
@@ -65,13 +64,12 @@ func (p rowPage) lastID() string {
 
 // fetchRows makes a listing call, and verifies that every row has an id.
 func (c *connection) fetchRows(ctx context.Context, r httpx.Request, member string) (rowPage, error) {
-	sent := c.env.Now()
-	body, header, err := c.call(ctx, r, member)
+	body, resp, err := c.call(ctx, r, member)
 	if err != nil {
 		return rowPage{}, err
 	}
 	elements, isArray := body[member].([]any)
-	p := rowPage{rows: children(elements), more: hasMoreRows(body), timing: cursor.Listing{Header: header, Sent: sent, Received: c.env.Now()}}
+	p := rowPage{rows: children(elements), more: hasMoreRows(body), response: resp}
 	invalid := slices.ContainsFunc(p.rows, func(row document) bool { return !isID(text(row, "id")) })
 	if !isArray || invalid || len(p.rows) != len(elements) || p.more && len(p.rows) == 0 {
 		return rowPage{}, c.malformed(r, member)

@@ -194,7 +194,7 @@ type object struct {
 
 	table     cache.Value[schema.Table]
 	inScopeAt cache.Map[connectors.Key, time.Time]
-	watermark cursor.Watermark
+	clock     cursor.Clock
 	rows      rowTracker
 	trash     trashSchedule
 }
@@ -207,7 +207,7 @@ func (c *connection) Object(cfg connectors.ObjectConfig) (connectors.Object, err
 	o := &object{connection: c, module: moduleNamed(cmp.Or(cfg.Type, requests.name)), scope: scope}
 	o.table.TTL, o.table.Now = metadataTTL, c.env.Now
 	o.inScopeAt.TTL, o.inScopeAt.Now = scopeTTL, c.env.Now
-	o.watermark.Overlap = commitDelay + c.lag
+	o.clock.Overlap = commitDelay + c.lag
 	switch {
 	case o.module == nil:
 		return nil, connectors.BadSetting(c.env.Name, "object", "want request, problem or change, got %q", cfg.Type)

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"regexp"
 	"slices"
 	"strconv"
@@ -167,7 +166,7 @@ func fieldName(path string) string {
 
 // call sends r, whose Path is relative to the API, and returns the body of a success.
 // If member is not empty, the body must have it.
-func (c *connection) call(ctx context.Context, r httpx.Request, member string) (document, http.Header, error) {
+func (c *connection) call(ctx context.Context, r httpx.Request, member string) (document, *httpx.Response, error) {
 	r.Path, r.FormField = c.apiPath+r.Path, "input_data"
 	var body document
 	resp, err := c.client.JSON(ctx, r, &body)
@@ -187,7 +186,7 @@ func (c *connection) call(ctx context.Context, r httpx.Request, member string) (
 	if member != "" && body[member] == nil || member == "" && body["response_status"] == nil {
 		return nil, nil, c.malformed(r, member)
 	}
-	return body, resp.Header, nil
+	return body, resp, nil
 }
 
 // entity is call for a response that holds one object with an id.

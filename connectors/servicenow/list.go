@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -16,13 +15,13 @@ import (
 )
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	// overlap is the longest time from stamping a row to committing it, plus the time
 	// that a query takes. Business rules run in between.
 	overlap = 2 * time.Minute
 	// relativeSlack allows for the time that a request waits before it is sent.
 	relativeSlack = time.Minute
-	// maxSeen bounds position.Seen. Further events are listed repeatedly.
+	// maxSeen bounds position.Listed. Further events are listed repeatedly.
 	maxSeen = 200
 	// position.Known has at most maxKnown records. Fewer than minKnown say nothing about the table.
 	minKnown, maxKnown = 3, 10
@@ -159,16 +158,11 @@ func (o *object) summarize(ctx context.Context, t *table, q connectors.Query, ro
 // changed since a time, in the order of their ids. A row that changes behind the pass is
 // listed by the next one, which begins at the start of this pass minus the overlap.
 type position struct {
-	// Since and Started are Unix times on the instance's clock. Since is 0 in a first
-	// pass over all rows, and Started is 0 between passes.
-	Since   int64 `json:"since"`
-	Started int64 `json:"started,omitempty"`
+	// Only the rows of other tables are marked as listed. Unlike records, they have no revision that the agent knows.
+	cursor.Watermark
 	// After holds the last id of each table in this pass, and Done the finished tables.
 	After map[string]string `json:"after,omitempty"`
 	Done  []string          `json:"done,omitempty"`
-	// Seen holds the times of the rows of other tables in the overlap that were
-	// listed already, by a hash. Unlike records, they have no revision that the agent knows.
-	Seen map[uint64]int64 `json:"seen,omitempty"`
 	// Known holds the ids of the records that were listed last. See checkAccess.
 	Known []string `json:"known,omitempty"`
 }
@@ -184,17 +178,17 @@ type feed struct {
 
 func (o *object) feeds(t *table, pos position, q connectors.Query) []feed {
 	feeds := []feed{{query: o.listing(t, q), timeField: fieldUpdated}}
-	if pos.Since > 0 && o.deletions {
+	if !pos.Since.IsZero() && o.deletions {
 		feeds = append(feeds, feed{timeField: fieldCreated, query: query{
 			table: tableDeletions, where: []string{in("tablename", t.classes...)}, fields: []string{"documentkey", fieldCreated, fieldCreatedBy},
 		}})
 	}
-	if pos.Since > 0 && q.Select.HasCollection(connectors.Attachments) { // attaching a file does not update the record
+	if !pos.Since.IsZero() && q.Select.HasCollection(connectors.Attachments) { // attaching a file does not update the record
 		feeds = append(feeds, feed{timeField: fieldUpdated, owner: "table_sys_id", query: query{
 			table: tableAttachments, where: []string{in("table_name", t.classes...)}, fields: []string{"table_sys_id", fieldUpdated, fieldModCount},
 		}})
 	}
-	if pos.Since > 0 {
+	if !pos.Since.IsZero() {
 		feeds = append(feeds, relatedFeeds(t, q.Select)...)
 	}
 	return slices.DeleteFunc(feeds, func(f feed) bool { return slices.Contains(pos.Done, f.table) })
@@ -209,8 +203,8 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	if len(q.Cursor) == 0 && !q.Since.IsZero() {
-		pos.Since = q.Since.Unix()
+	if len(q.Cursor) == 0 {
+		pos.Since = q.Since.Truncate(time.Second)
 	}
 	t, err := o.describe(ctx)
 	if err != nil {
@@ -229,7 +223,7 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 				return connectors.Page{}, err
 			}
 		}
-		pos.Started = cmp.Or(pos.Started, res.date.Unix())
+		pos.Observe(res.date.Add(-overlap))
 		rows := res.rows[:min(len(res.rows), room)]
 		room -= len(rows)
 		items, err := o.itemsOf(ctx, f, rows, &pos)
@@ -256,12 +250,8 @@ func (o *object) Changes(ctx context.Context, q connectors.Query) (connectors.Pa
 		}
 	}
 	if !page.More {
-		pos = position{Since: max(1, pos.Started-int64(overlap.Seconds())), Seen: pos.Seen, Known: pos.Known}
-		for hash, at := range pos.Seen {
-			if at < pos.Since {
-				delete(pos.Seen, hash)
-			}
-		}
+		pos.EndPass()
+		pos.After, pos.Done = nil, nil
 	}
 	page.Next = cursor.Encode(cursorVersion, pos)
 	return page, nil
@@ -308,9 +298,6 @@ func (o *object) decodePosition(c connectors.Cursor) (position, error) {
 	if pos.After == nil {
 		pos.After = map[string]string{}
 	}
-	if pos.Seen == nil {
-		pos.Seen = map[uint64]int64{}
-	}
 	return pos, nil
 }
 
@@ -321,14 +308,14 @@ func (o *object) decodePosition(c connectors.Cursor) (position, error) {
 // of the instance's clock, which the Date of the response confirms.
 func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int) ([]result, error) {
 	offset, _ := o.client.ClockOffset()
-	now, since := o.env.Now().Add(offset), time.Unix(pos.Since, 0)
+	now := o.env.Now().Add(offset)
 	for range 2 {
-		window := max(now.Sub(since), 0).Truncate(time.Minute) + time.Minute + relativeSlack
+		window := max(now.Sub(pos.Since), 0).Truncate(time.Minute) + time.Minute + relativeSlack
 		qs := make([]query, len(feeds))
 		for i, f := range feeds {
 			qs[i] = f.query
 			qs[i].after, qs[i].limit = pos.After[f.table], limit
-			if pos.Since > 0 {
+			if !pos.Since.IsZero() {
 				qs[i].where = append(slices.Clone(f.where), fmt.Sprintf("%sRELATIVEGE@minute@ago@%d", f.timeField, window/time.Minute))
 			}
 		}
@@ -343,14 +330,14 @@ func (o *object) poll(ctx context.Context, feeds []feed, pos position, limit int
 			}
 			now = res.date
 		}
-		if pos.Since == 0 || now.Add(-window).Before(since) {
+		if pos.Since.IsZero() || now.Add(-window).Before(pos.Since) {
 			return results, nil
 		}
 	}
 	return nil, o.client.Failure("list "+o.name, connectors.ClassUnavailable, "", fmt.Sprintf("the instance took more than %s to respond", relativeSlack))
 }
 
-// itemsOf converts the rows of a feed, and adds them to pos.Seen.
+// itemsOf converts the rows of a feed, and adds them to pos.Listed.
 func (o *object) itemsOf(ctx context.Context, f feed, rows []row, pos *position) ([]connectors.Item, error) {
 	required := f.fields
 	if f.table == o.name {
@@ -371,7 +358,7 @@ func (o *object) itemsOf(ctx context.Context, f feed, rows []row, pos *position)
 		}
 		at := r.time(f.timeField)
 		switch {
-		case pos.Since > 0 && at.Unix() < pos.Since:
+		case at.Before(pos.Since):
 		case f.table == o.name:
 			items = append(items, connectors.Item{Key: connectors.Key(r.id()), Revision: revisionOf(r)})
 		case !pos.markSeen(r, at):
@@ -401,13 +388,12 @@ func (o *object) itemsOf(ctx context.Context, f feed, rows []row, pos *position)
 
 // markSeen records a version of a row and reports whether it is new.
 func (p *position) markSeen(r row, at time.Time) bool {
-	h := fnv.New64a()
-	h.Write([]byte(r.id() + r[fieldModCount] + r[tableAnswers+"."+fieldModCount]))
-	_, seen := p.Seen[h.Sum64()]
-	if len(p.Seen) < maxSeen {
-		p.Seen[h.Sum64()] = at.Unix()
+	version := r.id() + r[fieldModCount] + r[tableAnswers+"."+fieldModCount]
+	if p.WasListed(version, at) {
+		return false
 	}
-	return !seen
+	p.MarkListed(version, at, maxSeen)
+	return true
 }
 
 // mergeItems appends more to items, replacing those with the same key.

@@ -223,7 +223,7 @@ func (v *inventory) fetch(ctx context.Context, p *position, limit int) (page con
 		}
 	}
 	if p.After == "" {
-		p.Location, p.Items = nextLocation, nextLocation == "" && p.Since != 0
+		p.Location, p.Items = nextLocation, nextLocation == "" && !p.Since.IsZero()
 	}
 	page.More = p.After != "" || p.Location != "" || p.Items
 	return page, resp, nil

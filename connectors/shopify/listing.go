@@ -8,33 +8,28 @@ import (
 	"github.com/entente-sync/entente/connectors/kit/cursor"
 )
 
-const cursorVersion = 1
+const cursorVersion = 2
 
 // position is the content of a cursor. A listing is a series of passes, each over the records that
 // were updated since a time. Variants and inventory cannot be sorted by that time, so it advances
 // only at the end of a pass, to the start of that pass minus the search lag.
 type position struct {
-	// Since and NextSince are the lower bounds of this pass and of the next, in Unix seconds.
-	Since, NextSince int64 `json:",omitempty"`
-	// Started is set from the second page of a pass on.
-	Started bool `json:",omitempty"`
+	cursor.Watermark
 	// After is Shopify's cursor, which holds the sort value and id of the last record.
 	After string `json:",omitempty"`
 	// Location is the cursor of the last location that a pass over the inventory has finished, and
 	// Items is set once it has finished all.
 	Location string `json:",omitempty"`
 	Items    bool   `json:",omitempty"`
-
-	Relisted cursor.Relisting `json:",omitempty"`
 }
 
 // filter returns the search query of the pass, or nil if it lists all records.
 // https://shopify.dev/docs/api/usage/search-syntax
 func (p *position) filter() any {
-	if p.Since == 0 {
+	if p.Since.IsZero() {
 		return nil
 	}
-	return "updated_at:>='" + time.Unix(p.Since, 0).UTC().Format(time.RFC3339) + "'"
+	return "updated_at:>='" + p.Since.UTC().Format(time.RFC3339) + "'"
 }
 
 // fetchFunc lists one page of up to limit records and advances p. It sets Items and More of the page.
@@ -50,12 +45,10 @@ func (c *connection) listPage(ctx context.Context, q connectors.Query, maxLimit 
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	if !p.Started {
-		p.Started, p.NextSince = true, max(p.Since, resp.started.Add(-c.options.SearchLag).Unix())
-	}
+	p.Observe(resp.started.Add(-c.options.SearchLag).Truncate(time.Second))
 	if !page.More {
-		since := p.Relisted.Start(time.Unix(p.NextSince, 0)).Unix()
-		p = position{Since: since, Relisted: p.Relisted}
+		p.EndSearchPass()
+		p = position{Watermark: p.Watermark}
 	}
 	page.Next = cursor.Encode(cursorVersion, p)
 	return page, nil

@@ -91,7 +91,7 @@ func (r *resource) Changes(ctx context.Context, q connectors.Query) (connectors.
 
 func (r *resource) fetch(ctx context.Context, p *position, limit int, sel connectors.Selection) (page connectors.Page, resp response, err error) {
 	sortKey := "ID"
-	if p.Since != 0 {
+	if !p.Since.IsZero() {
 		sortKey = r.sortKey
 	}
 	req := request{

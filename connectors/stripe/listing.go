@@ -14,50 +14,40 @@ import (
 )
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	// eventRetention is how long Stripe lists an event, less a day for safety.
 	// https://docs.stripe.com/api/events/list
 	eventRetention = 29 * 24 * time.Hour
 	// eventLag is how long after its time an event may first be listed.
 	eventLag = 30 * time.Second
-	// maxSeen limits position.Seen. Further events are reported again by the next poll.
-	maxSeen = 500
+	// maxListed limits the events in a cursor, which are those of the last pass and of the current one.
+	// Further events are reported again by the next poll.
+	maxListed = 1000
 )
 
-// position is the content of a cursor. Lists are sorted newest first, so Changes works in rounds,
-// each of which pages backward to Since. Times are in Unix seconds on Stripe's clock.
+// position is the content of a cursor. Lists are sorted newest first, so Changes works in passes,
+// each of which pages backward through the events to Since. While that is zero, all records are listed.
 type position struct {
-	// Since is the time of the oldest event of the round. It is 0 while all records are listed.
-	Since int64 `json:"since,omitempty"`
-	// Seen identifies the events from Since on that earlier rounds reported.
-	Seen []string `json:"seen,omitempty"`
-	// After is the last id of the previous page of this round.
+	cursor.Watermark
+	// After is the last id of the previous page of this pass.
 	After string `json:"after,omitempty"`
-	// NextSince and NextSeen are for the next round.
-	NextSince int64    `json:"next_since,omitempty"`
-	NextSeen  []string `json:"next_seen,omitempty"`
 }
 
 // advance moves p past a page.
 func (p position) advance(page listPage) position {
 	if p.After = page.next; page.next == "" {
-		return position{Since: p.NextSince, Seen: p.NextSeen}
+		p.EndPass()
 	}
 	return p
 }
 
-// listFrom returns the page at p, and sets p.NextSince at the start of a round.
-func (r *resource) listFrom(ctx context.Context, p *position, collection string, filter url.Values, limit int) (listPage, error) {
-	if limit <= 0 || limit > maxLimit {
-		limit = maxLimit
-	}
-	page, err := r.list(ctx, collection, filter, p.After, limit)
+// listFrom returns the page at p, and records its time in p.
+func (r *resource) listFrom(ctx context.Context, p *position, collection string, filter url.Values, q connectors.Query) (listPage, error) {
+	page, err := r.list(ctx, collection, filter, p.After, q.PageSize(maxLimit))
 	if e, ok := errors.AsType[*connectors.Error](err); ok && p.After != "" && (e.Field == "starting_after" || e.Class == connectors.ClassNotFound) {
 		return page, cursor.Expired(r.env.Name, "the last record of the previous page no longer exists")
 	}
-	if p.After == "" {
-		p.NextSince = page.clock.Add(-eventLag).Unix()
-	}
+	p.Observe(page.clock.Add(-eventLag))
 	return page, err
 }
 
@@ -67,7 +57,7 @@ func (r *resource) Scan(ctx context.Context, q connectors.Query) (connectors.Pag
 	if err != nil {
 		return connectors.Page{}, err
 	}
-	page, err := r.listFrom(ctx, &p, r.collection, r.expansion("data."), q.Limit)
+	page, err := r.listFrom(ctx, &p, r.collection, r.expansion("data."), q)
 	if err != nil {
 		return connectors.Page{}, err
 	}
@@ -100,17 +90,17 @@ func (r *resource) changes(ctx context.Context, q connectors.Query) (connectors.
 	if err != nil {
 		return connectors.Page{}, nil, err
 	}
-	if p.Since == 0 {
+	if p.Since.IsZero() {
 		page, err := r.Scan(ctx, q)
 		return page, nil, err
 	}
 	filter := indexed("types", r.events...)
-	filter.Set("created[gte]", strconv.FormatInt(p.Since, 10))
-	page, err := r.listFrom(ctx, &p, "events", filter, q.Limit)
+	filter.Set("created[gte]", strconv.FormatInt(p.Since.Unix(), 10))
+	page, err := r.listFrom(ctx, &p, "events", filter, q)
 	if err != nil {
 		return connectors.Page{}, nil, err
 	}
-	age := page.clock.Sub(time.Unix(p.Since, 0))
+	age := page.clock.Sub(p.Since)
 	if age > eventRetention {
 		return connectors.Page{}, nil, cursor.Expired(r.env.Name, "Stripe keeps events for 30 days, and the last poll was too long ago")
 	}
@@ -121,12 +111,10 @@ func (r *resource) changes(ctx context.Context, q connectors.Query) (connectors.
 	var events []event
 	for _, n := range page.nodes {
 		e, mark := event{n}, digest(n.id())[:12]
-		if e.time("created").Unix() >= p.NextSince && len(p.NextSeen) < maxSeen {
-			p.NextSeen = append(p.NextSeen, mark)
-		}
-		if slices.Contains(p.Seen, mark) || e.key() == "" {
+		if p.WasListed(mark, e.time("created")) || e.key() == "" {
 			continue
 		}
+		p.MarkListed(mark, e.time("created"), maxListed)
 		events = append(events, e)
 		if slices.ContainsFunc(out.Items, func(item connectors.Item) bool { return item.Key == e.key() }) {
 			continue

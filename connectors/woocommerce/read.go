@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	cursorVersion = 1
+	cursorVersion = 2
 	statusTrash   = "trash"
 	// findWindow is how far back Find looks. The API cannot search metadata.
 	findWindow = 30 * 24 * time.Hour
@@ -30,11 +30,8 @@ const (
 // position is a cursor. One pass lists each source in the order of ids, because the order by
 // modification time is undefined within a second.
 type position struct {
-	// Since limits the pass to later changes, and Started is the time of its first response. Both
-	// are Unix times of the store, or zero.
-	Since   int64 `json:"since,omitempty"`
-	Started int64 `json:"started,omitempty"`
-	Source  int   `json:"source,omitempty"`
+	cursor.Watermark
+	Source int `json:"source,omitempty"`
 	bookmark
 	// Affected has the results of affectedVariations that are still to be listed.
 	Affected []connectors.Key `json:"affected,omitempty"`
@@ -58,10 +55,10 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 	if p.Source < 0 || p.Source >= len(o.sources) || p.Offset < 0 {
 		return connectors.Page{}, cursor.Expired(o.env.Name, "the cursor is damaged")
 	}
-	filter := modifiedAfter(p.Since)
+	filter := modifiedAfter(max(0, p.Since.Unix()))
 	if o.name == typeCustomer { // they cannot be filtered by time
 		filter = nil
-		if at := o.listedAt.Load(); changes && p.Since != 0 && p.Started == 0 && at != nil && o.env.Now().Sub(*at).Abs() < o.opts.CustomerInterval {
+		if at := o.listedAt.Load(); changes && !p.Since.IsZero() && !p.InPass && at != nil && o.env.Now().Sub(*at).Abs() < o.opts.CustomerInterval {
 			return connectors.Page{Next: q.Cursor}, nil
 		}
 	}
@@ -83,7 +80,8 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 		if err := o.loadFamilies(ctx, list); err != nil {
 			return connectors.Page{}, err
 		}
-		p.Started, page.More = cmp.Or(p.Started, now.Unix()), more
+		p.Observe(now.Add(-o.opts.Overlap))
+		page.More = more
 		if !more {
 			p.Source, p.bookmark = p.Source+1, bookmark{}
 		}
@@ -94,7 +92,7 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 			if !changes {
 				continue
 			}
-			keys, err := o.affectedVariations(ctx, r, p.Since == 0)
+			keys, err := o.affectedVariations(ctx, r, p.Since.IsZero())
 			if err != nil {
 				return connectors.Page{}, err
 			}
@@ -102,7 +100,8 @@ func (o *object) page(ctx context.Context, q connectors.Query, changes bool) (co
 		}
 	}
 	if page.More = p.Source < len(o.sources); !page.More {
-		p = position{Since: p.Started - o.overlapSeconds()}
+		p.EndPass()
+		p = position{Watermark: p.Watermark}
 		if changes {
 			o.listedAt.Store(new(o.env.Now()))
 		}

@@ -23,9 +23,9 @@ const (
 	importPrefix = "github.com/entente-sync/entente/connectors/"
 )
 
-// sharedPackages also read responses, or word errors, for any connector.
+// sharedPackages also read responses or cursors, or word errors, for any connector.
 var sharedPackages = []string{
-	".", "kit/batch", "kit/catalog", "kit/httpx", "kit/sale", "kit/schema", "markup/adf", "markup/html",
+	".", "kit/batch", "kit/catalog", "kit/cursor", "kit/httpx", "kit/sale", "kit/schema", "markup/adf", "markup/html",
 }
 
 var (

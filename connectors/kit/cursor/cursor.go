@@ -1,7 +1,7 @@
-// Package cursor encodes listing cursors and tracks positions in listings that
-// are ordered by update time.
+// Package cursor encodes listing cursors and tracks positions in listings of the
+// records that were updated since a time.
 //
-// Within connectors, it may import connectors.
+// Within connectors, it may import connectors and httpx.
 package cursor
 
 import (

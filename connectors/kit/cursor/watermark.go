@@ -1,77 +1,88 @@
 package cursor
 
 import (
-	"net/http"
-	"sync"
+	"maps"
 	"time"
 )
 
-// Watermark computes up to which timestamp a listing is final. A row with a newer
-// timestamp may still appear, because timestamps are coarse and are assigned
-// before the commit. Set Overlap before the first use. A Watermark is safe for
-// concurrent use and must not be copied.
-type Watermark struct {
-	// Overlap covers the resolution of the timestamps and the longest time from
-	// assigning a timestamp to committing its row.
-	Overlap time.Duration
+// How often EndSearchPass reaches back, and how far.
+const (
+	relistInterval = 15 * time.Minute
+	relistDepth    = time.Hour
+)
 
-	mu sync.Mutex
-	// The system's clock showed at least anchor at the local time anchoredAt.
-	anchor, anchoredAt time.Time
-}
-
-// anchorOverlaps limits the age of an anchor, in overlaps, so that drift or a
-// correction of the system's clock affects the estimate only briefly.
-const anchorOverlaps = 10
-
-// Listing describes one response of a listing call.
-type Listing struct {
-	// Newest is the latest timestamp in the response.
-	Newest time.Time
-	Header http.Header
-	// Sent and Received are the local times before and after the call.
-	Sent, Received time.Time
-}
-
-// Compute returns the latest time, at most l.Newest, such that all rows up to that
-// time were committed before the listing was made. The result can decrease from
-// one call to the next; callers keep the maximum in their cursor. If the system's clock is set back,
-// the agent starts again without a cursor.
+// Watermark is the part of a cursor that follows the records updated since a time. A connector embeds it
+// beside its own position among the pages. Times are on the system's clock. The zero value lists all records.
 //
-// The system's clock is taken from the Date header. Without that header, it is at
-// least a timestamp seen earlier plus the local time that has passed since. The
-// local clock thus only measures durations, and its offset does not matter.
-func (w *Watermark) Compute(l Listing) time.Time {
-	clock, err := http.ParseTime(l.Header.Get("Date"))
-	if err != nil {
-		clock = w.estimateClock(l)
-	}
-	if final := clock.Add(-w.Overlap); final.Before(l.Newest) {
-		return final
-	}
-	return l.Newest
+// A listing is a series of passes, each from its first page to its last. A record can change after a pass
+// has gone by it, and a change can become visible later than its timestamp. So the first response of a pass
+// decides where the next pass starts, whatever the order of the records.
+type Watermark struct {
+	// Since is the lower bound of the current pass, or zero if it has none.
+	Since time.Time `json:"since,omitzero"`
+	// InPass is set from the first response of a pass to its end. Next is then the lower bound of the next pass.
+	InPass bool      `json:"in_pass,omitempty"`
+	Next   time.Time `json:"next,omitzero"`
+	// Listed holds the timestamps of the rows that were listed and that a pass will find again, by id, in
+	// Unix milliseconds.
+	Listed map[string]int64 `json:"listed,omitempty"`
+	// Relisted is the usual start of the last pass that reached back; see EndSearchPass.
+	Relisted time.Time `json:"relisted,omitzero"`
 }
 
-// estimateClock returns a lower bound for the system's clock at the time of l.
-func (w *Watermark) estimateClock(l Listing) time.Time {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	clock, age := l.Newest, l.Sent.Sub(w.anchoredAt)
-	if estimate := w.anchor.Add(age); !w.anchoredAt.IsZero() && estimate.After(clock) {
-		if age <= anchorOverlaps*w.Overlap {
-			return estimate
-		}
-		// An old anchor is only valid for the timestamps up to its own, which lets callers that
-		// poll rarely make progress too.
-		clock = later(clock, w.anchor.Add(w.Overlap))
+// Observe records a response, and does nothing unless it is the first of its pass. final is the time before
+// which every change was visible to the request, usually the response's date minus the system's lag.
+//
+// A final that is not after 1970, as one computed from a missing date, makes the next pass repeat this one.
+// Any other may be before Since, so that the listing follows a clock that was set back.
+func (w *Watermark) Observe(final time.Time) {
+	if w.InPass {
+		return
 	}
-	w.anchor, w.anchoredAt = l.Newest, l.Received
-	return clock
+	w.InPass, w.Next = true, w.Since
+	if final.Unix() > 0 {
+		w.Next = final.UTC()
+	}
 }
 
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
+// EndPass moves to the next pass. Call it after the last page.
+func (w *Watermark) EndPass() {
+	if w.InPass {
+		w.Since, w.InPass, w.Next = w.Next, false, time.Time{}
 	}
-	return a
+	maps.DeleteFunc(w.Listed, func(_ string, updated int64) bool { return updated < w.Since.UnixMilli() })
+}
+
+// EndSearchPass is EndPass for a listing that comes from a search index. An index can lag far longer than
+// usual, as after a bulk import, and each pass overlaps the last only by the usual lag. So some passes begin
+// earlier, and find every change that was indexed within an hour. The agent skips the other records of such a
+// pass by their revisions.
+func (w *Watermark) EndSearchPass() {
+	w.EndPass()
+	switch {
+	case w.Relisted.IsZero():
+		w.Relisted = w.Since
+	case w.Since.Sub(w.Relisted) >= relistInterval:
+		w.Since, w.Relisted = w.Relisted.Add(-relistDepth), w.Since
+	}
+}
+
+// WasListed reports whether MarkListed has recorded this version of a row.
+func (w *Watermark) WasListed(id string, updated time.Time) bool {
+	at, ok := w.Listed[id]
+	return ok && at == updated.UnixMilli()
+}
+
+// MarkListed records a version of a row if the next pass will find it again. Call it after Observe, and only
+// if the row cannot change again under the same id and timestamp. limit bounds the size of the cursor: further
+// rows are listed by every pass that finds them.
+func (w *Watermark) MarkListed(id string, updated time.Time, limit int) {
+	delete(w.Listed, id)
+	if updated.Before(w.Next) || len(w.Listed) >= limit {
+		return
+	}
+	if w.Listed == nil {
+		w.Listed = map[string]int64{}
+	}
+	w.Listed[id] = updated.UnixMilli()
 }

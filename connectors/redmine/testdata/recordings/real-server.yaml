@@ -1315,7 +1315,7 @@ interactions:
     at: 2026-12-29T21:51:07.299Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581061}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:01Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -2234,7 +2234,7 @@ interactions:
     at: 2026-12-29T21:51:08.499Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581062}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:02Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -3254,7 +3254,7 @@ interactions:
     at: 2026-12-29T21:51:09.598Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581063}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:03Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -3789,7 +3789,7 @@ interactions:
     at: 2026-12-29T21:51:10.648Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581064}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:04Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -4612,7 +4612,7 @@ interactions:
     at: 2026-12-29T21:51:11.704Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581065}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:05Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -5332,7 +5332,7 @@ interactions:
     at: 2026-12-29T21:51:12.78Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581066}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:06Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -5839,7 +5839,7 @@ interactions:
     at: 2026-12-29T21:51:13.837Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581067}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:07Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -6346,7 +6346,7 @@ interactions:
     at: 2026-12-29T21:51:14.894Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581068}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:08Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -6853,7 +6853,7 @@ interactions:
     at: 2026-12-29T21:51:15.951Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581069}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:09Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -7204,7 +7204,7 @@ interactions:
     at: 2026-12-29T21:51:17.011Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581070}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:10Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -7500,7 +7500,7 @@ interactions:
     at: 2026-12-29T21:51:18.063Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581070}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:10Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
@@ -7713,7 +7713,7 @@ interactions:
     at: 2026-12-29T21:51:19.111Z
     requests: 1
     scope: '{"Project":"sync"}'
-    query: {cursor_version: 1, cursor: '{"s":1798581070}'}
+    query: {cursor_version: 2, cursor: '{"since":"2026-12-29T21:51:10Z"}'}
     select: {fields: [assigned_to, description, priority, status, subject, tracker], collections: [comments, attachments]}
     outcomes: [ok]
   request:
