@@ -13,7 +13,7 @@ import (
 // other op of its own.
 const (
 	ChangeOpsMax    = 32
-	BatchChangesMax = 64
+	BatchChangesMax = 32
 	BatchOpsMax     = 256
 
 	// A batch takes no further change once its values have batchBytesUsual, because pruning one op rewrites all of it.

@@ -3,7 +3,6 @@ package store
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/dgraph-io/badger/v4"
 
@@ -73,12 +72,7 @@ func (v *view) Get(key []byte) (value []byte, err error) {
 		return nil, nil
 	}
 	if err == nil {
-		err = item.Value(func(b []byte) error { // b is a copy that belongs to the item
-			if value = slices.Clip(b); b == nil {
-				value = []byte{}
-			}
-			return nil
-		})
+		value, err = item.ValueCopy([]byte{})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)

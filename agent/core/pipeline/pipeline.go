@@ -213,7 +213,7 @@ func runStage(r *run, load func(*run), rule func(*plan.Planner)) error {
 // Inspect calls a rule with the facts about the read in rc, and discards its actions.
 func Inspect(t *txn.Txn, rc plan.Context, rule func(*plan.Planner)) error {
 	r := newRun(t, rc.System, crdt.RecordID{})
-	*r.Context, r.read = rc, rc.Rec
+	*r.Context, r.read = rc, rc.Rec // r is not ended, because the next run would reuse memory of rc
 	if rc.Shadow == nil {
 		r.inspect(loadSelection, rule)
 	} else {

@@ -18,7 +18,7 @@ const (
 // has gone by it, and a change can become visible later than its timestamp. So the first response of a pass
 // decides where the next pass starts, whatever the order of the records.
 type Watermark struct {
-	// Since is the lower bound of the current pass, or zero if it has none.
+	// Since is the lower bound of the current pass, or zero if it has none. The vendor's filter decides whether it is inclusive.
 	Since time.Time `json:"since,omitzero"`
 	// InPass is set from the first response of a pass to its end. Next is then the lower bound of the next pass.
 	InPass bool      `json:"in_pass,omitempty"`
