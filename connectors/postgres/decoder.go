@@ -38,6 +38,8 @@ type decodedTable struct {
 	owner  string // see table.owner
 	// redefined is called when the table's columns may have changed.
 	redefined func()
+	times     *commitTimes
+	start     position // of its subscription
 }
 
 // decoded is a change of decoder.tables[table].

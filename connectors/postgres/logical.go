@@ -3,8 +3,6 @@ package postgres
 import (
 	"context"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -24,6 +22,7 @@ type logicalTable struct {
 	object string        // ObjectConfig.Name
 	signal chan struct{} // wakes Watch
 	echoes echoes
+	times  commitTimes
 
 	mu           sync.Mutex // held during Changes
 	subscription *subscription
@@ -51,8 +50,7 @@ func (t *logicalTable) Write(ctx context.Context, ws []connectors.Write) []conne
 	}
 	for i := range results {
 		if r := results[i].Record; r != nil && results[i].Err == nil {
-			xmin, _, _ := strings.Cut(r.Revision, ".")
-			e.xids[r.Key] = uint32(parseUint([]byte(xmin))) //nolint:gosec // an xid has 32 bits
+			e.xids[r.Key] = xidOf(r.Revision)
 		}
 	}
 	return results
@@ -217,8 +215,7 @@ func (t *logicalTable) Unchanged(ctx context.Context, since connectors.Cursor, r
 	comparable := len(t.children) == 0 && l.timeline == at.Timeline && at.Horizon != 0 && now.xmin-at.Horizon < 1<<30
 	unchanged := make([]bool, len(rows))
 	for i, row := range rows {
-		xmin, _, _ := strings.Cut(row.Revision, ".")
-		unchanged[i] = row.Revision == "" || comparable && (parseUint([]byte(xmin))-at.Horizon)&(1<<31) != 0
+		unchanged[i] = row.Revision == "" || comparable && (uint64(xidOf(row.Revision))-at.Horizon)&(1<<31) != 0
 	}
 	return unchanged, nil
 }
@@ -263,7 +260,7 @@ func (t *logicalTable) subscribe(ctx context.Context, at logicalPosition, sel co
 	if err := slot.checkPosition(state, at.position); err != nil {
 		return err
 	}
-	t.subscription = slot.feed.Subscribe(decodedTable{l, t.owner, t.Layouts.Invalidate}, at.position, t.notify)
+	t.subscription = slot.feed.Subscribe(decodedTable{l, t.owner, t.Layouts.Invalidate, &t.times, at.position}, at.position, t.notify)
 	return nil
 }
 
@@ -324,7 +321,7 @@ func (t *logicalTable) items(ctx context.Context, q connectors.Query, changes []
 		found, err := t.ReadKeys(ctx, keys, sqlkit.Selection(q))
 		for _, c := range slices.Backward(changes) {
 			r := found[c.Key]
-			if r != nil && r.Updated.IsZero() && (len(t.children) > 0 || strings.HasPrefix(r.Revision, strconv.FormatUint(uint64(c.xid), 10)+".")) {
+			if r != nil && r.Updated.IsZero() && (len(t.children) > 0 || xidOf(r.Revision) == c.xid) {
 				r.Updated = c.At
 			}
 		}

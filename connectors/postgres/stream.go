@@ -224,6 +224,9 @@ func (s *stream) handle(ctx context.Context, out *feedStream, d *decoder, data [
 		return err
 	}
 	for _, c := range changes {
+		if t := &d.tables[c.table]; t.start.Before(c.position) { // an earlier one may have been listed with a corrected time
+			t.times.add(c.xid, c.At)
+		}
 		if err := out.Add(ctx, c.table, c.position, c.change); err != nil {
 			return err
 		}

@@ -310,7 +310,7 @@ func TestRevisionIsOutdatedAfterARestore(t *testing.T) {
 func TestTextForeignKeyNamesSpelling(t *testing.T) {
 	f := newFixture(t, 17, `CREATE TABLE countries (code varchar(2) PRIMARY KEY); INSERT INTO countries VALUES ('US');
 		CREATE TABLE items (id int PRIMARY KEY, code varchar(2) REFERENCES countries, parent int REFERENCES items); INSERT INTO items VALUES (1)`)
-	f.wantError(f.write(update("1", fields{"code": value.Text("us")})).Err, connectors.ClassInvalid, "check column code; the spelling must match")
+	f.wantError(f.write(update("1", fields{"code": value.Text("us")})).Err, connectors.ClassInvalid, "check column code; the referenced row is missing")
 	err := f.write(update("1", fields{"parent": value.Text("2")})).Err
 	if f.wantError(err, connectors.ClassInvalid, "foreign key"); strings.Contains(err.Error(), "spelling") {
 		t.Errorf("the error for a number mentions its spelling: %v", err)

@@ -48,8 +48,6 @@ const (
 	// stepsPerTurn is how many steps of a page the engine gets at once. It handles acks and the feed in
 	// between, which must keep up with the ops.
 	stepsPerTurn = 4
-	// bulkMarkInterval is the least time between two marks while further pages are waiting.
-	bulkMarkInterval = time.Second
 )
 
 // PollerConfig configures the loop of one system.
@@ -102,6 +100,7 @@ type Poller struct {
 	rewritten  atomic.Bool // a cursor expired with a rewrittenError, and WatchDeletes has not looked since
 	relist     atomic.Bool // the table was restored, and Run has not begun to list all rows again
 	relisting  atomic.Bool // Run has begun that listing, and has not reached its end
+	current    atomic.Bool // reads need not wait for the listing; see awaitLog
 	config     PollerConfig
 	listedUnix atomic.Int64 // when the listing last reached the end
 	// listFailure is why the last listing failed; nil if it succeeded.
@@ -174,8 +173,6 @@ type progress struct {
 	idle        bool      // the last listing reached the end
 	changedAt   time.Time // when a listing last reported a change
 	listedAt    time.Time // when the last listing began
-	unmarked    bool      // changes were listed since markedAt
-	markedAt    time.Time // when markSynced was last called for a page
 	failedAt    time.Time // when polls began to fail
 	// witnessed is the cursor after the last listing that had records. If they were hidden since, the empty
 	// listings may have passed changes, and the next one starts there again.
@@ -195,6 +192,9 @@ func (l *Poller) Run(ctx context.Context) error {
 		l.config.AwaitRun(ctx)
 		err := l.list(ctx, &p)
 		p.idle = err == nil && !p.more
+		if err != nil || p.idle || p.fullListing {
+			l.current.Store(err == nil)
+		}
 		failure, failed := errors.AsType[*connectors.Error](err)
 		if failed && failure.Restored {
 			l.restored.Store(true)
@@ -315,11 +315,7 @@ func (l *Poller) list(ctx context.Context, p *progress) error {
 	if err := l.commit(base, cursor, &page, began); err != nil {
 		return err
 	}
-	// The mark costs a commit in the database and a synced file, so a bulk change sets it only now and then.
-	if p.unmarked = p.unmarked || len(page.Items) > 0; !page.More || began.Sub(p.markedAt).Abs() >= bulkMarkInterval {
-		l.markSynced(ctx, p.unmarked)
-		p.unmarked, p.markedAt = false, began
-	}
+	l.markSynced(ctx, len(page.Items) > 0)
 	if err := l.savePosition(ctx, page.More); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/recording"
+	"github.com/entente-sync/entente/proto/platform/retry"
 )
 
 // Read adds a read that the core requested to a batch, and does not block. If that is a new batch, it
@@ -45,11 +46,31 @@ func (l *Poller) reportCached(records []*connectors.Record) error {
 
 func (l *Poller) readBatch(ctx context.Context, batch []effect.Read) error {
 	l.config.Gate.Wait(ctx)
+	l.awaitLog(ctx)
 	events, err := l.fetchBatch(ctx, batch)
 	if err != nil || ctx.Err() != nil {
 		return err
 	}
 	return Report(l.config.Engine, events)
+}
+
+// awaitLog waits briefly until the listing has caught up with a table's log, after a start or an outage. A read that overtook
+// it would lack the time of the edit, which would then win over newer ones.
+func (l *Poller) awaitLog(ctx context.Context) {
+	const interval, waitMax = 20 * time.Millisecond, 10 * time.Second
+	if _, logged := l.config.Connector.(changeLog); !logged || l.current.Load() {
+		return
+	}
+	before := l.ListFailure()
+	l.PollNow()
+	for waited := interval; !l.current.Load() && retry.Sleep(ctx, interval); waited += interval {
+		if failure := l.ListFailure(); failure != nil && failure != before {
+			return
+		}
+		if waited >= waitMax {
+			l.current.Store(true) // so that a long backlog does not delay every read
+		}
+	}
 }
 
 // fetchBatch reads records, and returns the builder of each one's event. The result is incomplete if ctx has ended.

@@ -263,7 +263,7 @@ func (b *writer[L]) reject(ctx context.Context, l L, st *Statement, err error) e
 	}
 	blame(f.Err, w, columns)
 	if f.Err.ForeignKey && slices.ContainsFunc(columns, func(name string) bool { return table.ByName[name].isCaseSensitive() }) {
-		f.Err.Message += "; the spelling must match the referenced key exactly, including case, accents and trailing spaces"
+		f.Err.Message += "; the referenced row is missing, or its key is spelled differently, including case, accents and trailing spaces"
 	}
 	if child != nil {
 		return &rejected{index: st.Index, err: child.Blame(f.Err)}
