@@ -330,23 +330,33 @@ func ExplainRefusal(t *txn.Txn, system string, in *plan.Intent, facts *plan.Shar
 		if linked, owner, err := isLinked(t, g); err != nil {
 			return err
 		} else if !linked && owner != in.Record {
+			dead, err := isDead(t, g) // it is not on its way, so a row without it would stay wrong
+			if err != nil {
+				return err
+			}
 			facts.MissingKeys = append(facts.MissingKeys, *g.dependency(""))
-			facts.KeyRequired = facts.KeyRequired || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
+			facts.KeyRequired = facts.KeyRequired || dead || k.Field.Required || k.Field.Column != nil && k.Field.Column.NotNull
 		}
 	}
 	return nil
 }
 
-// DeadTargets returns the foreign keys of the row in rc whose targets are deleted or no longer shared.
+// isDead reports whether the rows with the key of g are deleted or no longer shared.
+func isDead(t *txn.Txn, g target) (bool, error) {
+	owner, former, err := Owner(t, t.PactOf(g.System), g.natural)
+	return owner.IsZero() && len(former) > 0, err
+}
+
+// DeadTargets returns the foreign keys of the row in rc whose targets are dead.
 func DeadTargets(t *txn.Txn, rc *plan.Context) (dead []crdt.Field, err error) {
 	for _, k := range plan.ForeignKeys(&t.Env, rc.System) {
-		target, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)
+		natural, ok := k.LocalTarget(&t.Env, rc.System, rc.Rec.Fields)
 		if !ok {
 			continue
 		}
-		if owner, former, err := Owner(t, t.PactOf(k.System), target); err != nil {
+		if gone, err := isDead(t, target{k, natural}); err != nil {
 			return nil, err
-		} else if owner.IsZero() && len(former) > 0 {
+		} else if gone {
 			dead = append(dead, k.Field.Name)
 		}
 	}

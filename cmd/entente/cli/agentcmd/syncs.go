@@ -54,7 +54,7 @@ func summarizeSync(s *display.Sync, status *adminv1.AgentStatus) syncSummary {
 	linked, paused := map[string]uint32{}, false // by record type, because the systems of one type have copies of the same records
 	for _, system := range status.Systems {
 		if system.Pact == s.Name {
-			linked[system.RecordType], paused = max(linked[system.RecordType], system.Linked), paused || system.Pause != nil
+			linked[system.RecordType], paused = max(linked[system.RecordType], system.Linked-system.Detached), paused || system.Pause != nil
 		}
 	}
 	for _, n := range linked {

@@ -104,7 +104,7 @@ func (s *snapshot) activeCard(p *adminv1.PactStatus, problems []entry) card {
 		row := s.describeSystem(one)
 		c.Systems = append(c.Systems, row)
 		c.Lag, c.Waiting = max(c.Lag, one.PendingAge.AsDuration()), c.Waiting+one.PendingWrites
-		linked[one.RecordType] = max(linked[one.RecordType], one.Linked)
+		linked[one.RecordType] = max(linked[one.RecordType], one.Linked-one.Detached)
 		c.CanPause, c.CanResume = c.CanPause || one.Pause == nil, c.CanResume || one.Pause != nil && !row.InSetup
 		busy = busy || one.Job.GetRunning() || one.PendingAge.AsDuration() > 0
 	}
