@@ -3,8 +3,6 @@ package fields
 import (
 	"github.com/entente-sync/entente/agent/core/plan"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
@@ -62,31 +60,6 @@ func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.Op
 		return nil
 	}
 	return SetDefended(t, system, key.Record, key.Field, c)
-}
-
-// FindDefendedOp returns the op of a defended edit if that is current, pending, or the loser of an open
-// conflict. Otherwise it returns a zero register.
-func FindDefendedOp(t *txn.Txn, system string, key crdt.Key) (crdt.Register, error) {
-	defended, err := LoadDefended(t, system, key.Record, key.Field)
-	if err != nil {
-		return crdt.Register{}, err
-	}
-	id := defended.Op
-	if r, err := inbox.Register(t.Tx, key); err != nil || r.Op.ID() == id {
-		return r, err
-	}
-	e, pending, err := outbox.Find(t.Tx, key.Pact, id)
-	if err != nil {
-		return crdt.Register{}, err
-	}
-	if pending {
-		return crdt.NewRegister(e.Op, crdt.Position{}), nil
-	}
-	c, found, err := FindByLoser(t, key, id)
-	if !found || c.State != crdt.ConflictOpen {
-		return crdt.Register{}, err
-	}
-	return crdt.NewRegister(c.Loser, crdt.Position{}), nil
 }
 
 // IsMergeOf reports whether op is the newest merge of an edit that was made in system.

@@ -326,12 +326,6 @@ func OfRecord(tx store.Tx, key crdt.Key) (all []crdt.Register, err error) {
 	return all, err
 }
 
-// PartsOf returns the names of the registers of key's record that are set elements or counter
-// parts, in unspecified order.
-func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Field, error) {
-	return FieldsOf(tx, key, crdt.Field.IsPart)
-}
-
 // FieldsOf returns the names of the registers of key's record for which match returns true.
 func FieldsOf(tx store.Tx, key crdt.Key, match func(crdt.Field) bool) (names []crdt.Field, err error) {
 	r, err := OpenRecord(tx, &key)
