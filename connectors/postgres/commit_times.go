@@ -20,10 +20,11 @@ type commitTimes struct {
 	recent, older map[uint32]time.Time
 }
 
+// add keeps the first time of a transaction, unless at is zero.
 func (c *commitTimes) add(xid uint32, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, known := c.recent[xid]; known {
+	if _, known := c.recent[xid]; known && !at.IsZero() {
 		return
 	}
 	if c.recent == nil || len(c.recent) == maxCommitTimes {

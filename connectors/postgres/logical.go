@@ -50,7 +50,9 @@ func (t *logicalTable) Write(ctx context.Context, ws []connectors.Write) []conne
 	}
 	for i := range results {
 		if r := results[i].Record; r != nil && results[i].Err == nil {
-			e.xids[r.Key] = xidOf(r.Revision)
+			xid := xidOf(r.Revision)
+			e.xids[r.Key] = xid
+			t.times.add(xid, time.Time{}) // as in this result; a time that appeared later would look like a user's change
 		}
 	}
 	return results
