@@ -127,9 +127,15 @@ func fieldOverflows(p *plan.Planner) (out []entry) {
 			continue
 		}
 		r := p.Desired(p.Key(f))
-		v, _ := p.Readable(&r) // null has no overflow
-		if text, ok := model.ForRecord(p.Config.Systems[p.System].Binding, p.Rec).(model.LongTextBinding).Overflow(f, v, p.Rec.Fields); ok {
-			out = append(out, overflowEntry(p, fieldSource(f), text, entry{site: r.Op.Author.Site, atMillis: r.Op.Stamp.Millis(), version: r.Op.ID()}))
+		o, known := p.Overflows.Lookup(f)
+		if !known || o.Version != r.Op.ID() {
+			v, _ := p.Readable(&r) // null has no overflow
+			o.Text, o.Shortened = model.ForRecord(b, p.Rec).(model.LongTextBinding).Overflow(f, v, p.Rec.Fields)
+			o.Version = r.Op.ID()
+			p.Overflows.Set(f, o)
+		}
+		if o.Shortened {
+			out = append(out, overflowEntry(p, fieldSource(f), o.Text, entry{site: r.Op.Author.Site, atMillis: r.Op.Stamp.Millis(), version: r.Op.ID()}))
 		}
 	}
 	return out

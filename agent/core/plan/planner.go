@@ -28,6 +28,8 @@ type Planner struct {
 	*Env
 	*Context
 	Facts
+	// Overflows keeps each result for the later stages of this read, because it takes many conversions of a long text.
+	Overflows shadow.SortedMap[crdt.Field, Overflow]
 
 	actions      []Action
 	draft        *shadow.Record // the shadow, once this stage has copied it
@@ -36,6 +38,13 @@ type Planner struct {
 	checkpoint   *model.Checkpoint
 	desired      *Register // the last result of desiredRegister in this stage
 	fieldRules
+}
+
+// Overflow is the result of model.LongTextBinding.Overflow for one version of a field.
+type Overflow struct {
+	Version   crdt.OpID
+	Text      string
+	Shortened bool
 }
 
 // fieldRules is the state of one call of the rules for fields.
